@@ -35,3 +35,10 @@ export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>)
   });
   return Promise.race([promise, aborted]).finally(() => signal.removeEventListener("abort", stop));
 }
+
+/** Resolves with the promise's value, or with null after `ms`. */
+export async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, ms, null)));
+  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+}

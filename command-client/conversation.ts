@@ -1,5 +1,5 @@
 // One process of a client: one request at a time, each with one reply.
-import type { ClientProcess } from "../cluster/index.js";
+import { within, type ClientProcess } from "../cluster/index.js";
 import { messageOf, type JsonValue } from "../history/index.js";
 import { exit, mistake, mostLineLength, replyIn, shown, silence } from "./protocol.js";
 import type { Asked, Reply, Request, Trouble } from "./protocol.js";
@@ -165,13 +165,6 @@ export class Conversation {
     this.#settle(trouble);
     this.options.onLost?.(trouble);
   }
-}
-
-/** Resolves with the promise's value, or with null after `ms`. */
-export async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, ms, null)));
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
 
 /** Resolves at the end of the stream. A line beyond `mostLength` comes in pieces that are not whole. */

@@ -1,8 +1,8 @@
 // Asks a client what it can do. A plan needs that before any node runs.
 import * as v from "valibot";
-import { UsageError, type StartClient } from "../cluster/index.js";
+import { UsageError, within, type StartClient } from "../cluster/index.js";
 import { fieldOf, type JsonValue } from "../history/index.js";
-import { Conversation, within } from "./conversation.js";
+import { Conversation } from "./conversation.js";
 import { seeProtocol, shown, type Reply } from "./protocol.js";
 import { demandShell, startHere } from "./start.js";
 

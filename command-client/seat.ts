@@ -1,6 +1,7 @@
 // One client's hold on a process of the pool. It keeps its process, so that it keeps its session.
+import { within } from "../cluster/index.js";
 import { noProcess } from "../history/index.js";
-import { within, type OutputCheck } from "./conversation.js";
+import type { OutputCheck } from "./conversation.js";
 import type { Member, Place, Pool } from "./pool.js";
 import type { Reply, Request } from "./protocol.js";
 

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type ClientProcess, type StartClient } from "../cluster/index.js";
-import { ask, connectEngine, newIdentity, removeCluster } from "../docker/index.js";
+import { connectEngine, newIdentity, removeCluster, startInside } from "../docker/index.js";
 import { deriveLoneClient, shortNameOf } from "./file/derive.js";
 import type { Project } from "./file/project.js";
 
@@ -18,24 +18,16 @@ export const startIn =
   (running: () => Promise<{ readonly docker: Docker; readonly container: Docker.Container }>): StartClient =>
   async (command, environment): Promise<ClientProcess> => {
     const { docker, container } = await running();
-    const what = "start a client in its container";
-    const options = {
-      Cmd: wordsOf(command),
-      Env: Object.entries(environment).map((pair) => pair.join("=")),
-      AttachStdin: true,
-      AttachStdout: true,
-      AttachStderr: true,
-    };
-    const exec = await ask(what, (abortSignal) => container.exec({ ...options, abortSignal }));
-    const input = await ask(what, () => exec.start({ hijack: true, stdin: true }));
+    const variables = Object.entries(environment).map((pair) => pair.join("="));
+    const options = { Cmd: wordsOf(command), Env: variables, AttachStdin: true };
+    const { stream: input, exitCode } = await startInside(container, options, "start a client in its container");
     const [output, errors] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(input, output, errors);
-    const facts = () => ask("inspect a client", (abortSignal) => exec.inspect({ abortSignal })).catch(() => null);
     let isKilled = false;
     const ended = new Promise((resolve) => input.on("error", resolve).once("end", resolve).once("close", resolve)).then(
       async () => {
         for (const stream of [output, errors]) stream.end();
-        return isKilled ? "SIGKILL" : `code ${(await facts())?.ExitCode ?? "unknown"}`;
+        return isKilled ? "SIGKILL" : `code ${(await exitCode().catch(() => null)) ?? "unknown"}`;
       },
     );
     // The engine cannot signal such a process. It ends with its input, and at last with its container.

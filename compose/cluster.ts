@@ -17,7 +17,7 @@ import type { Project } from "./file/project.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type End } from "./links/filtered-links.js";
-import { refusalsOf } from "./refusals.js";
+import { refusalsOf, refuseFiles } from "./refusals.js";
 import { ServiceNode } from "./service-node.js";
 import { hostOf, serviceLog, startProject, type Started } from "./start.js";
 
@@ -34,8 +34,6 @@ const engineStopMs = 1_000;
 /** How long a node of `may_exit` stays down. */
 const restartAfterMs = 500;
 const megabyte = 1024 * 1024;
-
-const noSuchDisk = (): Promise<never> => Promise.reject(new ClusterError("Minos does not know the disks of a service"));
 
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #identity: RunIdentity;
@@ -230,10 +228,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
     limitMemory: (node, how) => this.member(node).limitMemory(how),
-    slowDisk: noSuchDisk,
-    probeWrites: noSuchDisk,
-    fillDisk: noSuchDisk,
-    observeDisk: noSuchDisk,
+    slowDisk: refuseFiles,
+    probeWrites: refuseFiles,
+    fillDisk: refuseFiles,
+    observeDisk: refuseFiles,
   };
 
   readonly inspection: Inspection = {

@@ -3,7 +3,7 @@
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { unlessAborted } from "../cluster/index.js";
-import { ask } from "../docker/index.js";
+import { startInside } from "../docker/index.js";
 
 const mostQuotedCharacters = 200;
 /** A check may start a JVM, so a failed one is followed by a pause. */
@@ -23,17 +23,14 @@ export async function whyUnhealthy(
   command: string[],
   signal: AbortSignal,
 ): Promise<string | null> {
-  const what = "run a health check";
-  const options = { Cmd: command, AttachStdout: true, AttachStderr: true };
-  const exec = await ask(what, (abortSignal) => container.exec({ ...options, abortSignal }), { signal });
-  const stream = await ask(what, () => exec.start({ hijack: true, stdin: false }), { signal });
+  const { stream, exitCode } = await startInside(container, { Cmd: command }, "run a health check", { signal });
   const output = new PassThrough();
   let printed = "";
   output.on("data", (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-mostQuotedCharacters)));
   docker.modem.demuxStream(stream, output, output);
   const ended = new Promise((resolve) => stream.on("error", resolve).once("end", resolve).once("close", resolve));
   await unlessAborted(signal, ended).finally(() => stream.destroy());
-  const { ExitCode } = await ask(what, (abortSignal) => exec.inspect({ abortSignal }), { signal });
+  const code = await exitCode();
   const said = printed.replaceAll(/\s+/g, " ").trim();
-  return ExitCode === 0 ? null : `its health check ended with code ${ExitCode}${said === "" ? "" : `: ${said}`}`;
+  return code === 0 ? null : `its health check ended with code ${code}${said === "" ? "" : `: ${said}`}`;
 }

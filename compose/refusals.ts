@@ -1,10 +1,20 @@
 // What faults cannot do to the services of a compose file.
-import { capabilityNames, needsLinks, refusalsOfSystem, whyNoKeeper, type CapabilityName } from "../cluster/index.js";
+import {
+  capabilityNames,
+  ClusterError,
+  needsLinks,
+  refusalsOfSystem,
+  whyNoKeeper,
+  type CapabilityName,
+} from "../cluster/index.js";
 import type { Refusals, System } from "../cluster/index.js";
 import { dataMountOf } from "./file/derive.js";
 import type { Project } from "./file/project.js";
 
 const noFiles = "Minos does not know the files of a service";
+
+/** Stands for each method that would need them. */
+export const refuseFiles = (): Promise<never> => Promise.reject(new ClusterError(noFiles));
 
 const all = (names: readonly CapabilityName[], reason: string | null) =>
   Object.fromEntries(names.map((name) => [name, reason]));

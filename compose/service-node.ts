@@ -8,12 +8,14 @@ import {
   messageOf,
   type SystemFailed,
   unlessAborted,
+  within,
   withLimit,
   type LoopDisk,
   type RealNode,
 } from "../cluster/index.js";
 import { ask, ContainerNode, unpackArchive, type ContainerEvent, type ContainerNodeOptions } from "../docker/index.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
+import { refuseFiles } from "./refusals.js";
 import { endedAtBoot } from "./start.js";
 
 export interface ServiceNodeOptions extends ContainerNodeOptions {
@@ -26,9 +28,6 @@ export interface ServiceNodeOptions extends ContainerNodeOptions {
 
 const usualHealthLimitMs = 30_000;
 const checkStartsWithinMs = 2_000;
-
-const unknownDisk = (): Promise<never> =>
-  Promise.reject(new ClusterError("Minos does not know the files of a service"));
 
 export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
   readonly clock = null;
@@ -101,7 +100,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     const before = this.#state;
     if (before === "healthy" || before === "starting") [this.#stateBeforePause, this.#state] = [before, "paused"];
     // A check that is just starting must not freeze with the container.
-    if (this.#check !== null) await Promise.race([this.#check, elapse(checkStartsWithinMs)]);
+    if (this.#check !== null) await within(checkStartsWithinMs, this.#check);
     await super.pause().catch((error: unknown) => {
       if (this.#state === "paused") this.#state = before;
       throw error;
@@ -171,9 +170,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     await super.close();
   }
 
-  readonly wipe = unknownDisk;
-  readonly readDisk = unknownDisk;
-  readonly writeDamage = unknownDisk;
-  readonly keepDisk = unknownDisk;
-  readonly rollBackDisk = unknownDisk;
+  readonly wipe = refuseFiles;
+  readonly readDisk = refuseFiles;
+  readonly writeDamage = refuseFiles;
+  readonly keepDisk = refuseFiles;
+  readonly rollBackDisk = refuseFiles;
 }

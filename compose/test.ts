@@ -2,6 +2,7 @@
 import { either, UsageError, type Backend, type System } from "../cluster/index.js";
 import { describeClient, systemOfClient, withClient, type DescribedClient } from "../command-client/index.js";
 import { abandonedRuns } from "../docker/index.js";
+import { settingsText } from "../run/index.js";
 import { withLoneClient } from "./client-service.js";
 import { ComposeCluster } from "./cluster.js";
 import { readProject, type Project } from "./file/project.js";
@@ -80,11 +81,11 @@ export const usualTimeLimitMs = (electionTimeoutMs: number): number =>
 function onServices(system: System, project: Project, settings: Settings): System {
   const { nodes, servers, client, recoveryBoundMs, ...times } = project.roles;
   const { electionTimeoutMs = system.timing.electionTimeoutMs, bootTimeoutMs = system.timing.bootTimeoutMs } = times;
-  const pairs = Object.entries(settings).map((pair) => pair.join("="));
+  const text = settingsText(Object.entries(settings));
   const made: System = {
     ...system,
     buildHash: project.hash,
-    ...(pairs.length === 0 ? {} : { settings: pairs.join(",") }),
+    ...(text === undefined ? {} : { settings: text }),
     servers,
     timing: { ...system.timing, electionTimeoutMs, bootTimeoutMs, stopTimeoutMs: project.stopTimeoutMs },
     defaults: {

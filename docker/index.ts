@@ -22,4 +22,5 @@ export { ContainerLog } from "./log.js";
 export { createLoopDisks } from "./loop-disks.js";
 export { packetToolFiles } from "./packet-probe.js";
 export { removeCluster } from "./remove.js";
+export { startInside } from "./run-inside.js";
 export { volumeOf } from "./volumes.js";

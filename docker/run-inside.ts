@@ -8,15 +8,28 @@ const callTimeoutMs = 8_000;
 const maxOutputBytes = 1 << 20;
 const maxQuotedCharacters = 400;
 
+/** Starts a command in a running container. `stream` takes its input, and carries both outputs in the engine's frames. */
+export async function startInside(
+  container: Docker.Container,
+  options: Pick<Docker.ExecCreateOptions, "Cmd" | "Env" | "AttachStdin" | "AttachStderr">,
+  what: string,
+  limit: Parameters<typeof ask>[2] = {},
+) {
+  const attached = { AttachStdout: true, AttachStderr: true, ...options };
+  const exec = await ask(what, (abortSignal) => container.exec({ ...attached, abortSignal }), limit);
+  const stream = await ask(what, () => exec.start({ hijack: true, stdin: options.AttachStdin === true }), limit);
+  const exitCode = async () => (await ask(what, (abortSignal) => exec.inspect({ abortSignal }), limit)).ExitCode;
+  return { stream, exitCode };
+}
+
 /** Starts a command that reads requests. `answers` has its output, with its errors if `withErrors`. */
 export async function converse(
   docker: Docker,
   container: Docker.Container,
   { command, what, withErrors }: { readonly command: string[]; readonly what: string; readonly withErrors: boolean },
 ) {
-  const options = { Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: withErrors };
-  const exec = await ask(what, (abortSignal) => container.exec({ ...options, abortSignal }));
-  const requests = await ask(what, () => exec.start({ hijack: true, stdin: true }));
+  const options = { Cmd: command, AttachStdin: true, AttachStderr: withErrors };
+  const { stream: requests } = await startInside(container, options, what);
   const answers = new PassThrough();
   docker.modem.demuxStream(requests, answers, answers);
   for (const event of ["end", "close"]) requests.once(event, () => answers.end());
@@ -33,10 +46,7 @@ export async function runInside(
   script: readonly [program: string, ...args: string[]],
   what: string,
 ): Promise<string> {
-  const exec = await ask(what, (abortSignal) =>
-    container.exec({ Cmd: ["node", "-e", ...script], AttachStdout: true, AttachStderr: true, abortSignal }),
-  );
-  const stream = await ask(what, () => exec.start({ hijack: true, stdin: false }));
+  const { stream, exitCode } = await startInside(container, { Cmd: ["node", "-e", ...script] }, what);
   const [output, errors] = [new PassThrough(), new PassThrough()];
   docker.modem.demuxStream(stream, output, errors);
   const printed = { output: "", errors: "" };
@@ -53,8 +63,7 @@ export async function runInside(
     stream.once("end", resolve);
     stream.once("error", reject);
   }).finally(() => clearTimeout(late));
-  const { ExitCode } = await ask(what, (abortSignal) => exec.inspect({ abortSignal }));
-  if (ExitCode === 0) return printed.output;
+  if ((await exitCode()) === 0) return printed.output;
   throw new ClusterError(
     `could not ${what}: ${(printed.errors || printed.output).trim().slice(0, maxQuotedCharacters)}`,
   );

@@ -2,7 +2,7 @@
 import type { System } from "../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../command-client/index.js";
 import { composeName } from "../compose/index.js";
-import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import { settingsText, unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
 import { password } from "../system/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import type { KnobValues } from "./run-flags.js";
@@ -45,7 +45,7 @@ export async function systemWithClient(
   const others = pairs.filter(([setting]) => !told.settings.includes(setting));
   const described = { ...told, environment: Object.fromEntries(pairs.filter((pair) => !others.includes(pair))) };
   if (name !== runningName) {
-    const settings = others.length === 0 ? undefined : others.map((pair) => pair.join("=")).join(",");
+    const settings = settingsText(others);
     const environment = { ...described.environment, MINOS_PASSWORD: password };
     return withClient(await load({ ...choice, settings }), { ...described, environment });
   }

@@ -1,8 +1,7 @@
 // Turns `--compose` into a system that brings its backend.
 import type { System } from "../cluster/index.js";
 import { compose, composeName } from "../compose/index.js";
-import { UsageError, type SystemWithParts } from "../run/index.js";
-
+import { settingsText, UsageError, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import { pairsIn } from "./settings.js";
 
@@ -16,10 +15,8 @@ export async function systemOfCompose(
   const { on: asked = "auto", client, strike, serve, spare, allow } = choice;
   if (asked !== "auto" && asked !== composeName)
     throw new UsageError(`--on ${asked}: the services of a compose file run in its own containers`, "leave --on out");
-  const named = (settings: Readonly<Record<string, string>>): Promise<System> => {
-    const pairs = Object.entries(settings).map((pair) => pair.join("="));
-    return load({ ...choice, settings: pairs.length === 0 ? undefined : pairs.join(",") });
-  };
+  const named = (settings: Readonly<Record<string, string>>): Promise<System> =>
+    load({ ...choice, settings: settingsText(Object.entries(settings)) });
   const { system, on } = await compose({
     file,
     client,

@@ -30,7 +30,7 @@ export {
   workloadOf,
 } from "./module-errors.js";
 export { packageInfo } from "../cluster/index.js";
-export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
+export { floorNames, noFloors, settingsText, type Floors, type Plan } from "./plan.js";
 export {
   demandFunctions,
   isolationOf,

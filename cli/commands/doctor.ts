@@ -11,6 +11,7 @@ import {
   findProgram,
   installFaketime,
   nodeNames,
+  within,
   type System,
 } from "../../cluster/index.js";
 import { probeCompose } from "../../compose/index.js";
@@ -144,12 +145,6 @@ async function dockerFindings(system: System): Promise<readonly Finding[]> {
     found("program", compose?.program ?? late, "compose"),
     found("packet filters", compose?.filters ?? late, "compose"),
   ];
-}
-
-async function within<T>(ms: number, task: Promise<T>): Promise<T | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => (timer = setTimeout(() => resolve(null), ms)));
-  return Promise.race([task, late]).finally(() => clearTimeout(timer));
 }
 
 /** A history of two puts and a read that returns `last`. */

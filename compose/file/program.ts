@@ -1,6 +1,6 @@
 // Runs Docker Compose. It only reads the user's file, builds its images and starts its services.
-import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
-import { ClusterError, findProgram } from "../../cluster/index.js";
+import { spawn } from "node:child_process";
+import { ClusterError, findProgram, sendSignal } from "../../cluster/index.js";
 import type { Model } from "./model.js";
 
 export interface ComposeCall {
@@ -77,7 +77,9 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
       latest = text;
       printed[name] = (printed[name] + text).slice(-mostPrintedCharacters);
     });
-  const stop = (): void => kill(child);
+  const stop = (): void => {
+    if (child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
+  };
   const timer = setTimeout(() => {
     printed.stderr += `\nDocker Compose did not end within ${timeoutMs / 1000} s`;
     stop();
@@ -103,11 +105,3 @@ export const linesOf = (text: string): readonly string[] =>
     .split("\n")
     .map((line) => line.trimEnd())
     .filter((line) => line !== "");
-
-function kill({ pid }: ChildProcessWithoutNullStreams): void {
-  try {
-    if (pid !== undefined) process.kill(-pid, "SIGKILL");
-  } catch {
-    // It has just ended.
-  }
-}
