@@ -284,8 +284,8 @@ describe("the set-up", () => {
   });
 
   test.each<[string, JsonValue, string]>([
-    ["get", "", 'nobody wrote the key "unwritten", so its read gives null'],
-    ["transaction", [["r", "unwritten", 0]], 'nobody wrote the key "unwritten", so its read gives null'],
+    ["get", "", 'no client wrote the key "unwritten", so its read gives null'],
+    ["transaction", [["r", "unwritten", 0]], 'no client wrote the key "unwritten", so its read gives null'],
     ["open", { functions: ["get", "put", "cas"] }, 'Give it as the answer to {"id":1,"f":"describe"}'],
     ["open", { routes: true }, 'Give it as the answer to {"id":1,"f":"describe"}'],
   ])("fails at once if %s answers %j", async (name, ok, words) => {

@@ -51,7 +51,7 @@ export function silence({ id, line }: Asked, withinMs: number): Trouble {
   return { kind: "silence", error: `${brokenContract.late} to \`${shown(line)}\` ${inTime(withinMs)}; ${expected}` };
 }
 
-/** The error of an operation whose answer is overdue. A correct client can be late too, so it blames nobody. */
+/** The error of an operation whose answer is overdue. A correct client can be late too, so it is no mistake. */
 export const timedOut = (withinMs: number): string => `timed out: no answer ${inTime(withinMs)}`;
 
 const inTime = (ms: number): string => `within ${Math.round(ms / 100) / 10} s`;

@@ -126,7 +126,7 @@ class Waiting {
     const ofValue = (output: JsonValue): string | null =>
       absent.includes(canonical(f === "get" ? output : ((output as readonly Step[])[0]?.[2] ?? null)))
         ? null
-        : `but nobody wrote the key "${prefix}${probeKey}", so its read gives ${JSON.stringify(initialValue)}`;
+        : `but no client wrote the key "${prefix}${probeKey}", so its read gives ${JSON.stringify(initialValue)}`;
     return { request: { f, key, input }, check: (output) => ofForm?.(output) ?? ofValue(output) };
   }
 }

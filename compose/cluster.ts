@@ -303,7 +303,7 @@ interface Deferred<T> {
 function deferred<T>(): Deferred<T> {
   let settle: Omit<Deferred<T>, "promise"> = { resolve: () => undefined, reject: () => undefined };
   const promise = new Promise<T>((resolve, reject) => (settle = { resolve, reject }));
-  // Nobody awaits it if the clients run on this machine.
+  // Only clients in a container await it.
   promise.catch(() => undefined);
   return { promise, ...settle };
 }

@@ -79,7 +79,7 @@ async function addRepeats(input: AddInput): Promise<Added> {
   const recorded = readFailure(from);
   const usualName = `${recorded.failure.classes[0] ?? "violation"}-seed-${recorded.plan.seed}`;
   const folder = regressionFolder(input.root, input.name ?? nameOf(usualName));
-  // Nobody is there to look at a frozen run.
+  // A frozen run would only hold up CI.
   const { on_violation: _, ...plan } = withRelativePaths({ ...recorded.plan, build: null });
   const file = await withPlanFile(plan, (planFile) => makeRepeats({ from, planFile, recorded, most }, input));
   const regression = { ...file, title: input.title ?? file.title };

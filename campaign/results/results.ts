@@ -8,7 +8,7 @@ export interface Case {
   /** The file that an annotation belongs to. */
   readonly file: string | null;
   readonly tookMs: number;
-  /** Only `skipped` and `unknown` can go with exit code 0. `unneeded` was skipped, and nobody asked for it. */
+  /** Only `skipped` and `unknown` can go with exit code 0. `unneeded` is an optional case that was skipped. */
   readonly state: "passed" | "violated" | "failed" | "unknown" | "skipped" | "unneeded";
   /** The class of a violation, or another word for the state. */
   readonly label: string;
