@@ -29,6 +29,8 @@ const partFor = {
   "disk-slow": "resources",
   "roll-back": "backups",
   "power-cut": "power",
+  "crash-points": "gates",
+  operations: "operations",
   "cpu-quota": "resources",
   "memory-limit": "resources",
   "packet-loss": "packets",

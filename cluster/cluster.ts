@@ -3,7 +3,9 @@ import type { Checker } from "../checker/index.js";
 import type { Executor, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
+import type { Gates } from "./gate/contract.js";
 import type { Address, NodeName } from "./names.js";
+import type { Operations } from "./operations.js";
 import type * as parts from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
@@ -56,6 +58,8 @@ export interface Parts {
   readonly disks: parts.Disks;
   readonly backups: parts.Backups;
   readonly power: parts.Power;
+  readonly gates: Gates;
+  readonly operations: Operations;
   readonly resources: parts.Resources;
   readonly members: parts.Members;
   readonly messages: parts.Messages;

@@ -197,6 +197,8 @@ export interface SystemTiming {
    * again in its place. Set this if a node takes a closed connection for a dead peer.
    */
   readonly redialMs?: number;
+  /** How long a leader's lease lasts, if it has one. `deep` draws faults that outlast it. */
+  readonly leaseMs?: number;
   /** The time between two calls of `status` for one node, at most 500. Default: 250, and 100 during an election. */
   readonly statusEveryMs?: number;
 }
@@ -272,6 +274,8 @@ export interface System {
    * node must become ready by itself. Without this, faults roll back no disk.
    */
   readonly survivesRollBack?: boolean;
+  /** With its settings, it promises that a power cut loses no acknowledged write. Default: false (`deep` cuts no power). */
+  readonly claimsDurability?: boolean;
   /** Its groups can add and remove members while they serve. Without this, such faults are refused. */
   readonly membership?: Membership;
   /** Its clients can resend a request byte for byte. Default: false (such faults are refused). */

@@ -16,6 +16,14 @@ export const timed = {
   glitch: v.exactOptional(
     v.pipe(v.boolean("expected true or false"), v.description("Allows a fault shorter than three operation timeouts.")),
   ),
+  paced: v.exactOptional(
+    v.pipe(
+      v.boolean("expected true or false"),
+      v.description(
+        "It begins when the fault before it in the list is over and all keys were read, but not before `at_ms`. The time limit drops the rest of the list. All faults of a plan are paced, or none.",
+      ),
+    ),
+  ),
   series: v.exactOptional(
     v.pipe(
       name,
