@@ -77,6 +77,8 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
   const missing = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
   const isAlone = (part === "links" || part === "packets") && cluster.nodes.length === 1;
   if (isAlone) return "a single node has no links; they need two nodes or more";
+  if (part === "operations" && cluster.operations?.offered.length === 0)
+    return `${system.name} lists no operations${system.operations === undefined ? "" : " for a group of this size"}`;
   return cluster.refuses?.(name) ?? missing ?? refusalsOfSystem(system)[name] ?? null;
 }
 

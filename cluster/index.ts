@@ -47,6 +47,7 @@ export * from "./ownership.js";
 export * from "./runtime.js";
 export * from "./status-sampler.js";
 export * from "./system.js";
+export * from "./thresholds.js";
 export * from "./topology.js";
 export * from "./trace.js";
 export {

@@ -35,6 +35,8 @@ export interface Plan {
   readonly system_version?: string;
   /** The settings that were chosen for it, as `NAME=VALUE,NAME=VALUE`. A later one wins. */
   readonly settings?: string;
+  /** The values for `System.thresholds`, as `NAME=NUMBER,NAME=NUMBER`. */
+  readonly thresholds?: string;
   /** Content hash of the system's build. */
   readonly build: string | null;
   /** A label: the lie that the clients tell, to test the checker. Absent: they are honest. */

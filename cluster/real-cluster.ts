@@ -19,6 +19,7 @@ import { logFile, LogTimes, logTimesFile } from "./log-times.js";
 import type { LoopDisk } from "./loop-disk.js";
 import { askForChange } from "./membership.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
+import { operationsOf, type Operations } from "./operations.js";
 import type { Backups, Clocks, CutMode, Disks, Links, Members, Power, Processes } from "./parts.js";
 import type { LinkObservation, LinkShape, ProcessObservation } from "./parts.js";
 import { refuseUnfit } from "./refuse-unfit.js";
@@ -85,6 +86,7 @@ export interface LinkProxies {
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
   readonly nodes: readonly NodeName[];
   readonly clients: Clients | undefined;
+  readonly operations: Operations;
   protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
@@ -106,12 +108,11 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
     this.nodes = nodes;
+    this.operations = operationsOf(this, shared);
     this.clients = system.clientsAt?.({ system, plan, runId, directory, nodes, addresses, emit, ...site });
   }
 
-  /**
-   * Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot.
-   */
+  /** Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot. */
   protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
   /** Removes everything, and says what is left. */
   protected abstract remove(wasRunning: boolean): Promise<readonly string[]>;
@@ -286,8 +287,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected launchOf(node: NodeName, addresses: Addresses, dataDirectory: string): Launch {
-    const { system, nodes, replication, runId: clusterId } = this.shared;
-    const context = nodeContext(system, addresses, { node, nodes, dataDirectory, replication, clusterId });
+    const { system, nodes, replication, runId: clusterId, plan } = this.shared;
+    const context = nodeContext(system, addresses, { node, nodes, dataDirectory, replication, clusterId }, plan);
     this.#contexts.set(node, context);
     return system.launch(context);
   }

@@ -9,6 +9,7 @@ import type { DeterministicSystem } from "./deterministic.js";
 import type { Driver } from "./driver.js";
 import type { Membership } from "./membership.js";
 import type { Address, NodeName } from "./names.js";
+import type { SystemOperation } from "./operations.js";
 
 /**
  * How nodes address their peers. Minos can cut single links in both cases.
@@ -42,6 +43,8 @@ export interface NodeContext {
   readonly replication: number;
   /** Distinguishes clusters that share a machine. */
   readonly clusterId: string;
+  /** The run's values for `System.thresholds`. A missing one keeps the system's default. */
+  readonly thresholds: Readonly<Record<string, number>>;
 }
 
 /** A program of this machine. Docker runs it in an image that has its files at the same paths. */
@@ -276,6 +279,15 @@ export interface System {
   readonly survivesRollBack?: boolean;
   /** With its settings, it promises that a power cut loses no acknowledged write. Default: false (`deep` cuts no power). */
   readonly claimsDurability?: boolean;
+  /** What an operator may ask of a running node, by name. The fault `operation` does that. */
+  readonly operations?: Readonly<Record<string, SystemOperation>>;
+  /**
+   * Settings that make rare code run, each with small whole numbers for a seed to draw from.
+   * `launch` gets the drawn ones. No value may weaken what the system promises.
+   */
+  readonly thresholds?: Readonly<Record<string, readonly [number, ...number[]]>>;
+  /** What a node logs once for each snapshot that it takes, and for each that another node sends to it. */
+  readonly snapshotLines?: { readonly taken: RegExp; readonly received?: RegExp };
   /** Its groups can add and remove members while they serve. Without this, such faults are refused. */
   readonly membership?: Membership;
   /** Its clients can resend a request byte for byte. Default: false (such faults are refused). */

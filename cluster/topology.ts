@@ -1,7 +1,9 @@
 // The ports and programs of a node, in the form that all real clusters need.
 import { ClusterError } from "./cluster.js";
 import type { Address, NodeName } from "./names.js";
+import type { Plan } from "./plan.js";
 import type { NodeContext, Ports, System } from "./system.js";
+import { thresholdsIn } from "./thresholds.js";
 
 export const sharesAddresses = ({ peerAddressing }: System): boolean => peerAddressing !== "per-observer";
 
@@ -23,7 +25,7 @@ export interface Addresses {
 
 type Settings = Pick<NodeContext, "node" | "nodes" | "dataDirectory" | "replication" | "clusterId">;
 
-export function nodeContext(system: System, addresses: Addresses, settings: Settings): NodeContext {
+export function nodeContext(system: System, addresses: Addresses, settings: Settings, plan?: Plan): NodeContext {
   const { node, nodes } = settings;
   const numberOf = (name: string): number => {
     const port = system.ports[name];
@@ -41,6 +43,7 @@ export function nodeContext(system: System, addresses: Addresses, settings: Sett
   };
   return {
     ...settings,
+    thresholds: thresholdsIn(plan?.thresholds),
     listenOn,
     addressOf,
     listen: { client: listenOn("client"), peer: listenOn("peer"), admin: listenOn("admin") },

@@ -87,6 +87,8 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     buildHash: project.hash,
     ...(text === undefined ? {} : { settings: text }),
     servers,
+    // Only `launch` could apply them.
+    thresholds: {},
     timing: { ...system.timing, electionTimeoutMs, bootTimeoutMs, stopTimeoutMs: project.stopTimeoutMs },
     defaults: {
       time_limit_ms: usualTimeLimitMs(electionTimeoutMs),

@@ -12,6 +12,7 @@ import { cutModes } from "./faults/partitions.js";
 /** Where in a schedule a card is played. */
 export interface Place {
   readonly kinds: FaultKinds;
+  readonly operations?: Draw["operations"] | undefined;
   /** The lane that it is played on. */
   readonly group: number;
   readonly members: readonly NodeName[];
@@ -55,13 +56,14 @@ export interface Features {
 /** How far one fault may differ from the roughness. */
 const spread = 0.2;
 
-function drawOf({ group, members, random }: Place, features: Features): Draw {
+function drawOf({ group, members, random, operations = [] }: Place, features: Features): Draw {
   const { modes = cutModes, shapes = partitionShapes, roles = oneNode, roughness } = features;
   const choose = <T>(items: readonly T[]): T => (items.length === 1 ? items[0] : undefined) ?? random.pick(items);
   return {
     group,
     members,
     random,
+    operations,
     mode: () => choose(modes),
     shape: () => choose(shapes),
     between: (mild, rough) => {

@@ -1,5 +1,5 @@
 // Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
-import type { Capabilities, GroupLayout, NodeName } from "../cluster/index.js";
+import type { Capabilities, GroupLayout, NodeName, Operations } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
@@ -19,6 +19,8 @@ export interface ScheduleLimits {
   /** Gaps in one group last at least four of these. */
   readonly electionTimeoutMs: number;
   readonly capabilities: Capabilities;
+  /** What the cluster offers. Default: none. */
+  readonly operations?: Operations["offered"];
   /** The system says that it has no leader. */
   readonly isLeaderless?: boolean;
   /** Only the boot will show whether the clocks can be moved, so no preset draws such faults. */
@@ -86,7 +88,7 @@ function checkFault(fault: Fault, limits: ScheduleLimits): readonly string[] {
   }
   if ("links" in fault) problems.push(...checkLinks(fault.links, limits));
   else problems.push(...("scope" in fault ? checkShape(fault, limits) : checkTarget(fault.target, limits)));
-  return [...problems, ...(definitionOf(fault, limits.kinds).problems?.(fault) ?? [])];
+  return [...problems, ...(definitionOf(fault, limits.kinds).problems?.(fault, limits) ?? [])];
 }
 
 function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly string[] {

@@ -22,6 +22,8 @@ export interface Nemesis {
   draw(seed: number, limits: ScheduleLimits): Schedule;
   /** The further floors of test strength that its faults cannot reach. Absent: it promises none. */
   readonly floorsBeyond?: FloorsBeyond;
+  /** The seed also draws a value for each of the system's `thresholds`. Default: false. */
+  readonly drawsThresholds?: boolean;
 }
 
 /** Draws the schedule of a run. Throws an Error that names each rule that it breaks. */

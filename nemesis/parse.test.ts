@@ -33,6 +33,7 @@ const good = [
   { kind: "roll-back", ...timed, target: { by: "minority", group: 0 }, forgets_ms: 500 },
   { kind: "latent-error", ...timed, target: { by: "random", count: 1 } },
   { kind: "wipe-disk", ...timed, target: { by: "follower", group: "random" } },
+  { kind: "operation", ...timed, target: { by: "leader", group: 0 }, name: "compact" },
   { kind: "member-add", ...timed, target: { by: "spare", group: 0 } },
   { kind: "member-remove", ...timed, target: { by: "leader", group: 0 } },
   { kind: "member-replace", ...timed, target: { by: "minority", group: "random" } },

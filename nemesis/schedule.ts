@@ -97,6 +97,7 @@ export function dealSchedule(deck: readonly Card[], input: ScheduleLimits, rando
         members,
         spares,
         kinds,
+        operations: input.operations,
         shortestMs: shortestFaultMs(input),
       })),
     )

@@ -78,6 +78,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     name: given.name,
     nodes,
     replication: given.replication,
+    thresholds: given.thresholds,
     load: {
       timeLimitMs: given.time_limit_ms,
       ratePerS: given.rate_per_s,

@@ -2,6 +2,7 @@
 // defaults, `--help`, docs/plans.md and the JSON Schema come from this table.
 import * as v from "valibot";
 import { defaultIsolation, isolationLevelNamed, isolationLevels, whyNoLevel } from "../checker/index.js";
+import { thresholdsPattern } from "../cluster/index.js";
 import { ranges, UsageError } from "../run/index.js";
 import { lieNames } from "../lies/index.js";
 import { backendNames } from "./names.js";
@@ -67,6 +68,11 @@ const table = {
     ),
     null,
     "a setting of the system, a variable of the compose file, or a setting of a program's network, as NAME=VALUE; repeat the option or use commas for several",
+  ),
+  thresholds: knob(
+    text(thresholdsPattern, "NAME=NUMBER, or several with commas between them"),
+    null,
+    "small limits that make rare code of the system run, as NAME=NUMBER with commas between them (docs/operations.md); the preset `deep` draws the others from the seed",
   ),
   workload: knob(text(name, "a workload's name"), "register", "what the clients do"),
   isolation: knob(

@@ -27,6 +27,7 @@ import { RunLoop } from "./run-loop.js";
 import type { RunFolder } from "./run.js";
 import { StatusWatch } from "./status-watch.js";
 import type { PreparedTest } from "./test.js";
+import { watchSnapshots } from "./thresholds/snapshots.js";
 import { watchPrefix } from "./watch-prefix.js";
 
 export interface ExecutionInput extends PreparedTest {
@@ -60,6 +61,7 @@ export class Execution {
   #run: WorkloadRun | null = null;
   #executor: Executor | null = null;
   #seenLive: Violation | null = null;
+  #countSnapshots: ReturnType<typeof watchSnapshots> | null = null;
 
   constructor(
     private readonly input: ExecutionInput,
@@ -130,6 +132,8 @@ export class Execution {
       samples: this.#watch.samples,
       workload: this.#run,
       decisions: this.#decisions,
+      /** Only a run with thresholds counts them. */
+      snapshots: await this.#countSnapshots?.(),
       /** Faults that must be confirmed. An executor that may skip faults must not skip them all. */
       faults: Math.max(this.#executor?.tally?.faults ?? planned, Math.min(1, planned)),
       /** Faults that found no target; `faults` does not count them. */
@@ -152,6 +156,8 @@ export class Execution {
     folder?.booted(report);
     const logs = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
     const leaderless = await this.#watch.start(input, signal, logs);
+    if (folder !== null && plan.thresholds !== undefined && system.snapshotLines !== undefined)
+      this.#countSnapshots = watchSnapshots(system.snapshotLines, folder.directory.path, this.cluster.nodes);
     const driver = this.#runtime.begin();
     // An id or a date would make two equal simulated runs differ.
     const { id, startedAt } = (this.#isVirtual ? null : folder) ?? {

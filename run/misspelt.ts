@@ -12,7 +12,8 @@ const fieldsOf = {
     "refusesWipedNodes", "durableRanges", "noticesTruncation", "survivesRollBack", "membership", "repeatsRequests",
     "reportsClock", "electsLeaders", "onlyLeaderServes", "owesRecovery", "checker", "refuses", "launch", "setUp",
     "servers", "clientsRoute", "status", "groupOfKey", "decisions", "connect",
-    "clientCommand", "clientsAt", "wrapDriver", "deterministic",
+    "clientCommand", "clientsAt", "wrapDriver", "deterministic", "operations", "thresholds", "snapshotLines",
+    "claimsDurability",
   ] satisfies (keyof System)[],
   workload: [
     "description", "checker", "functions", "reads", "bearsKeys", "readsOf", "ownOptions", "prefers", "ownFaults",

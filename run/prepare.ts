@@ -27,6 +27,7 @@ import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
 import type { Plan } from "./plan.js";
 import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
+import { thresholdsOf } from "./thresholds/draw.js";
 import { mostPlannedOperations } from "./within-room.js";
 
 /**
@@ -93,6 +94,7 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     ...(system.settings === undefined ? {} : { settings: system.settings }),
     ...(system.clientCommand === undefined ? {} : { client: system.clientCommand }),
     ...labels,
+    ...thresholdsOf({ ...test, nemesis }, seed),
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,
     ...numbers,
@@ -154,9 +156,10 @@ function numbersOf(test: Test) {
     name: Exclude<keyof typeof ranges & keyof NonNullable<typeof defaults>, "concurrency" | "rate_per_s">,
   ): number => defaults?.[name] ?? ranges[name].default;
   const nodes = nodeCountOf(test);
+  const replication = defaults === undefined ? usual("replication") : (defaults.replication ?? nodes);
   return {
     nodes,
-    replication: test.replication ?? (defaults === undefined ? usual("replication") : (defaults.replication ?? nodes)),
+    replication: test.replication ?? (nodes === 1 ? 1 : replication),
     seed: test.seed ?? randomInt(ranges.seed.maximum),
     time_limit_ms: load.timeLimitMs ?? usual("time_limit_ms"),
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? ranges.rate_per_s.default,
@@ -191,6 +194,7 @@ export async function scheduleLimits({
     operationTimeoutMs: plan.operation_timeout_ms,
     electionTimeoutMs: system.timing.electionTimeoutMs,
     capabilities: capabilitiesOf(cluster, system),
+    operations: cluster.operations?.offered ?? [],
     isLeaderless: system.electsLeaders === false,
     areClocksUntried: on.isVirtual !== true && system.reportsClock !== true,
   };

@@ -92,6 +92,7 @@ async function perform(input: RunInput): Promise<Run> {
   const folder = new RunFolder(input);
   const { directory } = folder;
   observer.note(`run ${folder.id} in ${directory.path}`);
+  if (plan.thresholds !== undefined) observer.note(`thresholds: ${plan.thresholds.replaceAll(",", ", ")}`);
   const loadSoFar = watchMachine();
   observer.progress(noProgress(plan, "boot"));
   const clusterOptions = {

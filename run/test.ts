@@ -1,7 +1,7 @@
 // A test is a value: a system, where it runs, what its clients do, and what goes wrong meanwhile.
 import * as v from "valibot";
 import { isolationLevels, type IsolationLevel } from "../checker/index.js";
-import type { Backend, System } from "../cluster/index.js";
+import { thresholdsPattern, type Backend, type System } from "../cluster/index.js";
 import type { Nemesis } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
@@ -23,9 +23,11 @@ export interface Test {
   readonly name?: string | undefined;
   /** Default: 6. */
   readonly nodes?: number | undefined;
-  /** Nodes in one replication group. Default: 3, or all nodes if the system has `defaults`. */
+  /** Nodes in one replication group. Default: 3, or all nodes if there is only one or the system has `defaults`. */
   readonly replication?: number | undefined;
   readonly load?: Load;
+  /** Values for the system's `thresholds`, as `NAME=NUMBER,…`. They replace those that the seed draws. */
+  readonly thresholds?: string | undefined;
   /** The level that transactions must satisfy. Only for a workload that has transactions. */
   readonly isolation?: IsolationLevel | undefined;
   /** Replaces floors of test strength. Below a floor, a run is unknown (docs/test-strength.md). */
@@ -122,6 +124,7 @@ const testSchema = fields({
       options: v.optional(v.looseObject({})),
     }),
   ),
+  thresholds: v.optional(v.pipe(v.string(), v.regex(thresholdsPattern, "expected NAME=NUMBER,NAME=NUMBER"))),
   isolation: v.optional(v.picklist(isolationLevels)),
   floors: v.optional(fields(v.entriesFromList(floorNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
   onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),

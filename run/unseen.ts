@@ -2,6 +2,7 @@
 import type { StatusSample, System } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import { blindSpots, type BlindSpot } from "../nemesis/index.js";
+import type { SnapshotCounts } from "./thresholds/snapshots.js";
 
 /** The blind spots that the statuses of a run show, or cannot rule out. */
 const spots = {
@@ -31,6 +32,11 @@ const spots = {
     isUnknown: true,
     sentence: "Snapshots and compaction are not known to have run: no status has a snapshotIndex.",
   },
+  noTransfer: {
+    topic: "catching up from a snapshot",
+    sentence:
+      "Nodes took snapshots, but no log shows that one was sent. So catching up from a snapshot was not tested.",
+  },
   untoldTransfer: {
     sentence: "Nodes took snapshots, but catching up from another node's snapshot is not known to have run.",
   },
@@ -46,9 +52,11 @@ export interface Evidence {
   readonly events: readonly HistoryEvent[];
   /** The statuses since the load began. */
   readonly samples: readonly Pick<StatusSample, "node" | "status">[];
+  /** What the logs show, if the run has counted that. */
+  readonly snapshots?: SnapshotCounts | undefined;
 }
 
-export function unseenIn({ system, kinds, events, samples }: Evidence): readonly BlindSpot[] {
+export function unseenIn({ system, kinds, events, samples, snapshots }: Evidence): readonly BlindSpot[] {
   const first = new Map<string, number>();
   const seen = { index: false, leader: false, snapshot: false };
   for (const { node, status } of samples)
@@ -61,11 +69,18 @@ export function unseenIn({ system, kinds, events, samples }: Evidence): readonly
       seen.snapshot = snapshotIndex > (first.get(key) ?? 0);
     }
   const hasElection = events.some((event) => event.type === "node" && event.what === "leader-change");
+  const byStatus = seen.snapshot ? spots.untoldTransfer : first.size > 0 ? spots.noSnapshot : spots.untoldSnapshots;
   return [
     ...blindSpots(kinds),
     ...(samples.length > 0 && !seen.index ? [spots.replicas] : []),
     ...(system.clientsRoute === true ? [spots.routing] : []),
     ...(hasElection || system.electsLeaders === false ? [] : [seen.leader ? spots.noElection : spots.untoldElections]),
-    seen.snapshot ? spots.untoldTransfer : first.size > 0 ? spots.noSnapshot : spots.untoldSnapshots,
+    ...(snapshots === undefined ? [byStatus] : unseenInLogs(snapshots)),
   ];
+}
+
+function unseenInLogs({ taken, sent }: SnapshotCounts): readonly BlindSpot[] {
+  if (taken === 0) return [spots.noSnapshot];
+  if (sent === null) return [spots.untoldTransfer];
+  return sent === 0 ? [spots.noTransfer] : [];
 }

@@ -7,19 +7,21 @@ import type { Executed } from "./execution.js";
 import { servingIn } from "./prepare.js";
 import { withClientCauses } from "./client-causes.js";
 import type { PreparedTest } from "./test.js";
+import { snapshotFigures } from "./thresholds/snapshots.js";
 import { unseenIn } from "./unseen.js";
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
   const { plan, system } = test;
+  const { samples, snapshots } = run;
   const events = history.others;
   const faults = effectiveFaults(events);
-  const unseen = unseenIn({ system, kinds: faults.map(({ kind }) => kind), events, samples: run.samples });
+  const unseen = unseenIn({ system, kinds: faults.map(({ kind }) => kind), events, samples, snapshots });
   const verdict = judge({
     mode: "run",
     events: history,
     checker: test.workload.checker,
-    others: [system.checker, run.checker],
+    others: [system.checker, run.checker, snapshots && snapshotFigures(snapshots)],
     isolation: plan.isolation,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },

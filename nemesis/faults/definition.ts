@@ -1,8 +1,9 @@
 // What defines a kind of fault. Its type, parser, JSON Schema, documentation, drawn schedules and
 // title in the report follow from this.
 import * as v from "valibot";
-import type { CapabilityName, CutMode, NodeName } from "../../cluster/index.js";
+import type { CapabilityName, CutMode, NodeName, Operations } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
+import type { ScheduleLimits } from "../check-schedule.js";
 import type { PlannedFault } from "../planning.js";
 import { resolveTarget } from "../targets.js";
 import type { ClusterView } from "../view.js";
@@ -79,8 +80,8 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   needsOf?(fault: F): readonly CapabilityName[];
   /** Kinds that cannot be in the same run, with the reason. */
   readonly excludes?: Readonly<Record<string, string>>;
-  /** Finds conflicts between fields that are each valid. */
-  problems?(fault: F): readonly string[];
+  /** Finds conflicts between fields that are each valid, or with the cluster. */
+  problems?(fault: F, limits: ScheduleLimits): readonly string[];
 
   /** Resolves the action and its targets in the cluster's current state. */
   plan(fault: F, view: ClusterView, random: Random): PlannedFault;
@@ -106,6 +107,7 @@ export interface Draw {
   readonly group: number;
   readonly members: readonly NodeName[];
   readonly random: Random;
+  readonly operations: Operations["offered"];
   /** These two draw one of the enabled modes and shapes. */
   readonly mode: () => CutMode;
   readonly shape: () => PartitionShape;

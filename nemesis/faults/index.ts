@@ -8,6 +8,7 @@ import { diskLimitFaults } from "./disk-limits.js";
 import { latencyFaults } from "./latency.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
+import { operationFaults } from "./operation.js";
 import { packetFaults } from "./packet-loss.js";
 import { partitionFaults } from "./partitions.js";
 import { powerCutFaults } from "./power-cut.js";
@@ -33,6 +34,7 @@ const definitions = [
   ...rollBackFaults,
   ...powerCutFaults,
   ...memberFaults,
+  ...operationFaults,
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;

@@ -5,7 +5,9 @@ import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
 import { memberArgs } from "./member.js";
+import { operations } from "./operations.js";
 import { statusReader } from "./status.js";
+import { snapshotLines, thresholdArgs, thresholdsOf } from "./thresholds.js";
 
 export async function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): Promise<System> {
   const clientOf = settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
@@ -41,16 +43,21 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     ],
     crashPatterns: [/^(?:panic|fatal error):/, /"level":"(?:panic|fatal)"/],
     electsLeaders: true,
+    claimsDurability: settings.fsync === "on",
+    operations,
+    thresholds: thresholdsOf(release.version),
+    snapshotLines,
     refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
-    launch: (context) => ({ program, args: argsOf(context, settings), environment: {}, files: [] }),
+    launch: (context) => ({ program, args: argsOf(context, release, settings), environment: {}, files: [] }),
     status: statusReader(settings),
     connect: async (address) => clientOf(address, settings),
   };
 }
 
-function argsOf(context: NodeContext, { fsync }: EtcdSettings): readonly string[] {
+function argsOf(context: NodeContext, { version }: Release, { fsync }: EtcdSettings): readonly string[] {
   return [
     ...memberArgs(context, { peer: "peer", clients: ["client", "admin"] }),
+    ...thresholdArgs(version, context),
     ...(fsync === "off" ? ["--unsafe-no-fsync"] : []),
   ];
 }

@@ -35,6 +35,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     documentedWeaknesses: weaknessesOf(settings),
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     electsLeaders: true,
+    claimsDurability: settings.sync_interval === "always",
     refuses(nodes, replication) {
       if (settings.sync_interval === "always" && version.localeCompare("2.10", "en", { numeric: true }) < 0)
         return `nats ${version} has no sync_interval; choose 2.10 or later with --system-version`;

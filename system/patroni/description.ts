@@ -55,7 +55,13 @@ export async function describePatroni(
     peerAddressing: "shared",
     ports: { client: 5432, peer: 5432, admin: 5432, api: 8008, etcdPeer: 2380, etcdClient: 2379 },
     stopSignal: "SIGTERM",
-    timing: { electionTimeoutMs: leaseS * 1_000, bootTimeoutMs, stopTimeoutMs: 60_000, statusEveryMs: 400 },
+    timing: {
+      electionTimeoutMs: leaseS * 1_000,
+      bootTimeoutMs,
+      stopTimeoutMs: 60_000,
+      statusEveryMs: 400,
+      leaseMs: leaseS * 1_000,
+    },
     defaults: {
       nodes: 3,
       workload: "list-append",
@@ -68,6 +74,7 @@ export async function describePatroni(
     documentedWeaknesses: [...allowedAnomalies[isolation], ...(standby === "asynchronous" ? [lostCommits(entry)] : [])],
     crashPatterns,
     electsLeaders: true,
+    claimsDurability: standby === "synchronous",
     onlyLeaderServes: true,
     refuses: (nodes, replication) =>
       nodes >= 3 && nodes === replication ? null : "Patroni's etcd needs one group of at least three nodes",

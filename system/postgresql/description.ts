@@ -38,6 +38,7 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
     documentedWeaknesses: [...allowedAnomalies[isolation], ...(synchronous_commit === "off" ? [lostCommits] : [])],
     crashPatterns,
     electsLeaders: false,
+    claimsDurability: synchronous_commit === "on",
     refuses: (nodes) => (nodes === 1 ? null : "this is a single server; --system patroni has standbys"),
     launch: (context) => launch(release.path ?? entry.server.file, settings, context),
     async setUp(clients, signal) {

@@ -42,6 +42,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
     },
     crashPatterns: [/^BOOT FAILED/],
     electsLeaders: true,
+    claimsDurability: true,
     refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
     launch: (context) => launch(program, context),
     async setUp(clients, signal) {

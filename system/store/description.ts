@@ -38,6 +38,7 @@ export async function storeSystem(
   settings = "",
 ): Promise<System & Required<Pick<System, "deterministic">>> {
   const { spares } = parseSettings(settings);
+  const lease = leaseOf(settings);
   const client = await loadClient(build);
   // A simulation adds the settings of its plan.
   const all = (more = ""): string => withBug(`${settings},${more}`, null);
@@ -51,7 +52,12 @@ export async function storeSystem(
     ports: { client: 7000, peer: 7001, admin: 7002 },
     stopSignal: "SIGTERM",
     // A deposed leader learns its state from any peer, within one election time-out.
-    timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs: electionTimeoutMs },
+    timing: {
+      electionTimeoutMs,
+      bootTimeoutMs: 15_000,
+      loadAfterReturnMs: electionTimeoutMs,
+      ...(lease === null ? {} : { leaseMs: lease.waitMs }),
+    },
     crashPatterns: [/^FATAL /],
     filesToCollect: ["node.json"],
     wipedNodeMayRejoin: false,
@@ -61,6 +67,7 @@ export async function storeSystem(
     durableRanges,
     noticesTruncation: true,
     electsLeaders: true,
+    claimsDurability: true,
     repeatsRequests: true,
     reportsClock: true,
     membership: {

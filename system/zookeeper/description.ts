@@ -45,6 +45,10 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     crashPatterns: [/java\.lang\.(?:OutOfMemory|NoClassDefFound)Error/],
     filesToCollect: ["zoo.cfg"],
     electsLeaders: true,
+    claimsDurability: settings.forceSync === "yes",
+    // A follower gets a snapshot if it missed more than `commitLogCount` writes. ZooKeeper takes no less than 500.
+    thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000] },
+    snapshotLines: { taken: /Snapshot taken in /, received: /Getting a snapshot from leader/ },
     cannotTake: {},
     refuses: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
     launch: (context) => launch(entry, release, settings, context),

@@ -82,6 +82,7 @@ function configurationOf(context: NodeContext, election: Address, { forceSync }:
     `maxSessionTimeout=${sessionTimeoutMs}`,
     `dataDir=${dataDirectory}`,
     `forceSync=${forceSync}`,
+    ...Object.entries(context.thresholds).map(([name, value]) => `${name}=${value}`),
     // In KiB. By default, each start reserves a log of 64 MiB.
     "preAllocSize=1024",
     `tickTime=${tickMs}`,

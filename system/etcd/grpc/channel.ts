@@ -30,6 +30,7 @@ interface Call {
   /** Bytes that the stream has sent, minus those that the server has allowed beyond its first window. */
   used: number;
   answer: Buffer | null;
+  readonly onStream: ((bytes: number) => void) | undefined;
   resolve(answer: Message): void;
   reject(error: Error): void;
 }
@@ -88,8 +89,9 @@ export class Channel {
   /**
    * Sends a request. `method` is a path such as `/etcdserverpb.KV/Put`.
    * Rejects with the server's status, such as `UNAVAILABLE: etcdserver: no leader`, or when the connection ends.
+   * For a method that streams, `onStream` gets the size of each piece, and the answer is empty.
    */
-  call(method: string, request: Fields): Promise<Message> {
+  call(method: string, request: Fields, onStream?: Call["onStream"]): Promise<Message> {
     if (!this.isOpen) return Promise.reject(new Error("Connection dropped"));
     const bytes = encode(request);
     const unsent = Buffer.allocUnsafe(5 + bytes.length);
@@ -97,7 +99,7 @@ export class Channel {
     unsent.writeUInt32BE(bytes.length, unsent.writeUInt8(0));
     unsent.set(bytes, 5);
     return new Promise((resolve, reject) => {
-      const call: Call = { stream: this.#nextStream, unsent, used: 0, answer: null, resolve, reject };
+      const call: Call = { stream: this.#nextStream, unsent, used: 0, answer: null, onStream, resolve, reject };
       this.#nextStream += 2;
       this.#calls.set(call.stream, call);
       if (this.gathersCalls && this.#out.length === 0) setImmediate(() => this.#flush());
@@ -224,7 +226,9 @@ export class Channel {
       this.#received = 0;
     }
     if (call === undefined) return;
-    call.answer = Buffer.concat([call.answer ?? nothing, contentOf(flags & flag.padded, payload)]);
+    const content = contentOf(flags & flag.padded, payload);
+    call.onStream?.(content.length);
+    call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? nothing, content]) : emptyMessage;
     if (call.answer.length > mostAnswerBytes) throw new Error(`an answer has more than ${mostAnswerBytes} bytes`);
     if ((flags & flag.endStream) !== 0) this.#end(call, new Error("the answer has no status"));
   }
@@ -272,6 +276,7 @@ export class Channel {
 }
 
 const nothing = Buffer.alloc(0);
+const emptyMessage = Buffer.alloc(5);
 
 /** A frame's payload without padding and priority. */
 function contentOf(flags: number, payload: Buffer): Buffer {

@@ -1,14 +1,16 @@
 // As much of Protocol Buffers as etcd's messages need: varints and fields with a length.
 // Source: https://protobuf.dev/programming-guides/encoding/
 
-/** The fields of a message to send. A list is a nested message. */
-export type Fields = readonly (readonly [number: number, value: number | string | Fields])[];
+/** The fields of a message to send. A list is a nested message. An `id` comes from `Message.id`. */
+export type Fields = readonly (readonly [number: number, value: number | string | Fields | { readonly id: string }])[];
 
 export function encode(fields: Fields): number[] {
   const bytes: number[] = [];
   for (const [number, value] of fields) {
-    pushVarint(bytes, 8 * number + (typeof value === "number" ? 0 : 2));
+    const isId = typeof value === "object" && "id" in value;
+    pushVarint(bytes, 8 * number + (typeof value === "number" || isId ? 0 : 2));
     if (typeof value === "number") pushVarint(bytes, value);
+    else if (isId) bytes.push(...Buffer.from(value.id || "00", "hex"));
     else {
       const content = typeof value === "string" ? Buffer.from(value) : encode(value);
       pushVarint(bytes, content.length);

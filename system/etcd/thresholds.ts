@@ -1,0 +1,22 @@
+// The limits that make etcd take snapshots, commit and compact often.
+import type { NodeContext, System } from "../../cluster/index.js";
+
+/** Before 3.6, a leader keeps 5,000 entries behind its snapshot, and the flag of compactions is experimental. */
+const isOld = (version: string): boolean => /^3\.[45]\./.test(version);
+
+export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> => ({
+  "snapshot-count": [50, 200, 1_000],
+  ...(isOld(version) ? {} : { "snapshot-catchup-entries": [10, 50, 200] }),
+  // A database that commits after each write would hide a write that the log has lost.
+  "backend-batch-limit": [50, 1_000],
+  "backend-batch-interval-ms": [25, 50, 100],
+  "compaction-batch-limit": [50, 200],
+});
+
+export const thresholdArgs = (version: string, { thresholds }: NodeContext): readonly string[] =>
+  Object.entries(thresholds).map(([name, value]) => {
+    if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;
+    return `--${name === "compaction-batch-limit" && isOld(version) ? "experimental-" : ""}${name}=${value}`;
+  });
+
+export const snapshotLines = { taken: /"msg":"saved snapshot(?: to disk)?"/, received: /"msg":"applied snapshot"/ };
