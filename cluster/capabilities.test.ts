@@ -10,7 +10,14 @@ const ableOn = (cluster: Cluster, system = tinySystem()) =>
 
 test("a cluster with only processes refuses the faults of all other parts, and names the part", () => {
   const system = { ...tinySystem(), repeatsRequests: false };
-  expect(ableOn(clusterWith(), system)).toEqual(["kill", "terminate", "pause", "client-death"]);
+  expect(ableOn(clusterWith(), system)).toEqual([
+    "kill",
+    "terminate",
+    "pause",
+    "client-death",
+    "lose-answers",
+    "replace-leader",
+  ]);
   expect(() => demand(clusterWith(), system, "kill", "cut-drop")).toThrow('cut-drop: it has no part "links"');
   expect(() => partOf(clusterWith(), "clocks")).toThrow('the cluster has no part "clocks"');
 });

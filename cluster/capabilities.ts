@@ -36,7 +36,10 @@ const partFor = {
   "packet-loss": "packets",
   /** The run strikes its own clients. */
   "client-death": null,
+  "lose-answers": null,
   "repeat-requests": null,
+  /** The other nodes replace a leader that is cut off. */
+  "replace-leader": null,
   "change-members": "members",
   "spare-nodes": "members",
 } as const satisfies Record<string, keyof Cluster | null>;
@@ -54,8 +57,18 @@ export const isStruck = (key: unknown): boolean => Object.values(partFor).some((
 
 export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
 
+/** The relay that drops answers works only for a client that dials the address that it is given. */
+function whyNoRelay(system: System): string | null {
+  if (system.clientsAt !== undefined)
+    return "a client command dials the nodes by itself, so no relay can drop its answers; for one in a container of a compose file, use client-partition";
+  return system.clientsRoute === true
+    ? `the clients of ${system.name} choose their nodes, so no relay can drop their answers`
+    : null;
+}
+
 /** What no cluster may do to the system. */
-export function refusalsOfSystem({ name, survivesRollBack, repeatsRequests, membership }: System): Refusals {
+export function refusalsOfSystem(system: System): Refusals {
+  const { name, survivesRollBack, repeatsRequests, membership } = system;
   const unless = (isSaid: boolean | undefined, what: string) =>
     isSaid === true ? null : `${name} does not say that ${what}`;
   const fixed = unless(membership !== undefined, "it can change its members (membership)");
@@ -66,6 +79,8 @@ export function refusalsOfSystem({ name, survivesRollBack, repeatsRequests, memb
       survivesRollBack,
       "it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice",
     ),
+    "replace-leader": system.electsLeaders === false ? `${name} has no leader` : null,
+    "lose-answers": whyNoRelay(system),
     "repeat-requests": unless(repeatsRequests, "its clients can send a request again, byte for byte"),
     "change-members": fixed,
     "spare-nodes": fixed ?? (membership?.spares === 0 ? noSpare : null),

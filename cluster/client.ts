@@ -35,6 +35,8 @@ export interface ClientHooks {
   returned(): void;
   /** Reports a sent copy of a request or an extra answer, even after the invocation has ended. */
   repeated?(what: "sent" | "answered"): void;
+  /** Only the relay of the fault `lost-answers` calls this. */
+  answerLost?(): void;
 }
 
 /**

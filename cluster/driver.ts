@@ -8,6 +8,8 @@ export interface InvocationEvents {
   returned(): void;
   /** A copy of a request went out, or a request was answered a further time; also after `done`. */
   repeated?(what: "sent" | "answered"): void;
+  /** A fault has dropped an answer of this operation, and ended its connection. */
+  answerLost?(): void;
   done(reply: ClientReply): void;
 }
 
@@ -20,6 +22,8 @@ export interface Invocation extends ClientRequest {
   readonly phase?: Phase;
   /** Set by a fault that repeats requests. */
   readonly repeat?: RequestRepeat | null;
+  /** Set by a fault that drops answers. The thread gets a new client whenever this changes. */
+  readonly losesAnswers?: boolean;
 }
 
 export interface Driver {

@@ -5,6 +5,10 @@ import type { NodeName, RequestRepeat } from "../cluster/index.js";
 export interface ClientCounts {
   /** Operations with a recorded call. */
   readonly called: number;
+  /** Those of them that only read. */
+  readonly readsCalled: number;
+  /** Answers that were dropped, with their connection, while their operation waited. */
+  readonly answersLost: number;
   /** Operations with an unknown outcome because their client died during the request. */
   readonly lost: number;
   /** Dead clients whose successors have not had an answer yet. */
@@ -15,14 +19,20 @@ export interface ClientCounts {
   readonly answeredAgain: number;
 }
 
-export type ClientTrouble = { readonly how: "die" } | { readonly how: "repeat"; readonly repeat: RequestRepeat };
+export type ClientTrouble =
+  | { readonly how: "die" }
+  | { readonly how: "lose-answers" }
+  | { readonly how: "repeat"; readonly repeat: RequestRepeat };
 
 export interface ClientControl {
   /**
    * Disturbs the clients of these nodes; `null` ends this.
    * - `die`: each client dies once, just after it sent a request, and is replaced at once.
+   * - `lose-answers`: each client loses a few answers, each with its connection.
    * - `repeat`: each request is sent more than once.
    */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void;
   counts(node: NodeName): ClientCounts;
+  /** The writes that the clients of these nodes have got acknowledged since the run began. */
+  writesThrough(nodes: readonly NodeName[]): number;
 }

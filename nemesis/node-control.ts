@@ -108,12 +108,27 @@ export class NodeControl {
   }
 
   /** Waits for a process state after a signal. Returns false on timeout. */
-  async until(node: NodeName, state: "exited" | "paused", patienceMs = 0): Promise<boolean> {
-    const giveUpMs = this.#options.nowMs() + Math.max(callTimeoutMs / 2, patienceMs);
+  until(node: NodeName, state: "exited" | "paused", patienceMs = 0): Promise<boolean> {
+    const hasState = async (): Promise<boolean> => (await this.cluster.processes.observe(node)).state === state;
+    return this.untilSeen(hasState, Math.max(callTimeoutMs / 2, patienceMs));
+  }
+
+  /** Waits as long as a slow election takes. `isElected` may ask for statuses. Returns false on timeout. */
+  untilElected(isElected: () => Promise<boolean>): Promise<boolean> {
+    return this.untilSeen(isElected, this.#options.resolveMs + callTimeoutMs / 2, statusPollMs);
+  }
+
+  /** Asks at least once, and for at most `limitMs`. Returns false on timeout. */
+  async untilSeen(
+    isSeen: () => boolean | Promise<boolean>,
+    limitMs: number,
+    everyMs = this.#options.pollMs,
+  ): Promise<boolean> {
+    const giveUpMs = this.#options.nowMs() + limitMs;
     for (;;) {
-      if ((await this.cluster.processes.observe(node)).state === state) return true;
+      if (await isSeen()) return true;
       if (this.#options.nowMs() >= giveUpMs) return false;
-      await this.wait(this.#options.pollMs);
+      await this.wait(everyMs);
     }
   }
 

@@ -21,6 +21,8 @@ const good = [
   { kind: "limit-data", ...timed, target: { by: "all" }, limit_bytes: 400 },
   { kind: "reset", ...timed, target: { by: "all" }, after_ms: 0 },
   { kind: "slow-close", ...timed, target: { by: "leader", group: 0 }, delay_ms: 1_000 },
+  { kind: "late-answers", ...timed, target: { by: "leader", group: 0 } },
+  { kind: "lost-answers", ...timed, target: { by: "all" } },
   { kind: "client-death", ...timed, target: { by: "leader", group: 0 } },
   { kind: "duplicate-requests", ...timed, target: { by: "all" }, copies: 2, every_ms: 10 },
   { kind: "retry-storm", ...timed, target: { by: "all" }, every_ms: 2 },

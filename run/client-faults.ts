@@ -1,15 +1,30 @@
 // The state of client faults, which the run loop applies. It uses no sockets or timers.
-import type { NodeName, RequestRepeat } from "../cluster/index.js";
+import type { ClientReply, ClientRequest, NodeName, RequestRepeat } from "../cluster/index.js";
+import { fieldOf, transactionFunction } from "../history/index.js";
 import type { ClientControl, ClientCounts, ClientTrouble } from "../nemesis/index.js";
 
 /** Virtual time from a request to its client's death: shorter than most answers take. */
 export const deathAfterNs = 1e6;
 
+/** Each lost answer may leave an unknown outcome, and many of those make a history hard to judge. */
+const mostLossesOfThread = 3;
+
+/** A guess from the request, good enough to time a fault. No verdict depends on it. */
+export function onlyReads({ function: name, input }: ClientRequest): boolean {
+  if (name !== transactionFunction || !Array.isArray(input)) return input === null;
+  return input.every((step) => Array.isArray(step) && step[0] === "r");
+}
+
 interface NodeClients {
   trouble: ClientTrouble | null;
   /** Threads whose client has died since the trouble began: none dies twice. */
   readonly died: Set<number>;
+  /** The answers that each thread has lost since the trouble began. */
+  readonly losses: Map<number, number>;
   called: number;
+  readsCalled: number;
+  writes: number;
+  answersLost: number;
   lost: number;
   copies: number;
   answeredAgain: number;
@@ -38,6 +53,7 @@ export class ClientFaults implements ClientControl {
       const clients = this.#clients(node);
       clients.trouble = trouble;
       clients.died.clear();
+      clients.losses.clear();
       if (trouble?.how !== "die") continue;
       for (const [thread, asked] of this.#underWay) if (asked === node) this.kill(thread);
     }
@@ -48,11 +64,36 @@ export class ClientFaults implements ClientControl {
     const sum = (of: (clients: NodeClients) => number): number => all.reduce((total, one) => total + of(one), 0);
     return {
       called: sum(({ called }) => called),
+      readsCalled: sum(({ readsCalled }) => readsCalled),
+      answersLost: sum(({ answersLost }) => answersLost),
       lost: sum(({ lost }) => lost),
       copies: sum(({ copies }) => copies),
       answeredAgain: sum(({ answeredAgain }) => answeredAgain),
       unanswered: sum(({ unanswered }) => unanswered.size),
     };
+  }
+
+  writesThrough(nodes: readonly NodeName[]): number {
+    const servers = new Set(nodes.flatMap((node) => this.serversOf(node)));
+    return [...servers].reduce((sum, server) => sum + this.#clients(server).writes, 0);
+  }
+
+  /** Counts an acknowledged write. A comparison that did not match has written nothing. */
+  answered(node: NodeName, request: ClientRequest, { outcome, output }: Pick<ClientReply, "outcome" | "output">): void {
+    if (outcome !== "ok" || onlyReads(request)) return;
+    if (request.function !== "cas" || (fieldOf(output, "status") ?? "ok") === "ok") this.#clients(node).writes += 1;
+  }
+
+  /** Whether the thread needs a client that loses answers now. */
+  losesAnswers(thread: number, node: NodeName): boolean {
+    const { trouble, losses } = this.#clients(node);
+    return trouble?.how === "lose-answers" && (losses.get(thread) ?? 0) < mostLossesOfThread;
+  }
+
+  answerLost(thread: number, node: NodeName): void {
+    const clients = this.#clients(node);
+    clients.answersLost += 1;
+    clients.losses.set(thread, (clients.losses.get(thread) ?? 0) + 1);
   }
 
   /** How a request to this node must be repeated now, if at all. */
@@ -61,9 +102,10 @@ export class ClientFaults implements ClientControl {
     return trouble?.how === "repeat" ? trouble.repeat : null;
   }
 
-  called(thread: number, node: NodeName): void {
+  called(thread: number, node: NodeName, isRead = false): void {
     const clients = this.#clients(node);
     clients.called += 1;
+    if (isRead) clients.readsCalled += 1;
     this.#underWay.set(thread, node);
     if (clients.trouble?.how === "die" && !clients.died.has(thread)) this.kill(thread);
   }
@@ -101,7 +143,11 @@ export class ClientFaults implements ClientControl {
     const fresh: NodeClients = {
       trouble: null,
       died: new Set(),
+      losses: new Map(),
       called: 0,
+      readsCalled: 0,
+      writes: 0,
+      answersLost: 0,
       lost: 0,
       copies: 0,
       answeredAgain: 0,

@@ -2,7 +2,7 @@
 import { neverCalled, SystemFailed, type Driver, type NodeName } from "../cluster/index.js";
 import { countWhile, type Recorder, type Ticket } from "../history/index.js";
 import type { Generator, PlannedOperation } from "../workloads/index.js";
-import { ClientFaults, deathAfterNs } from "./client-faults.js";
+import { ClientFaults, deathAfterNs, onlyReads } from "./client-faults.js";
 
 export interface RunLoopOptions {
   readonly driver: Driver;
@@ -206,6 +206,7 @@ class Drive {
         timeoutMs: operationTimeoutMs,
         phase: operation.phase,
         repeat: clients.repeatFor(node),
+        losesAnswers: clients.losesAnswers(thread.thread, node),
       },
       {
         called: () => {
@@ -217,9 +218,10 @@ class Drive {
             throw error;
           }
           thread.isUnderWay = true;
-          clients.called(thread.thread, node);
+          clients.called(thread.thread, node, onlyReads(operation));
         },
         repeated: (what) => clients.repeated(node, what),
+        answerLost: () => clients.answerLost(thread.thread, node),
         returned: () => {
           call.ticket ??= recorder.ticket();
           thread.isUnderWay = false;
@@ -247,6 +249,7 @@ class Drive {
           } catch (error) {
             this.#fail(error);
           }
+          clients.answered(node, operation, reply);
           this.#completed(thread, operation, reply);
         },
       },

@@ -68,6 +68,23 @@ export const clientFaults = [
       draw: ({ target, between }) => ({ target: target(oneNode), every_ms: between(2, 1) }),
     },
   ),
+  defineKind(
+    "lost-answers",
+    {},
+    {
+      description:
+        "The target gets a request and answers. Minos drops the answer and ends the connection, up to three times for each client. A client that retries gets through. For this the target's clients connect anew, through a relay that exists only during the fault.",
+      confirmedOn: "each target sent bytes after a request, and the operation still waited when its connection ended",
+      confirmedOff: "for a while operations were called, and no answer was dropped",
+      layer: "clients",
+      needs: ["lose-answers"],
+      needsOfSystem: "`connect`, with clients that stay at their node",
+      onlyByName: true,
+      plan: strikeNodes((nodes) => troubleClients(nodes, { how: "lose-answers" })),
+      // In some systems only the leader takes connections.
+      draw: ({ target }) => ({ target: target(["leader"]) }),
+    },
+  ),
 ] as const;
 
 const troubleClients = (nodes: readonly NodeName[], trouble: ClientTrouble): Action => ({
@@ -82,23 +99,29 @@ const troubleClients = (nodes: readonly NodeName[], trouble: ClientTrouble): Act
 const growth = (node: NodeName, name: keyof ClientCounts, before: Sample, sample: Sample): number =>
   (sample.clients?.get(node)?.[name] ?? 0) - (before.clients?.get(node)?.[name] ?? 0);
 
-/** A client of each node died during a request; or copies were sent, and one was answered again. */
+/** A client of each node died during a request or lost an answer; or copies were sent, and one was answered again. */
 const watchClientTrouble = (trouble: ClientTrouble, nodes: readonly NodeName[], before: Sample): Watcher =>
   watchNodes(nodes, { clients: nodes }, (node, sample) => {
     const lost = growth(node, "lost", before, sample);
     if (trouble.how === "die") return { confirmed: lost > 0, evidence: { operations_lost: lost } };
+    const dropped = growth(node, "answersLost", before, sample);
+    if (trouble.how === "lose-answers") return { confirmed: dropped > 0, evidence: { answers_lost: dropped } };
     const copies = growth(node, "copies", before, sample);
     const again = growth(node, "answeredAgain", before, sample);
     return { confirmed: copies > 0 && again > 0, evidence: { copies_sent: copies, answered_again: again } };
   });
 
-/** Each new client got an answer; or for a while operations were called without copies. */
+/** Each new client got an answer; or for a while operations were called without copies or losses. */
 function watchClientsWell(
   trouble: ClientTrouble,
   nodes: readonly NodeName[],
   beforeHeal: Sample,
   observationMs: number,
 ): Watcher {
+  const [counter, without] =
+    trouble.how === "lose-answers"
+      ? (["answersLost", "without_a_loss_for_ms"] as const)
+      : (["copies", "without_a_copy_for_ms"] as const);
   let since = beforeHeal;
   return {
     looks: () => ({ clients: nodes }),
@@ -108,13 +131,13 @@ function watchClientsWell(
         const evidence = { clients_not_answered_since: Object.fromEntries(unanswered) };
         return { confirmed: unanswered.every(([, clients]) => clients === 0), evidence };
       }
-      // A copy may have been on its way to the socket when the fault was healed.
-      if (nodes.some((node) => growth(node, "copies", since, sample) > 0)) since = sample;
+      // A copy or a loss may have been under way when the fault was healed.
+      if (nodes.some((node) => growth(node, counter, since, sample) > 0)) since = sample;
       const called = nodes.map((node) => [node, growth(node, "called", since, sample)] as const);
       const forMs = sample.startedMs - since.endedMs;
       return {
         confirmed: forMs >= observationMs && called.every(([, operations]) => operations > 0),
-        evidence: { without_a_copy_for_ms: Math.max(0, Math.round(forMs)), called: Object.fromEntries(called) },
+        evidence: { [without]: Math.max(0, Math.round(forMs)), called: Object.fromEntries(called) },
       };
     },
   };

@@ -5,6 +5,7 @@ import { clockFaults } from "./clocks.js";
 import type { AimedFault, FaultDefinition } from "./definition.js";
 import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
+import { lateAnswerFaults } from "./late-answers.js";
 import { latencyFaults } from "./latency.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
@@ -25,6 +26,7 @@ const definitions = [
   ...narrowLinkFaults,
   ...shortConnectionFaults,
   ...slowCloseFaults,
+  ...lateAnswerFaults,
   ...clockFaults,
   ...clientFaults,
   ...packetFaults,

@@ -19,10 +19,12 @@ const mostAnswersInRow = 256;
 
 /** Creates a driver with one client per thread. Clients connect on demand. */
 export function createRealDriver(
-  connect: (node: NodeName, thread: number) => Promise<Client>,
+  connect: (node: NodeName, thread: number, losesAnswers: boolean) => Promise<Client>,
   now: () => TimeNs,
 ): RealDriver {
   const clients = new Map<number, Promise<Client>>();
+  /** The threads whose clients lose answers. */
+  const losing = new Set<number>();
   const timers = new Set<NodeJS.Timeout>();
   /** The last operation of each thread. */
   const invocations = new Map<number, OpenInvocation>();
@@ -33,7 +35,7 @@ export function createRealDriver(
   function clientOf(thread: number, node: NodeName): Promise<Client> {
     const existing = clients.get(thread);
     if (existing !== undefined) return existing;
-    const made = connect(node, thread);
+    const made = connect(node, thread, losing.has(thread));
     clients.set(thread, made);
     // If connecting fails, the next operation tries again.
     made.catch(() => clients.get(thread) === made && clients.delete(thread));
@@ -41,10 +43,23 @@ export function createRealDriver(
   }
 
   function invoke(invocation: Invocation, events: InvocationEvents): void {
-    const { thread, node, function: name, key, input, timeoutMs, repeat = null } = invocation;
+    const { thread, node, function: name, key, input, timeoutMs, repeat = null, losesAnswers = false } = invocation;
+    if (losesAnswers !== losing.has(thread)) {
+      retire(thread);
+      if (losesAnswers) losing.add(thread);
+      else losing.delete(thread);
+    }
     const open = new OpenInvocation(events, (reply) => end(events, reply));
     invocations.set(thread, open);
     void open.start(() => clientOf(thread, node), { function: name, key, input, timeoutMs, repeat });
+  }
+
+  function retire(thread: number): void {
+    const client = clients.get(thread);
+    clients.delete(thread);
+    void client?.then((made) => made.close()).catch(() => undefined);
+    invocations.get(thread)?.clientClosed();
+    invocations.delete(thread);
   }
 
   function end(events: InvocationEvents, reply: ClientReply): void {
@@ -75,17 +90,11 @@ export function createRealDriver(
     // Microtasks run before any answer can arrive.
     soon: (callback) => queueMicrotask(callback),
     invoke,
-    retire(thread) {
-      const client = clients.get(thread);
-      clients.delete(thread);
-      void client?.then((made) => made.close()).catch(() => undefined);
-      invocations.get(thread)?.clientClosed();
-      invocations.delete(thread);
-    },
+    retire,
     close() {
       for (const timer of timers) clearTimeout(timer);
       timers.clear();
-      for (const thread of clients.keys()) this.retire(thread);
+      for (const thread of clients.keys()) retire(thread);
     },
   };
 }

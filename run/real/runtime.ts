@@ -6,6 +6,7 @@ import { systemClock } from "../../history/index.js";
 import { delayWithTimer } from "../../nemesis/index.js";
 import type { Recording } from "../recording.js";
 import { writeJson } from "../stored-runs/store.js";
+import { losingClient } from "./losing-client.js";
 import { recordWaits } from "./node-waits.js";
 import { createRealDriver } from "./real-driver.js";
 import { recordLag } from "./runner-lag.js";
@@ -30,7 +31,10 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   let lag: ReturnType<typeof recordLag> | null = null;
   const { signal: never } = new AbortController();
   const driver = createRealDriver(
-    async (node, thread) => messages?.clientOf(node, thread) ?? connectTo(cluster, system, node, never),
+    async (node, thread, losesAnswers) =>
+      losesAnswers
+        ? losingClient(cluster.clientAddress(node), (relay) => system.connect(relay, never))
+        : (messages?.clientOf(node, thread) ?? connectTo(cluster, system, node, never)),
     () => clock(),
   );
   return {

@@ -1,0 +1,120 @@
+// Answers that reach a leader after the others have replaced it. They were true when they left, so the
+// leader must know which question each one answers. Each step waits for what it sees, not for a clock.
+import { linkName, partOf, type Cluster, type GroupLayout, type NodeName } from "../../cluster/index.js";
+import type { Action } from "../actions.js";
+import type { NodeControl } from "../node-control.js";
+import { statusesOf } from "../observe.js";
+import { linksAround, linksFrom, planLinkFault } from "../planning.js";
+import { agreedLeader } from "../view.js";
+import { watchFlowing } from "../watcher.js";
+import { defineKind } from "./definition.js";
+
+/** The longest wait for a read at the leader. A workload may have none, and a leader may close its port. */
+const readMs = 500;
+/** A request reaches the leader, and the leader's question its followers, within this time. */
+const travelMs = 25;
+/** Clients may still hang in calls from before the election. */
+const writeMs = 10_000;
+
+export const lateAnswerFaults = [
+  defineKind(
+    "late-answers",
+    {},
+    {
+      description:
+        "Holds all that is on its way to the target, which must lead. The target's own messages leave until it has got a read, and are then held too. The others elect a new leader and write. After `for_ms` the old leader gets a further read, and then the held answers.",
+      confirmedOn:
+        "bytes for the old leader were held and none arrived, a majority named another leader, and then a write was acknowledged",
+      confirmedOff: "each link delivers bytes again",
+      begins: (_, [link = ""]) => `the answers to the leader ${link.split(">")[0]} are held back`,
+      ends: () => "The old leader gets the held answers",
+      layer: "links",
+      needs: ["cut-stall", "replace-leader"],
+      needsOfSystem: "`leader` in its status",
+      onlyByName: true,
+      unseatsLeader: () => true,
+      problems: ({ target }) => (target.by === "leader" ? [] : ['it needs the target { by: "leader" }']),
+      plan: (_, [leader], view) => {
+        const group = view.groups.find((one) => view.leaders.get(one.group) === leader);
+        if (leader === undefined || group === undefined || group.members.length < 3)
+          return { type: "void", reason: "only a group of three or more can replace its leader", transient: false };
+        return planLinkFault(linksAround(leader, group.members), view, holdAnswers(leader, group));
+      },
+      draw: ({ target }) => ({ target: target(["leader"]) }),
+    },
+  ),
+] as const;
+
+function holdAnswers(leader: NodeName, group: GroupLayout): Action {
+  const questions = linksFrom(leader, group.members);
+  const answers = questions.map(({ from, to }) => ({ from: to, to: from }));
+  const others = questions.map(({ to }) => to);
+  const seen = { held_bytes: 0, delivered_bytes: 0, new_leader: null as NodeName | null, writes_since: 0 };
+
+  async function countAnswers(cluster: Cluster): Promise<{ offered: number; delivered: number }> {
+    const names = answers.map(linkName);
+    const links = (await partOf(cluster, "links").observe()).filter(({ link }) => names.includes(linkName(link)));
+    return {
+      offered: links.reduce((sum, one) => sum + one.offeredBytes, 0),
+      delivered: links.reduce((sum, one) => sum + one.deliveredBytes, 0),
+    };
+  }
+
+  async function untilRead(control: NodeControl): Promise<void> {
+    const reads = (): number => control.clients().counts(leader).readsCalled;
+    const before = reads();
+    await control.untilSeen(() => reads() > before, readMs);
+    await control.wait(travelMs);
+  }
+
+  async function untilReplaced(cluster: Cluster, control: NodeControl): Promise<void> {
+    // The old leader's status may hang while it is cut off.
+    const rest: Pick<Cluster, "nodes" | "status"> = { nodes: others, status: (...words) => cluster.status(...words) };
+    const isElected = await control.untilElected(async () => {
+      const named = agreedLeader(await statusesOf(rest), group);
+      seen.new_leader = named === leader ? null : named;
+      return seen.new_leader !== null;
+    });
+    if (!isElected) return;
+    const writes = (): number => control.clients().writesThrough(others);
+    const before = writes();
+    await control.untilSeen(() => (seen.writes_since = writes() - before) > 0, writeMs);
+  }
+
+  return {
+    hasSteps: true,
+    callMustSucceed: true,
+    async begin(cluster, control) {
+      const before = await countAnswers(cluster);
+      await partOf(cluster, "links").cut(answers, "stall");
+      await untilRead(control);
+      // Followers that still hear their leader elect no other.
+      await partOf(cluster, "links").cut(questions, "stall");
+      const cutOff = await countAnswers(cluster);
+      await untilReplaced(cluster, control);
+      const { offered, delivered } = await countAnswers(cluster);
+      seen.held_bytes = offered - before.offered - (delivered - before.delivered);
+      seen.delivered_bytes = delivered - cutOff.delivered;
+    },
+    async end(cluster, control) {
+      try {
+        await untilRead(control);
+        // The answers go first, because each new question would tell the leader that it was replaced.
+        await partOf(cluster, "links").heal(answers);
+        await control.wait(travelMs);
+      } finally {
+        await partOf(cluster, "links").heal([...answers, ...questions]);
+      }
+    },
+    isSeenOnUnusedLinks: (healed) => !healed,
+    watchOn: () => ({
+      looks: () => ({}),
+      see: () => ({
+        confirmed: seen.held_bytes > 0 && seen.delivered_bytes === 0 && seen.writes_since > 0,
+        isFinal: true,
+        evidence: { ...seen },
+      }),
+    }),
+    watchOff: (_, beforeHeal) => watchFlowing([...answers, ...questions], beforeHeal),
+  };
+}
