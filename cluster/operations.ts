@@ -44,6 +44,9 @@ export interface OperationSite {
   readonly untilLeads: (candidates: readonly NodeName[]) => Promise<{ readonly leader: NodeName }>;
 }
 
+/** By the `on` of an operation. */
+export const needsLeader = { leader: true, any: false } as const;
+
 type Nodes = Pick<Cluster, "nodes" | "clientAddress" | "adminAddress" | "status">;
 
 const pollMs = 50;
@@ -65,6 +68,9 @@ export function operationsOf(
         const operation = offered.get(name);
         if (operation === undefined) throw new Error(`${system.name} has no operation "${name}"`);
         limited.throwIfAborted();
+        // Otherwise the true leader would confirm a transfer that never was.
+        if (operation.needsPeers === true && needsLeader[operation.on] && !(await leads(cluster, node, node, limited)))
+          throw new Error(`${node} does not lead`);
         const evidence = await unlessAborted(limited, operation.perform(siteOf(cluster, node, limited)));
         // A description in JavaScript may have forgotten its confirmation.
         if (evidence == null || evidence === false) throw new Error(`the operation "${name}" returned no evidence`);
@@ -75,11 +81,6 @@ export function operationsOf(
 
 function siteOf(cluster: Nodes, node: NodeName, signal: AbortSignal): OperationSite {
   const at = cluster.nodes.indexOf(node);
-  const leads = (one: NodeName): Promise<boolean> =>
-    withLimit(signal, statusLimitMs, (limited) => cluster.status(one, limited)).then(
-      ({ groups }) => groups.some(({ leader, members }) => leader === one && members.includes(node)),
-      () => false,
-    );
   return {
     node,
     client: cluster.clientAddress(node),
@@ -89,10 +90,18 @@ function siteOf(cluster: Nodes, node: NodeName, signal: AbortSignal): OperationS
     signal,
     async untilLeads(candidates) {
       for (;;) {
-        const leader = candidates[(await Promise.all(candidates.map(leads))).indexOf(true)];
+        const leader =
+          candidates[(await Promise.all(candidates.map((one) => leads(cluster, one, node, signal)))).indexOf(true)];
         if (leader !== undefined) return { leader };
         await elapse(pollMs, undefined, { signal });
       }
     },
   };
 }
+
+/** Whether `one` names itself as the leader of the group of `node`. */
+const leads = (cluster: Nodes, one: NodeName, node: NodeName, signal: AbortSignal): Promise<boolean> =>
+  withLimit(signal, statusLimitMs, (limited) => cluster.status(one, limited)).then(
+    ({ groups }) => groups.some(({ leader, members }) => leader === one && members.includes(node)),
+    () => false,
+  );

@@ -64,3 +64,9 @@ test("run refuses an unknown option, and a field that a prepared test would igno
 test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would plant no bug", async (options) => {
   await expect(store(options as object)).rejects.toThrow("store() takes only { settings }");
 });
+
+test("a single node is a group of one, which gets faults and owes no new leader", async () => {
+  const { plan } = await prepare({ ...usual, on: local(), nodes: 1 });
+  expect(plan).toMatchObject({ replication: 1, nemesis: { name: "kill,pause" } });
+  expect(plan.floors).not.toHaveProperty("leaders_deposed");
+});

@@ -72,7 +72,7 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   const problems = workload.problems(options);
   if (problems.length > 0) throw new UsageError(problems.join("; "));
   const own = workload.ownFaults?.(options);
-  const nemesis = test.nemesis ?? usualNemesis(system, own);
+  const nemesis = test.nemesis ?? usualNemesis(system, nodes, own);
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
   // Otherwise the run would be valid under faults that never were.
   if (drawn.length === 0 && nemesis.name !== "none") {
@@ -124,8 +124,14 @@ function withKindsOf({ system, nemesis }: Test): System {
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }
 
-function usualNemesis({ defaults }: System, own: Parameters<typeof schedule>[0] | undefined): Nemesis {
-  const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? "standard");
+function usualNemesis(
+  { defaults, electsLeaders }: System,
+  nodes: number,
+  own: Parameters<typeof schedule>[0] | undefined,
+): Nemesis {
+  // `standard` spares a group that cannot lose a member.
+  const usual = nodes === 1 && electsLeaders === true ? "kill,pause" : "standard";
+  const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? usual);
   return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
 }
 

@@ -33,3 +33,12 @@ test("elections count as tested only if a leader changed, whatever the faults we
   expect(about(elections, { samples, events: [change] })).toEqual([]);
   expect(about(elections, { system: { electsLeaders: false } })).toEqual([]);
 });
+
+test.each([
+  [0, 0, one("No node took a snapshot")],
+  [3, 0, one("no log shows that one was sent")],
+  [3, null, one("is not known to have run")],
+  [3, 1, []],
+])("with %s snapshots taken and %s sent, the verdict names what did not run", (taken, sent, expected) => {
+  expect(about(/snapshot/i, { snapshots: { taken, sent } })).toEqual(expected);
+});

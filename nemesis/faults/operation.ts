@@ -1,13 +1,11 @@
 // Asks the system for one of its own operations, such as a compaction. Its description confirms it.
-import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
+import { allOrFirstError, needsLeader, partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { strikeNodes } from "../planning.js";
 import { watchNodes } from "../watcher.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
-
-const needsLeader = { leader: true, any: false };
 
 export const operationFaults = [
   defineKind(

@@ -46,6 +46,17 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     documentedWeaknesses: isolation === "serializable" ? [writeSkew] : [],
     crashPatterns: [/ got signal \d+ ;/, /Inconsistency detected/],
     electsLeaders: false,
+    operations: {
+      // All nodes rebuild the table at the same place in the order of transactions.
+      optimize: {
+        on: "any",
+        async perform({ admin, signal }) {
+          const messages = (await ask(admin, "OPTIMIZE TABLE items", signal)).map((row) => String(row[3]));
+          if (messages.at(-1) !== "OK") throw new Error(messages.join("; "));
+          return messages;
+        },
+      },
+    },
     refuses: (nodes, replication) => {
       if (process.platform !== "linux") return "Galera listens on 127.0.0.2, which only Linux has by default";
       return nodes === replication ? null : "all nodes of Galera form one group";

@@ -10,15 +10,18 @@ import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
 
 export const user = "minos";
+/** The user of the system account. */
+export const operator = "operator";
 const bucketName = "minos";
+export const streamName = `KV_${bucketName}`;
 /** Above the longest time limit of an operation, so that only Minos ends a wait. */
 const libraryTimeoutMs = 120_000;
 const connectTimeoutMs = 5_000;
 
-const dial = ({ host, port }: Address): Promise<NatsConnection> =>
+export const dial = ({ host, port }: Address, as = user): Promise<NatsConnection> =>
   connect({
     servers: `${host}:${port}`,
-    user,
+    user: as,
     pass: password,
     reconnect: false,
     ignoreClusterUpdates: true,
@@ -26,7 +29,7 @@ const dial = ({ host, port }: Address): Promise<NatsConnection> =>
     timeout: connectTimeoutMs,
   });
 
-const hangUp = (connection: NatsConnection): void => void connection.close().catch(() => undefined);
+export const hangUp = (connection: NatsConnection): void => void connection.close().catch(() => undefined);
 
 export function natsClient(address: Address, reads: Reads): Client {
   return libraryClient({
@@ -71,9 +74,9 @@ function keyOf(bucket: KV, streams: StreamAPI, key: JsonValue): Key {
     },
     async successorOf(revision) {
       const query = { seq: revision + 1, next_by_subj: `$KV.${bucketName}.${name}` };
-      const message = await streams.getMessage(`KV_${bucketName}`, query);
+      const message = await streams.getMessage(streamName, query);
       // NATS drops the oldest revisions. While it has this one, it also has the true successor.
-      if (message === null || (await streams.getMessage(`KV_${bucketName}`, { seq: revision })) === null) return null;
+      if (message === null || (await streams.getMessage(streamName, { seq: revision })) === null) return null;
       return { value: message.json<JsonValue>(), revision: message.seq };
     },
   };

@@ -1,9 +1,10 @@
 // A cluster of NATS servers that all hold a replica of one bucket.
-import { textOf, withLimit, type NodeContext, type System } from "../../cluster/index.js";
+import { textOf, withLimit, type Address, type NodeContext, type System } from "../../cluster/index.js";
 import { clockOfGo, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
-import { createBucket, natsClient, user } from "./client.js";
+import { createBucket, natsClient, operator, user } from "./client.js";
+import { operations } from "./operations.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 
 const bootTimeoutMs = 45_000;
@@ -36,10 +37,11 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     electsLeaders: true,
     claimsDurability: settings.sync_interval === "always",
+    operations,
     refuses(nodes, replication) {
       if (settings.sync_interval === "always" && version.localeCompare("2.10", "en", { numeric: true }) < 0)
         return `nats ${version} has no sync_interval; choose 2.10 or later with --system-version`;
-      return nodes === replication && nodes >= 2 && nodes <= 5 ? null : "nats needs 2 to 5 nodes in one group";
+      return nodes === replication && nodes <= 5 ? null : "nats needs 1 to 5 nodes in one group";
     },
     launch: (context) => ({
       program: programOf(entry, release, { command: ["nats-server"] }),
@@ -61,17 +63,25 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
   const options = {
     server_name: node,
     listen: textOf(listen.client),
-    authorization,
+    authorization: { timeout: authorization.timeout },
+    accounts: {
+      [user]: { jetstream: "enabled", users: [{ user, password }] },
+      [operator]: { users: [{ user: operator, password }] },
+    },
+    system_account: operator,
     http: textOf(listen.admin),
     jetstream: { store_dir: dataDirectory, ...(sync_interval === "always" && { sync_interval }) },
-    cluster: {
-      name: clusterId,
-      listen: textOf(listen.peer),
-      authorization,
-      routes: [...peers.values()].map((peer) => `nats-route://${user}:${password}@${textOf(peer)}`),
-      // Servers pass this address on and dial it. The real one would lead around the proxies.
-      advertise: "127.0.0.1:1",
-    },
+    cluster:
+      peers.size === 0
+        ? undefined
+        : {
+            name: clusterId,
+            listen: textOf(listen.peer),
+            authorization,
+            routes: [...peers.values()].map((peer) => `nats-route://${user}:${password}@${textOf(peer)}`),
+            // Servers pass this address on and dial it. The real one would lead around the proxies.
+            advertise: "127.0.0.1:1",
+          },
   };
   return JSON.stringify(options, null, 2);
 }
@@ -94,8 +104,14 @@ const statusWith =
     const [stream] = page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [];
     // A restarted server names itself as leader until it has joined the stream's group.
     const named = stream?.cluster?.replicas === undefined ? null : stream.cluster.leader;
-    const leader = nodes.find((one) => one === named) ?? null;
+    const isAlone = nodes.length === 1;
+    const leader = isAlone ? node : (nodes.find((one) => one === named) ?? null);
     const decidedIndex = catch_up === "checked" ? (stream?.state.last_seq ?? 0) : undefined;
     const group = { group: 0, members: nodes, leader, decidedIndex };
-    return { node, ready: page.meta_cluster !== undefined, groups: [group] };
+    const ready = isAlone ? await isHealthy(admin, signal) : page.meta_cluster !== undefined;
+    return { node, ready, groups: [group] };
   };
+
+/** A single server has no meta group. It is healthy once it takes clients. */
+const isHealthy = async (admin: Address, signal: AbortSignal): Promise<boolean> =>
+  (await fetch(`http://${textOf(admin)}/healthz`, { method: "HEAD", signal })).ok;

@@ -23,9 +23,11 @@ import { entry as etcd } from "../etcd/index.js";
 import { dialectOf, driver } from "../postgresql/client.js";
 import { entry as postgresql } from "../postgresql/index.js";
 import { allowedAnomalies, promisedLevels } from "../postgresql/isolation.js";
+import { checkpointLine, maintenance, thresholds } from "../postgresql/operations.js";
 import { crashPatterns } from "../postgresql/server.js";
 import type { PatroniSettings } from "./index.js";
 import { launch, leaseS } from "./launch.js";
+import { switchover } from "./switchover.js";
 
 const bootTimeoutMs = 120_000;
 
@@ -76,6 +78,9 @@ export async function describePatroni(
     electsLeaders: true,
     claimsDurability: standby === "synchronous",
     onlyLeaderServes: true,
+    operations: { ...maintenance(ask, "leader"), switchover: switchover(ask) },
+    thresholds,
+    snapshotLines: { taken: checkpointLine, received: /replica has been created using basebackup/ },
     refuses: (nodes, replication) =>
       nodes >= 3 && nodes === replication ? null : "Patroni's etcd needs one group of at least three nodes",
     launch(context) {

@@ -37,6 +37,11 @@ export const entry: CatalogueEntry<typeof settings> = {
     file: "patroni",
     versionOf: printedVersion,
     debianPackages: ["patroni", "python3-etcd", "postgresql", "etcd-server", "curl"],
+    // A confined node cannot reach a Python in a home folder. Old versions of Patroni predate urllib3 2.
+    install: (version, folder) =>
+      `/usr/bin/python3 -m venv "${folder}/venv" && ` +
+      `"${folder}/venv/bin/pip" install "patroni[etcd3]==${version}" psycopg2-binary "urllib3<2" && ` +
+      `ln -sf venv/bin/patroni "${folder}/patroni"`,
     pinnedVersion: "3.0.2",
   },
   experiments: [

@@ -1,10 +1,12 @@
 // Each node runs Patroni, which starts PostgreSQL, and a member of etcd as its companion.
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
+import { join } from "node:path";
 import { textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { shellScript } from "../common/shell-script.js";
 import { memberArgs, urlOf } from "../etcd/member.js";
 import { superuser } from "../postgresql/client.js";
+import { thresholdParameters } from "../postgresql/operations.js";
 import { initdbOptions, installationOf, parameters } from "../postgresql/server.js";
 import type { PatroniSettings } from "./index.js";
 
@@ -40,6 +42,12 @@ const pythonFolders = (): readonly string[] =>
     .map((name) => (name.startsWith("python3") ? `/usr/lib/${name}` : `/usr/lib/${name}/ossl-modules`))
     .filter((path) => existsSync(path));
 
+/** The virtual environment of a version from PyPI. */
+function environmentOf(patroni: string): readonly string[] {
+  const folder = existsSync(patroni) ? join(realpathSync(patroni), "../..") : null;
+  return folder !== null && existsSync(join(folder, "pyvenv.cfg")) ? [folder] : [];
+}
+
 export function launch(programs: Programs, settings: PatroniSettings, context: NodeContext): Launch {
   const { bin, needs } = installationOf(programs.postgres);
 
@@ -48,7 +56,7 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
     ...shellScript(
       script,
       [programs.patroni, `${context.dataDirectory}/${path}`],
-      [...needs, ...pythonFolders(), programs.patroni, "curl", "sleep"],
+      [...needs, ...pythonFolders(), ...environmentOf(programs.patroni), programs.patroni, "curl", "sleep"],
     ),
     companions: [{ program: { kind: "executable", path: programs.etcd }, args: etcdArgs(context) }],
     environment: {
@@ -58,6 +66,8 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
       PATRONI_REPLICATION_PASSWORD: password,
       PATRONI_RESTAPI_USERNAME: "minos",
       PATRONI_RESTAPI_PASSWORD: password,
+      API: urlOf(context.listenOn("api")),
+      API_LOGIN: `minos:${password}`,
       ETCD: urlOf(context.listenOn("etcdClient")),
       FOUNDS: String(context.node === context.nodes[0]),
       PYTHONDONTWRITEBYTECODE: "1",
@@ -106,6 +116,7 @@ function configuration(bin: string, { standby }: PatroniSettings, context: NodeC
       remove_data_directory_on_rewind_failure: true,
       parameters: {
         ...parameters,
+        ...thresholdParameters(context),
         wal_sender_timeout: `${leaseS}s`,
         wal_receiver_timeout: `${leaseS}s`,
         wal_retrieve_retry_interval: "1s",

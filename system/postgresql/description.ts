@@ -6,6 +6,7 @@ import { shellScript } from "../common/shell-script.js";
 import { dialectOf, driver, superuser } from "./client.js";
 import type { PostgresqlSettings } from "./index.js";
 import { allowedAnomalies, promisedLevels } from "./isolation.js";
+import { checkpointLine, maintenance, thresholdParameters, thresholds } from "./operations.js";
 import { crashPatterns, initdbOptions, installationOf, parameters } from "./server.js";
 
 const bootTimeoutMs = 90_000;
@@ -39,6 +40,9 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
     crashPatterns,
     electsLeaders: false,
     claimsDurability: synchronous_commit === "on",
+    operations: maintenance(ask, "any"),
+    thresholds,
+    snapshotLines: { taken: checkpointLine },
     refuses: (nodes) => (nodes === 1 ? null : "this is a single server; --system patroni has standbys"),
     launch: (context) => launch(release.path ?? entry.server.file, settings, context),
     async setUp(clients, signal) {
@@ -64,15 +68,16 @@ fi
 rm -f "$PGDATA/postmaster.pid"
 exec "$BIN/postgres" "$@"`;
 
-function launch(
-  server: string,
-  { synchronous_commit }: PostgresqlSettings,
-  { listen, dataDirectory }: NodeContext,
-): Launch {
+function launch(server: string, { synchronous_commit }: PostgresqlSettings, context: NodeContext): Launch {
+  const { listen, dataDirectory } = context;
   const { bin, needs } = installationOf(server);
   const { host, port } = listen.client;
   return {
-    ...shellScript(script, flagsOf({ ...parameters, synchronous_commit, listen_addresses: host, port }), needs),
+    ...shellScript(
+      script,
+      flagsOf({ ...parameters, ...thresholdParameters(context), synchronous_commit, listen_addresses: host, port }),
+      needs,
+    ),
     environment: {
       BIN: bin,
       PGDATA: `${dataDirectory}/postgresql`,

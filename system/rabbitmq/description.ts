@@ -3,7 +3,14 @@ import { realpathSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { findProgram, type Launch, type NodeContext, type Program, type System } from "../../cluster/index.js";
+import {
+  findProgram,
+  type Address,
+  type Launch,
+  type NodeContext,
+  type Program,
+  type System,
+} from "../../cluster/index.js";
 import { untriedClock, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
@@ -43,14 +50,25 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
     crashPatterns: [/^BOOT FAILED/],
     electsLeaders: true,
     claimsDurability: true,
+    operations: {
+      "move-leader": {
+        on: "leader",
+        needsPeers: true,
+        async perform({ node, admin, others: [target = node], signal, untilLeads }) {
+          await tell(admin, `${password} ${erlangName(target)}`, signal);
+          return untilLeads([target]);
+        },
+      },
+    },
+    thresholds: { wal_max_entries: [200, 1_000], segment_max_entries: [64, 256] },
     refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
     launch: (context) => launch(program, context),
     async setUp(clients, signal) {
       const [first] = clients.values();
       if (first !== undefined) await declareQueue(first, clients.size, signal);
     },
-    async status({ host, port }, signal, { node, nodes }) {
-      const [stage, named] = (await text(connect({ host, port, signal }))).split(" ");
+    async status(admin, signal, { node, nodes }) {
+      const [stage, named] = (await tell(admin, "", signal)).split(" ");
       if (named === undefined) throw new Error("the node closed the connection");
       const leader = nodes.find((one) => erlangName(one) === named) ?? null;
       // A waiting node could serve if its group were complete.
@@ -59,6 +77,13 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
     },
     connect: (address) => Promise.resolve(rabbitMqClient(address)),
   };
+}
+
+/** Sends one line to `node-module.ts`, which answers with the status. */
+function tell({ host, port }: Address, order: string, signal: AbortSignal): Promise<string> {
+  const socket = connect({ host, port, signal });
+  socket.write(`${order}\n`);
+  return text(socket);
 }
 
 /** The start script of this machine, with all that it and the server run. */
@@ -116,7 +141,7 @@ function launch(program: Program, context: NodeContext): Launch {
 }
 
 /** Flags, because any configuration file makes a node parse its schemas at each start. */
-function configuration({ node, nodes }: NodeContext): readonly string[] {
+function configuration({ node, nodes, thresholds }: NodeContext): readonly string[] {
   // The first node founds the cluster. Each other node waits for those before it, and joins them.
   const joined = nodes.slice(0, nodes.indexOf(node)).map((one) => `'${erlangName(one)}'`);
   return [
@@ -125,5 +150,6 @@ function configuration({ node, nodes }: NodeContext): readonly string[] {
     ["-rabbit", "log", "[{categories,[{connection,[{level,error}]}]}]"],
     // By default, followers look for a silent leader every 5 s. Most faults end before that.
     ["-aten", "poll_interval", "500"],
+    ...Object.entries(thresholds).map(([name, value]) => ["-ra", name, String(value)]),
   ].flat();
 }

@@ -21,7 +21,7 @@ boot() ->
     application:set_env(rabbit, default_pass, Password, [{persistent, true}]),
     spawn(fun() ->
         {Ip, Port} = address("admin"),
-        {ok, Listener} = gen_tcp:listen(Port, [{ip, Ip}, {reuseaddr, true}, {backlog, 1024}, {active, false}]),
+        {ok, Listener} = gen_tcp:listen(Port, [{ip, Ip}, {reuseaddr, true}, {backlog, 1024}, {active, false}, {packet, line}]),
         serve(Listener)
     end),
     shorten_boot(),
@@ -52,10 +52,18 @@ address(Name) ->
 
 serve(Listener) ->
     case gen_tcp:accept(Listener) of
-        {ok, Socket} -> gen_tcp:send(Socket, status()), gen_tcp:close(Socket);
+        {ok, Socket} -> gen_tcp:send(Socket, status()), spawn(fun() -> catch obey(Socket), gen_tcp:close(Socket) end);
         {error, _} -> ok
     end,
     serve(Listener).
+
+% After the status, a caller with the password may name the queue's next leader.
+obey(Socket) ->
+    Order = gen_tcp:recv(Socket, 0, 1000),
+    Password = os:getenv("MINOS_PASSWORD"),
+    [Password, Next] = string:lexemes(element(2, Order), " \\n"),
+    Queue = '%2F_${queueName}',
+    ra:transfer_leadership({Queue, node()}, {Queue, list_to_existing_atom(Next)}).
 
 status() ->
     Leader = case catch ra_leaderboard:lookup_leader('%2F_${queueName}') of

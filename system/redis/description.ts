@@ -15,6 +15,7 @@ import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { openRedis, redisClient } from "./client.js";
 import type { RedisSettings } from "./index.js";
+import { operations } from "./operations.js";
 import { Sentinels, service } from "./sentinels.js";
 
 const bootTimeoutMs = 30_000;
@@ -56,6 +57,13 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     crashPatterns: [/REDIS BUG REPORT START/],
     electsLeaders: true,
     onlyLeaderServes: true,
+    operations,
+    // In bytes.
+    thresholds: { "auto-aof-rewrite-min-size": [16_384, 65_536], "repl-backlog-size": [16_384, 65_536] },
+    snapshotLines: {
+      taken: /Background (?:AOF rewrite|saving) terminated with success/,
+      received: /REPLICA sync: Finished with success/,
+    },
     refuses(nodes, replication) {
       if (Number.parseInt(release.version, 10) < 7) return "the script for cas needs Redis 7 or later";
       return nodes >= 3 && nodes === replication ? null : "Sentinel needs one group of at least three nodes";
@@ -108,6 +116,7 @@ function serverConfiguration(context: NodeContext, settings: RedisSettings): str
     `appendfsync ${settings.appendfsync}`,
     `min-replicas-to-write ${settings["min-replicas-to-write"]}`,
     "min-replicas-max-lag 1",
+    ...Object.entries(context.thresholds).map((pair) => pair.join(" ")),
   ]);
 }
 
@@ -157,7 +166,7 @@ function weaknessesOf({ claim }: CatalogueEntry, { wait, appendfsync }: RedisSet
     source: "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/",
   };
   const failover = {
-    afterFaults: ["partition", "kill", "terminate", "pause", "power-cut"],
+    afterFaults: ["partition", "kill", "terminate", "pause", "power-cut", "operation"],
     sentence: "A deposed primary serves its clients until it becomes a replica, and then discards their writes.",
     source: claim.source,
   };

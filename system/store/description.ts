@@ -68,6 +68,7 @@ export async function storeSystem(
     noticesTruncation: true,
     electsLeaders: true,
     claimsDurability: true,
+    snapshotLines: { taken: /"snapshot-done".*"installed":false/, received: /"snapshot-done".*"installed":true/ },
     repeatsRequests: true,
     reportsClock: true,
     membership: {
@@ -78,7 +79,7 @@ export async function storeSystem(
       refuseSize(nodes, replication, parseSettings(withBug(chosen, null)).spares),
     launch: (context) => ({
       program: { kind: "node", directory: build.directory, entry: build.node },
-      args: [...nodeArguments(context), ...(settings === "" ? [] : ["--set", settings])],
+      args: [...nodeArguments(context), ...settingArguments(settings, context)],
       environment: {},
       files: [],
     }),
@@ -104,6 +105,11 @@ function refuseSize(nodes: number, replication: number, spares: number): string 
   if ((nodes - spares) % replication !== 0)
     return `${nodes} nodes cannot be divided into groups of ${replication}: give a multiple of ${replication}`;
   return null;
+}
+
+function settingArguments(settings: string, { thresholds }: NodeContext): readonly string[] {
+  const all = [settings, ...Object.entries(thresholds).map((pair) => pair.join("="))].filter((one) => one !== "");
+  return all.length === 0 ? [] : ["--set", all.join(",")];
 }
 
 /** The command line of a node process (see `runtime/options.ts`). */

@@ -29,7 +29,10 @@ export async function store({ settings, ...rest }: StoreOptions = {}): Promise<S
   if (Object.keys(rest).length > 0) throw new UsageError('store() takes only { settings }, such as "bug=M14"');
   const ofNodes = settingsOfNodes(settings);
   const name = bugOf(settings);
-  const chosen = settings === undefined || settings === "" ? {} : { settings };
+  const chosen = {
+    thresholds: thresholdsBeside(settings),
+    ...(settings === undefined || settings === "" ? {} : { settings }),
+  };
   if (name === null) return { ...(await storeSystem(await buildOf(null), ofNodes)), ...chosen };
   const { patch, workload } = plantedBug(name);
   const refuse = (error: unknown): never => {
@@ -67,6 +70,12 @@ export async function storeBuiltIn(directory: string, { settings }: StoreOptions
 
 /** A run is too short for a node's default, and should test snapshots all the same. */
 const usualSettings = "snapshot-every=500";
+
+const thresholds = { "snapshot-every": [20, 50, 200], "piece-entries": [2, 8, 64] } as const;
+
+/** No seed overrules a setting that the user chose. */
+const thresholdsBeside = (chosen = "") =>
+  Object.fromEntries(Object.entries(thresholds).filter(([name]) => !`,${chosen}`.includes(`,${name}=`)));
 
 function settingsOfNodes(chosen = ""): string {
   const settings = withBug(`${usualSettings},${chosen}`, null);

@@ -69,7 +69,7 @@ export class StoreNode {
     this.#storage.listen({
       durable: (write) => this.#engine.persisted(write),
       failed: (error) => listener.fatal(error),
-      snapshot: (stage, file) => listener.log(`snapshot-${stage}`, { file }),
+      snapshot: (stage, file, installed) => listener.log(`snapshot-${stage}`, { file, installed }),
     });
     this.#clients = new ClientServer({
       request: (connection, request) => this.#engine.request(connection, request),

@@ -11,8 +11,8 @@ import { decodeSnapshot, snapshotName, writeSnapshot, type Checkpoint } from "./
 import { CorruptLogError, WriteAheadLog, type LogPlace } from "./wal.js";
 
 export interface Listener extends StorageListener {
-  /** The work on a snapshot file begins, or has ended with all its trimming. */
-  snapshot?(stage: "begun" | "done", file: string): void;
+  /** The work on a snapshot file begins, or has ended with all its trimming. `installed`: a peer sent it. */
+  snapshot?(stage: "begun" | "done", file: string, installed: boolean): void;
 }
 
 export interface OpenedStorage {
@@ -133,7 +133,7 @@ export class Storage {
     rest: readonly StorageOperation[],
     saved: (() => void) | null,
   ): Steps {
-    this.#listener?.snapshot?.("begun", snapshotName(sequence));
+    this.#listener?.snapshot?.("begun", snapshotName(sequence), saved !== null);
     const before = this.snapshots.at(-1) ?? 0;
     this.counters.snapshotBytes = yield* writeSnapshot(this.place, sequence, checkpoint, rest);
     this.counters.snapshots++;
@@ -142,7 +142,7 @@ export class Storage {
     for (const old of this.snapshots.splice(0, this.snapshots.length - 2))
       yield { call: "unlink", name: snapshotName(old) };
     yield* this.log.trim(before);
-    this.#listener?.snapshot?.("done", snapshotName(sequence));
+    this.#listener?.snapshot?.("done", snapshotName(sequence), saved !== null);
   }
 }
 

@@ -1,0 +1,79 @@
+// Requests of JetStream's API. Source: https://docs.nats.io/reference/reference-protocols/nats_api_reference
+import { createInbox, type NatsConnection } from "@nats-io/transport-node";
+import { textOf, unlessAborted, type NodeName, type OperationSite, type System } from "../../cluster/index.js";
+import { retry } from "../common/retry.js";
+import { dial, hangUp, operator, streamName, user } from "./client.js";
+
+const answerWithinMs = 5_000;
+
+async function connected<T>(
+  { client, signal }: OperationSite,
+  as: string,
+  work: (connection: NatsConnection) => Promise<T>,
+): Promise<T> {
+  const connection = await dial(client, as);
+  try {
+    signal.throwIfAborted();
+    return await unlessAborted(signal, work(connection));
+  } finally {
+    hangUp(connection);
+  }
+}
+
+async function request(connection: NatsConnection, subject: string, body = ""): Promise<void> {
+  const answer = await connection.request(`$JS.API.${subject}`, body, { timeout: answerWithinMs });
+  const { error } = answer.json<{ readonly error?: { readonly description: string } }>();
+  if (error !== undefined) throw new Error(error.description);
+}
+
+async function metaLeaderAt(node: NodeName, site: OperationSite): Promise<NodeName> {
+  const answer = await fetch(`http://${textOf(site.adminOf(node))}/jsz`, { signal: site.signal });
+  const { meta_cluster: group } = (await answer.json()) as { readonly meta_cluster?: { readonly leader?: string } };
+  const leader = [site.node, ...site.others].find((one) => one === group?.leader);
+  if (leader === undefined) throw new Error(`${node} knows no meta leader`);
+  return leader;
+}
+
+export const operations = {
+  "step-down": {
+    on: "leader",
+    needsPeers: true,
+    async perform(site) {
+      await connected(site, user, (connection) => request(connection, `STREAM.LEADER.STEPDOWN.${streamName}`));
+      return site.untilLeads(site.others);
+    },
+  },
+  "meta-step-down": {
+    on: "any",
+    needsPeers: true,
+    async perform(site) {
+      const old = await metaLeaderAt(site.node, site);
+      await connected(site, operator, (connection) => request(connection, "META.LEADER.STEPDOWN"));
+      return retry("no other server became the meta leader", site.signal, async () => {
+        const leader = await metaLeaderAt(site.node, site);
+        if (leader === old || (await metaLeaderAt(leader, site)) !== leader)
+          throw new Error(`${site.node} names ${leader}`);
+        return { meta_leader: leader };
+      });
+    },
+  },
+  snapshot: {
+    on: "leader",
+    perform: (site) =>
+      connected(site, user, async (connection) => {
+        const inbox = createInbox();
+        const pieces = connection.subscribe(inbox);
+        await request(connection, `STREAM.SNAPSHOT.${streamName}`, JSON.stringify({ deliver_subject: inbox }));
+        let bytes = 0;
+        for await (const piece of pieces) {
+          // An empty piece ends the backup. Newer servers give it a status.
+          if (piece.data.length === 0 && bytes > 0 && (piece.headers?.code ?? 0) < 300)
+            return { received_bytes: bytes };
+          if (piece.data.length === 0) break;
+          bytes += piece.data.length;
+          piece.respond();
+        }
+        throw new Error(`the backup broke off after ${bytes} bytes`);
+      }),
+  },
+} satisfies System["operations"];
