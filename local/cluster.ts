@@ -87,7 +87,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     return { proxy: server.description, proxy_api: server.api, node: process.version, ...(rights && { rights }) };
   }
 
-  /** No fault strikes the link of a client, so it needs no proxy. */
+  /** A client needs no proxy, because the fault that drops its answers brings a relay. */
   clientAddress(node: NodeName): Address {
     return made(this.#ports, "ports").listen(node, this.options.system.ports.client);
   }

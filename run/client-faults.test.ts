@@ -50,6 +50,29 @@ test("an operation that was answered before its client died is not lost, nor is 
   expect(clients.counts(n1)).toMatchObject({ called: 2, lost: 0, unanswered: 0 });
 });
 
+test("a thread loses three answers in each fault, and only at the target", () => {
+  const clients = new ClientFaults(() => undefined);
+  clients.trouble([n1], { how: "lose-answers" });
+  for (let lost = 0; lost < 3; lost += 1) clients.answerLost(0, n1);
+  expect([clients.losesAnswers(0, n1), clients.losesAnswers(2, n1), clients.losesAnswers(1, n2)]).toEqual([
+    false,
+    true,
+    false,
+  ]);
+  clients.trouble([n1], { how: "lose-answers" });
+  expect(clients.losesAnswers(0, n1)).toBe(true);
+});
+
+test("reads, mismatches and unknown outcomes do not count as acknowledged writes", () => {
+  const clients = new ClientFaults(() => undefined);
+  const cas = { function: "cas", key: "k", input: { expected: 1, new: 2 } };
+  clients.answered(n1, { function: "get", key: "k", input: null }, { outcome: "ok", output: 1 });
+  clients.answered(n1, cas, { outcome: "ok", output: { status: "mismatch" } });
+  clients.answered(n1, cas, { outcome: "info", output: null });
+  clients.answered(n2, cas, { outcome: "ok", output: { status: "ok" } });
+  expect([clients.writesThrough([n1]), clients.writesThrough([n2])]).toEqual([0, 1]);
+});
+
 const timed = { at_ms: 1_000, for_ms: 3_000 };
 const duplicates: Fault = {
   kind: "duplicate-requests",

@@ -15,8 +15,8 @@ export interface Shape {
   readonly settings: Readonly<Record<string, string>>;
   /** How wrong a clock may be; null if the system trusts none. */
   readonly boundMs: number | null;
-  /** A schedule that replaces the random one: a follower's long absence, or leaders that lose their leases. */
-  readonly directed: "absence" | "duels" | null;
+  /** A schedule that replaces the random one: a follower's long absence, lost leases, or late answers. */
+  readonly directed: "absence" | "duels" | "late-answers" | null;
   /** Without spare nodes. */
   readonly size: Size;
   readonly loadFactor: number;
@@ -83,6 +83,9 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   // A write blocks a client of a leader that is cut off. In a duel, some must be left to read.
   if (boundMs !== null && loadFactor === 1 && random.fork("duel").chance(0.35))
     return { ...shape, directed: "duels", size: smallest(), loadFactor: 2, perNode: 6 };
+  // Late answers need a free client at the old leader even after the election.
+  if (system.electsLeaders === true && loadFactor === 1 && random.fork("answers").chance(0.08))
+    return { ...shape, directed: "late-answers", size: smallest(), loadFactor: 2, perNode: 24 };
   const usual = random.pick(fitting);
   const grows = usual.replication === 5 && fits(seven) && loadFactor === 1 && random.fork("seven").chance(0.25);
   return { ...shape, size: grows ? seven : usual };

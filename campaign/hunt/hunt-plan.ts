@@ -7,6 +7,7 @@ import { workloadNamed } from "../../plan/index.js";
 import { isConnectivity, swarmName } from "../../simulation/index.js";
 import { drawRests, putRests, restMs } from "./calm.js";
 import { drawClocks, drawDuels } from "./draw-clocks.js";
+import { drawLateAnswers } from "./draw-late-answers.js";
 import { drawChanges, drawChangeTriggers, drawSpares } from "./draw-members.js";
 import { drawScenes } from "./draw-scenes.js";
 import { drawShape, pairsOf } from "./draw-shape.js";
@@ -73,8 +74,12 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
   // Connectivity scenes demand service, so the group needs all its members.
   const isSpared = isDirected || scenes.some(isConnectivity);
   const damaged = deterministic.survivesLostDisks === true && !isSpared ? drawDamage(input) : [];
-  const others = directed === "absence" ? longAbsence : alone ? () => [] : drawSwarm;
-  const swarm = directed === "duels" ? drawDuels(input, boundMs ?? 0) : others(input);
+  const schedules = {
+    absence: () => longAbsence(input),
+    duels: () => drawDuels(input, boundMs ?? 0),
+    "late-answers": () => drawLateAnswers(input, deterministic.leaseOf?.(pairs.join(","))?.waitMs ?? 0),
+  };
+  const swarm = isDirected ? schedules[directed]() : alone ? [] : drawSwarm(input);
   const clocks = alone && directed !== "duels" ? [] : drawClocks(input, swarm, boundMs);
   const changes = wanted === null ? [] : drawChanges(input, spares);
   const drawn = putRests([...swarm, ...damaged, ...clocks, ...changes], rests).toSorted(

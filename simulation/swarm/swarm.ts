@@ -77,12 +77,12 @@ export class SwarmExecutor implements Executor {
     private readonly system: Pick<System, "groupOfKey">,
     private readonly options: ExecutorRun,
   ) {
-    const { cluster, kinds, random } = options;
+    const { cluster, kinds, random, clients = null } = options;
     this.#planner = new Planner(kinds, random);
     // Fork by place and time, so that the draws survive the removal of other faults.
     world.flipsOn = (node) => random.fork(`flip on ${node} at ${world.queue.nowNs}`);
     const deadline = () => this.#deadline();
-    this.#control = new WorldControl({ cluster, clients: null, ...defaultExecutorLimits, ...this.#patience, deadline });
+    this.#control = new WorldControl({ cluster, clients, ...defaultExecutorLimits, ...this.#patience, deadline });
   }
 
   active(): readonly ActiveFault[] {

@@ -33,6 +33,8 @@ const bugs: readonly (readonly [id: string, settings: string, seed: number])[] =
   ["M89", "pending=4", 170],
   ["M90", "reads=log", 154],
   ["M91", "reads=log", 30],
+  ["M92", "reads=index", 141],
+  ["M93", "reads=index", 141],
 ];
 /** One bug each of leases, files and snapshots. By day, `minos ci` convicts all by their regressions. */
 const sample = new Set(["M18", "M60", "M82"]);

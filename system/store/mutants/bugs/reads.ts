@@ -74,4 +74,42 @@ export const readBugs: readonly Mutant[] = [
     realCluster: { shows: "rarely", why: "a process must restart and vote within one lease" },
     patch: { file: "core/member.ts", find: "    if (restored.promised.number > 0) lease.grant();\n", replace: "" },
   },
+  {
+    id: "M92",
+    kind: "must",
+    title: "a late confirmation counts for the next round",
+    story:
+      "The leader checks the ballot of a confirmation, but not its round. So an answer to an earlier " +
+      "question confirms reads that arrived after that answer had left.",
+    schedule:
+      "Two confirmations are held on their way to the leader. The others elect another leader and overwrite " +
+      "a key. A read of that key waits at the old leader. The first answer ends the old round, and the second the new one.",
+    checkers: ["linearizability"],
+    classes: ["stale read"],
+    realCluster: { shows: "rarely", why: "the leader must read the held answers before the news of its successor" },
+    patch: {
+      file: "core/read-leader.ts",
+      find: " && round === this.#number)",
+      replace: ")",
+    },
+  },
+  {
+    id: "M93",
+    kind: "must",
+    title: "a read joins the round under way",
+    story:
+      "A read does not wait for the next round, but joins the one under way. The followers may have " +
+      "confirmed that round before the read arrived.",
+    schedule:
+      "A confirmation is held on its way to the leader. The others elect another leader and overwrite " +
+      "a key. A client reads the key from the old leader, which then gets the confirmation.",
+    checkers: ["linearizability"],
+    classes: ["stale read"],
+    realCluster: { shows: "rarely", why: "the leader must read the held answers before the news of its successor" },
+    patch: {
+      file: "core/read-leader.ts",
+      find: "this.#waiting.push(read);",
+      replace: "(this.#round?.reads ?? this.#waiting).push(read);",
+    },
+  },
 ];

@@ -16,7 +16,10 @@ export const runtimeBugs: readonly Mutant[] = [
       "try again. After a power cut the log has a hole, or lacks its end.",
     schedule: "An fsync fails, and later that node loses power.",
     ...lostData,
-    realCluster: { shows: "no", why: "no fault of a real cluster makes an fsync fail" },
+    realCluster: {
+      shows: "rarely",
+      why: "a crash point must fail the sync, and the power must go before the next one",
+    },
     patch: {
       file: "runtime/files.ts",
       find: "      if (error === null) this.run(steps);\n",

@@ -1,0 +1,22 @@
+// Draws a schedule in which one leader after another gets late answers. Random cuts seldom do that: they
+// must begin while an answer is under way, and end while a read waits.
+import { createRandom } from "../../history/index.js";
+import type { BuiltInFault } from "../../nemesis/index.js";
+import type { SwarmInput } from "./draw-swarm.js";
+
+/** `leaseMs`: how long an old leader's lease can delay an election. */
+export function drawLateAnswers(
+  { seed, timeLimitMs, electionTimeoutMs }: SwarmInput,
+  leaseMs: number,
+): readonly BuiltInFault[] {
+  const random = createRandom(seed, "late answers");
+  const everyMs = 3 * electionTimeoutMs + leaseMs;
+  const firstMs = Math.min(electionTimeoutMs, timeLimitMs / 4);
+  return Array.from({ length: Math.max(1, Math.floor((timeLimitMs - firstMs) / everyMs)) }, (_, at) => ({
+    at_ms: Math.round(firstMs + at * everyMs),
+    for_ms: random.integer(1, Math.ceil(electionTimeoutMs / 4)),
+    glitch: true,
+    kind: "late-answers",
+    target: { by: "leader", group: 0 },
+  }));
+}

@@ -1,0 +1,34 @@
+// The fault `late-answers` with the confirming executor, on the store in virtual time.
+import { expect, test } from "vitest";
+import { huntPlan } from "../../campaign/index.js";
+import type { Fault } from "../../nemesis/index.js";
+import { deterministicOf, simulateAndJudge, systemNamed } from "../../plan/index.js";
+
+const late: Fault = { kind: "late-answers", target: { by: "leader", group: 0 }, at_ms: 200, for_ms: 50, glitch: true };
+
+async function simulated(faults: readonly Fault[], ratePerS: number) {
+  const system = await systemNamed("store");
+  const deterministic = await deterministicOf(system);
+  const drawn = huntPlan(1, { system, deterministic, timeLimitMs: 1_000, ratePerS });
+  const size = { nodes: 3, replication: 3, concurrency: 6, rate_per_s: ratePerS, settings: "reads=index" };
+  const plan = { ...drawn, ...size, nemesis: { name: "custom", options: {}, faults } };
+  const { run, verdict } = await simulateAndJudge(plan, system, deterministic);
+  return {
+    verdict,
+    stages: run.events.flatMap((event) => (event.type === "fault" && event.kind === late.kind ? event : [])),
+  };
+}
+
+test("late answers are confirmed by another leader, and the store survives them", async () => {
+  const { stages, verdict } = await simulated([late], 50);
+  expect(stages.map(({ stage }) => stage)).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
+  const others = stages[0]?.targets.filter((_, at) => at % 2 === 0).map((link) => link.split(">")[1]) ?? [];
+  expect(stages[1]?.evidence).toMatchObject({ delivered_bytes: 0, new_leader: expect.toBeOneOf(others) });
+  expect(verdict.violations).toEqual([]);
+});
+
+test("late answers are not confirmed if the others elect nobody", async () => {
+  const pause: Fault = { kind: "pause", target: { by: "follower", group: 0 }, at_ms: 220, for_ms: 9_000 };
+  const { stages } = await simulated([late, pause], 5);
+  expect(stages[1]).toMatchObject({ stage: "unconfirmed", evidence: { new_leader: null } });
+});
