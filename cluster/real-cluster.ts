@@ -12,7 +12,9 @@ import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport 
 import { contentsOf } from "./disk-contents.js";
 import { NodeClock } from "./fake-clock.js";
 import { findFaketime } from "./faketime.js";
-import { cutFile, flipBits, excuseDamaged, type DamagedFile } from "./flip-bits.js";
+import { cutFile, flipBits, excuseDamaged } from "./flip-bits.js";
+import { blameGate } from "./gate/program.js";
+import { RealGates } from "./gate/real-gates.js";
 import { withLimit } from "./limit.js";
 import { LogFollower } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile } from "./log-times.js";
@@ -21,9 +23,10 @@ import { askForChange } from "./membership.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
 import { operationsOf, type Operations } from "./operations.js";
 import type { Backups, Clocks, CutMode, Disks, Links, Members, Power, Processes } from "./parts.js";
-import type { LinkObservation, LinkShape, ProcessObservation } from "./parts.js";
+import type { LinkObservation, LinkShape } from "./parts.js";
+import type { RealNode } from "./real-node.js";
 import { refuseUnfit } from "./refuse-unfit.js";
-import type { DiskFile, Launch, NodeContext, NodeStatus } from "./system.js";
+import type { Launch, NodeContext, NodeStatus } from "./system.js";
 import { nodeContext, type Addresses } from "./topology.js";
 import { UsageError } from "./usage-error.js";
 
@@ -36,36 +39,6 @@ export interface RealClusterOptions extends ClusterOptions {
   readonly faketime?: string | null;
   /** Why the power cannot be cut, or null if it can. Default: detected on this machine. */
   readonly noPowerCuts?: string | null;
-}
-
-/** One node: a process or a container. */
-export interface RealNode {
-  readonly node: NodeName;
-  readonly log: { readonly path: string; tail(): Promise<readonly string[]> };
-  /** Null: the node reads the machine's clock, and no fault can change that. */
-  readonly clock: NodeClock | null;
-  /** Its processes, as this machine's kernel knows them. Empty if they run on another. */
-  pids(how: "known" | "search"): Promise<readonly number[]>;
-  start(): Promise<void>;
-  /** Sends a signal that asks the node to end. */
-  end(signal: "SIGKILL" | "SIGTERM" | "SIGINT"): void | Promise<void>;
-  pause(): Promise<void>;
-  resume(): void | Promise<void>;
-  observe(): ProcessObservation | Promise<ProcessObservation>;
-  /** Ends the node's own faults and makes it run, from any state. */
-  restore(): Promise<void>;
-  /** Empties the disk of a stopped node. */
-  wipe(): Promise<void>;
-  /** Reads the files of a stopped node. */
-  readDisk(): Promise<readonly DiskFile[]>;
-  /** Damages a file of a stopped node. Rejects unless the change can be read back. */
-  writeDamage(damage: DamagedFile): Promise<void>;
-  /** Replaces the saved copy of a paused or stopped node's disk, and returns its files. */
-  keepDisk(): Promise<readonly DiskFile[]>;
-  /** Replaces a stopped node's disk with the saved copy. */
-  rollBackDisk(): Promise<void>;
-  /** Describes the node's last exit. */
-  ending(): Promise<string>;
 }
 
 /** The proxies that a change had to recreate, and why. They have lost the bytes that they held. */
@@ -87,6 +60,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly nodes: readonly NodeName[];
   readonly clients: Clients | undefined;
   readonly operations: Operations;
+  readonly gates = new RealGates((event) => this.emit(event));
   protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
@@ -130,6 +104,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     try {
       refuseUnfit(this.shared);
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
+      if (this.shared.prepare?.includes("crash-points") === true && this.refuses("crash-points") === null)
+        await this.gates.open(this.nodes, (node) => this.directoryOf(node));
       this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
       const details = await this.launch(signal);
       await this.#waitUntilReady(signal);
@@ -154,7 +130,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     } catch (error) {
       await this.teardown();
       if (signal.aborted) throw new BootInterrupted();
-      if (error instanceof ClusterError || error instanceof UsageError) throw error;
+      if (error instanceof ClusterError) throw blameGate(error);
+      if (error instanceof UsageError) throw error;
       throw new ClusterError(messageOf(error));
     }
   }
@@ -164,7 +141,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const wasRunning = this.stage === "running";
     this.stage = "torn-down";
     await this.clients?.close();
-    const leftBehind = await this.remove(wasRunning);
+    const leftBehind = await this.gates.closeAfter(() => this.remove(wasRunning));
     return { teardownMs: performance.now() - began, leftBehind };
   }
 
@@ -191,9 +168,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       this.#demandRunning();
       await this.member(node).start();
     },
-    kill: async (node) => this.member(node).end("SIGKILL"),
+    kill: (node) => this.#kill(node),
     terminate: async (node) => this.member(node).end(this.shared.system.stopSignal),
-    pause: async (node) => this.member(node).pause(),
+    pause: async (node) => this.gates.pausing(node, () => this.member(node).pause()),
     resume: async (node) => this.member(node).resume(),
     observe: async (node) => this.member(node).observe(),
     pids: async (node) => this.member(node).pids("known"),
@@ -217,6 +194,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.#demandRunning();
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.realNodes.values()].map(async (member) => {
+      await this.gates.release(member.node);
       await member.clock?.set(null);
       await member.restore();
     });
@@ -266,7 +244,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly power: Power = {
     cut: async (node, how) => {
       this.demand("power-cut");
-      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(this.member(node), how);
+      const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
+      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, how);
     },
   };
 
@@ -328,7 +307,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected emit(event: ClusterEvent): void {
-    const reported = excuseDamaged(event, this.damaged);
+    const reported = excuseDamaged(this.gates.excuse(event), this.damaged);
     for (const listener of this.#listeners) listener(reported);
   }
 
@@ -342,6 +321,15 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     throw new ClusterError(
       this.nodes.includes(node) ? "the cluster has not been booted" : `the cluster has no node ${node}`,
     );
+  }
+
+  /** A gate can fail a call, and its node may then end at any moment. So a kill may come too late. */
+  async #kill(node: NodeName): Promise<void> {
+    try {
+      await this.member(node).end("SIGKILL");
+    } catch (error) {
+      if (this.gates.of(node) === undefined || (await this.member(node).observe()).state !== "exited") throw error;
+    }
   }
 
   /** While a node runs, only it may touch its disk. */

@@ -1,6 +1,7 @@
 // What no real cluster can do. It depends on the machine, and on what the system declares.
 import { capabilityNames, needsLinks, type Refusals } from "./capabilities.js";
 import { findFaketime, installFaketime } from "./faketime.js";
+import { whyNoGates } from "./gate/program.js";
 import type { RealClusterOptions } from "./real-cluster.js";
 import { mixesTraffic } from "./topology.js";
 
@@ -29,6 +30,7 @@ export function realRefusals({ system, faketime = findFaketime() }: RealClusterO
       knowsDurable && system.noticesTruncation,
       `${name} does not say that it notices a file that has lost its end`,
     ),
+    "crash-points": whyNoGates(),
     "latent-error": "only the simulation has sectors that cannot be read",
     ...system.cannotTake,
   };

@@ -14,6 +14,7 @@ import { startIn, wordsOf } from "./client-service.js";
 import { derive, filteredOf } from "./file/derive.js";
 import { firstPortOf, graceMsOf } from "./file/model.js";
 import type { Project } from "./file/project.js";
+import { behindGates } from "./gates.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type End } from "./links/filtered-links.js";
@@ -101,13 +102,14 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     ]);
     for (const [node, disk] of disks) this.loopDisks.set(node, disk);
     const clientCommand = client === undefined ? null : wordsOf(client);
-    const derived = derive({
+    const own = derive({
       project,
       identity,
       filter: { image, command: filterCommand },
       clientCommand,
       hasLoopDisks,
     });
+    const derived = await behindGates(own, (node) => this.gates.of(node), { docker, project, signal, tell });
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
     const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
@@ -166,8 +168,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       limits: { memoryMb: Math.floor((memory || totalmem()) / megabyte), cpus: cpus / 1e9 || engine.cpus },
       graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
       disk: this.loopDisks.get(node) ?? null,
+      gate: this.gates.of(node),
       follower: this.followLog(node),
-      emit: (event) => this.#report(event),
+      emit: (event) => this.#report(this.gates.excuse(event)),
       isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
     });
     this.realNodes.set(node, member);

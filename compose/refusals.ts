@@ -4,6 +4,7 @@ import {
   ClusterError,
   needsLinks,
   refusalsOfSystem,
+  whyNoGates,
   whyNoKeeper,
   type CapabilityName,
 } from "../cluster/index.js";
@@ -45,6 +46,7 @@ export function refusalsOf({ model, roles }: Pick<Project, "model" | "roles">, s
     "cpu-quota": first((node) =>
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,
     ),
+    "crash-points": whyNoGates(),
     "power-cut": whyNoKeeper() ?? noData,
     ...system.cannotTake,
   };

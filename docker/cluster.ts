@@ -181,6 +181,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         const container = new NodeContainer({
           ...plan,
           create: (image) => containerOptions(plan, image),
+          gate: this.gates.of(node),
           follower: this.followLog(node),
           volume,
           emit: (event) => this.emit(event),

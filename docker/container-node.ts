@@ -8,6 +8,7 @@ import {
   type Cgroups,
   type ClusterEvent,
   type LogFollower,
+  type NodeGate,
   type NodeName,
   type ProcessObservation,
 } from "../cluster/index.js";
@@ -20,6 +21,7 @@ import { continueProcesses, processesOf, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
   readonly follower: LogFollower;
+  readonly gate?: NodeGate | undefined;
   readonly emit: (event: ClusterEvent) => void;
   /** Whether the engine is shutting down. Asked when a node got a signal from outside Minos. */
   readonly isEngineStopping: () => Promise<boolean>;
@@ -95,6 +97,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     // Otherwise the previous exit could look like a crash after this start.
     if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
     await this.beforeStart(this.#life === null);
+    await this.options.gate?.beforeStart(this.options.follower);
     await this.log.follow(docker, container, node);
     this.#life = new Life();
     await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
@@ -112,6 +115,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (life === null) throw new ClusterError(`${this.node} has not been started`);
     const before = life.asked;
     life.asked = signal;
+    this.options.gate?.expectEnd(signal);
     try {
       await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
     } catch (error) {
@@ -126,7 +130,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const cgroups = this.#cgroups;
     if (cgroups === null) return false;
     this.#held = true;
-    return stopProcesses(cgroups);
+    const stop = () => stopProcesses(cgroups);
+    return this.options.gate?.pausing(stop) ?? stop();
   }
 
   async pause(): Promise<void> {
@@ -161,6 +166,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (how === null) return this.limits.restoreMemory();
     if (this.#life === null) throw new ClusterError(`${this.node} has not been started`);
     this.#life.asked = "out-of-memory";
+    this.options.gate?.expectEnd("out-of-memory");
     await this.limits.exhaustMemory();
   }
 

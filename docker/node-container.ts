@@ -4,6 +4,7 @@ import { ClusterError } from "../cluster/index.js";
 import type { DamagedFile, DiskFile, Launch, LoopDisk, NodeClock, RealNode } from "../cluster/index.js";
 import { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
 import { ask } from "./engine.js";
+import { behindGate } from "./gate.js";
 import { dataDirectory } from "./host-files.js";
 import { diskFiles, NodeDisk } from "./node-disk.js";
 import { NamespaceTools } from "./tools.js";
@@ -29,11 +30,12 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
 
   /** Creates the container. Its data directory holds only the configuration files. */
   async create(image: string): Promise<void> {
-    const { docker, launch, create, node } = this.options;
+    const { docker, launch, create, node, gate } = this.options;
     // This comes first: the engine would create a missing mount directory that only root can write.
     await this.clock?.prepare();
+    const options = gate === undefined ? create(image) : await behindGate(docker, create(image), gate);
     const container = await ask(`create the container of ${node}`, (abortSignal) =>
-      docker.createContainer({ ...create(image), abortSignal }),
+      docker.createContainer({ ...options, abortSignal }),
     );
     this.use(container);
     this.#tools = null;

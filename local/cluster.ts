@@ -146,6 +146,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         log: this.followLog(node),
         registration: this.#registration,
         clock: this.clockFor(node),
+        gate: this.gates.of(node),
         disk: await this.#diskFor(node),
         stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
         emit: (event) => this.emit(event),

@@ -18,6 +18,8 @@ import { filesOf, sharedMemory, viewScript } from "./view.js";
 export interface Confinement {
   /** Put these words before a command. Each of their programs becomes the next, so the pid stays. */
   readonly words: readonly string[];
+  /** The user and the group of the node. Null: those of Minos, who is not root. */
+  readonly user: number | null;
   /** Replaces the variables that would lead to the folders of Minos' user. */
   readonly environment: Readonly<Record<string, string>>;
   /** What the user should know, if the node keeps more rights than usual. */
@@ -50,7 +52,7 @@ const pathOf = (name: string): string => findProgram(name) ?? name;
 export async function confine(options: ConfineOptions): Promise<Confinement> {
   const { how, launch, directory, enter } = options;
   const data = join(directory, "data");
-  const plain = { words: [], environment: { HOME: data, TMPDIR: data }, warning: null };
+  const plain = { words: [], user: null, environment: { HOME: data, TMPDIR: data }, warning: null };
   if (process.platform !== "linux") return plain;
   const isRoot = process.getuid?.() === 0;
   if (isRoot) await chmod(directory, (await stat(directory)).mode | 0o001);
@@ -67,6 +69,7 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
       if (complaint === null)
         return {
           words,
+          user,
           environment: { HOME: data, TMPDIR: isIsolated ? sharedMemory : data },
           warning:
             user === 0 ? `nodes run as root without capabilities, and not as user ${stranger}: ${obstacle}` : null,

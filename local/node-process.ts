@@ -12,6 +12,7 @@ import {
   type Launch,
   type LogFollower,
   type NodeClock,
+  type NodeGate,
   type NodeName,
   type OperatingSystem,
   type ProcessObservation,
@@ -45,6 +46,7 @@ export interface NodeProcessOptions {
   readonly clock: NodeClock | null;
   /** Null: its data are on the machine's disk. */
   readonly disk: PrivateDisk | null;
+  readonly gate?: NodeGate | undefined;
   /** Longest time from the stop signal to the end of the node. */
   readonly stopTimeoutMs: number;
   readonly emit: (event: ClusterEvent) => void;
@@ -110,6 +112,7 @@ export class NodeProcess {
       await writeConfiguration(this.dataDirectory, this.options.launch.files);
       this.#confinement ??= await this.#confine();
       await this.options.disk?.beforeStart();
+      await this.options.gate?.beforeStart(this.log);
       await this.clock?.prepare();
       await this.#adopt(await this.#spawn());
     } finally {
@@ -171,6 +174,7 @@ export class NodeProcess {
 
   #requestEnd(current: Incarnation, signal: NodeJS.Signals, living: readonly ProcessFacts[]): void {
     current.isOutlived ||= isOutlived(current);
+    this.options.gate?.expectEnd(signal);
     current.endRequested = signal;
     current.signalled.clear();
     this.#signalEnd(current, living);
@@ -279,6 +283,7 @@ export class NodeProcess {
       logPath: this.log.path,
       enter: this.options.disk?.enter ?? [],
       confinement: this.#confinement,
+      gate: this.options.gate,
       mark: markOf(registration.token, place),
       environment: registration.environment(place),
     });

@@ -45,6 +45,7 @@ const refusals: Refusals = {
   "disk-full": "a simulated disk has no size; hunts let writes fail by themselves",
   "disk-slow": "a schedule cannot ask for it; hunts draw slow disks by themselves",
   "power-cut": "a simulated `kill` already loses what was not synced",
+  "crash-points": "a simulated node makes no system calls; hunts crash it around its writes by themselves",
   truncate: "a simulated disk has no files to truncate; it simulates torn tails by itself",
   "roll-back": "a simulated disk keeps no earlier state of itself; hunts wipe disks and lose what was not durable",
 };

@@ -16,6 +16,8 @@ export interface Mount extends Open {
 export interface Service extends Open {
   readonly image?: string;
   readonly build?: Open & { readonly labels?: Open };
+  readonly entrypoint?: readonly string[] | null;
+  readonly command?: readonly string[] | null;
   readonly container_name?: string;
   readonly depends_on?: Readonly<Record<string, Open & { readonly condition?: string }>>;
   readonly deploy?: Open & { readonly replicas?: number };

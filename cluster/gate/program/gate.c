@@ -1,0 +1,287 @@
+// gate FOLDER DATA PROGRAM ARGUMENTS...
+// Runs a program as its child, and answers its calls (seccomp_unotify(2)). The gate is the parent,
+// because many kernels let only an ancestor read the memory of a process.
+//
+// It exchanges lines with ../node-gate.ts on the socket FOLDER/orders:
+//   Minos: "N hold SKIP PATTERN", "N hang SKIP PATTERN", "N fail ERRNO", "N release", "N rest", "N work"
+//   gate:  "done N", "reached N POINT", "seen 0 POINT", "denied 0", "ended 0"
+#include "base.h"
+#include "names.h"
+#include "calls.h"
+
+// The kernel's headers lack these, or have them only since Linux 6.6.
+enum { AF_UNIX = 1, SOCK_STREAM = 1, SOL_SOCKET = 1, SCM_RIGHTS = 1, MSG_DONTWAIT = 0x40, MSG_NOSIGNAL = 0x4000 };
+enum { ERESTARTNOINTR = 513, WAKE_ON_SAME_CORE = 1 };
+#define SET_LISTENER_FLAGS SECCOMP_IOW(4, __u64)
+
+enum { SEEN_EVERY_MS = 20, MOST_SEEN = 1024, MOST_HELD = 4096 };
+
+static int minos, listener, signals, child;
+static bool is_resting;
+
+static struct {
+  enum { NONE, ARMED, REACHED } stage;
+  long number, skip, error;
+  bool hangs;
+  // Once the order is reached, this is the point itself.
+  Text pattern;
+} order;
+
+static struct {
+  __u64 id;
+  int thread;
+} held[MOST_HELD];
+static int held_count;
+
+static void tell(const char *word, long number, const char *point, int flags) {
+  Text line;
+  set(&line, word);
+  add(&line, " ");
+  add_number(&line, number);
+  add(&line, " ");
+  add(&line, point);
+  add(&line, "\n");
+  sys(sendto, minos, line.bytes, line.length, MSG_NOSIGNAL | flags);
+}
+
+static void tell_seen(Kind kind, const char *point) {
+  // Log lines have a table of their own, so that they cannot crowd out files.
+  static struct Seen {
+    unsigned long hash, at_ms;
+  } tables[2][MOST_SEEN];
+  unsigned long hash = 0;
+  for (const char *at = point; *at; at++) hash = hash * 1000003 + *at;
+  struct timespec now;
+  sys(clock_gettime, CLOCK_MONOTONIC, &now);
+  unsigned long now_ms = now.tv_sec * 1000 + now.tv_nsec / 1000000;
+  for (int step = 0; step < MOST_SEEN; step++) {
+    struct Seen *seen = &tables[kind == LOG][(hash + step) % MOST_SEEN];
+    if (seen->hash && seen->hash != hash) continue;
+    if (now_ms - seen->at_ms < SEEN_EVERY_MS) return;
+    // A busy Minos may miss a repetition, but no new point.
+    tell("seen", 0, point, seen->hash ? MSG_DONTWAIT : 0);
+    *seen = (struct Seen){hash, now_ms};
+    return;
+  }
+}
+
+// Error 0 lets the call run.
+static void answer(__u64 id, int error) {
+  struct seccomp_notif_resp response = {id, 0, -error, error ? 0 : SECCOMP_USER_NOTIF_FLAG_CONTINUE};
+  while (sys(ioctl, listener, SECCOMP_IOCTL_NOTIF_SEND, &response) == -EINTR) continue;
+}
+
+static bool still_waits(__u64 id) { return sys(ioctl, listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &id) != -ENOENT; }
+
+// Ends the order. The first held call gets its error, if it has one.
+static void release(void) {
+  for (int index = 0; index < held_count; index++) answer(held[index].id, index == 0 ? order.error : 0);
+  held_count = order.error = 0;
+  order.stage = NONE;
+}
+
+// Prepares a pause. A thread whose call the gate has received can neither stop nor freeze. So each
+// held thread begins its call anew, and the gate receives nothing. The kernel restarts a call only
+// for a thread that was signalled; the two signals cancel each other.
+static void rest(void) {
+  int kept = 0;
+  for (int index = 0; index < held_count; index++) {
+    if (!still_waits(held[index].id)) continue;
+    if (sys(tkill, held[index].thread, SIGSTOP) < 0) held[kept++] = held[index];
+    else {
+      sys(tkill, held[index].thread, SIGCONT);
+      answer(held[index].id, ERESTARTNOINTR);
+    }
+  }
+  held_count = kept;
+  is_resting = true;
+}
+
+static void obey(const char *line) {
+  long number = take_number(&line);
+  const char *details;
+  if ((details = after(line, "hold ") ?: after(line, "hang "))) {
+    release();
+    order.stage = ARMED;
+    order.number = number;
+    order.hangs = after(line, "hang ");
+    order.skip = take_number(&details);
+    set(&order.pattern, details);
+  } else if ((details = after(line, "fail "))) order.error = take_number(&details);
+  else if (equal(line, "release")) release();
+  else if (equal(line, "rest")) rest();
+  else if (equal(line, "work")) is_resting = false;
+  tell("done", number, "", 0);
+}
+
+static void take_order(void) {
+  Text line;
+  cut(&line, 0);
+  for (char byte; sys(read, minos, &byte, 1) == 1; add_byte(&line, byte))
+    if (byte == '\n') return obey(line.bytes);
+  // Without Minos, the node runs on as if it had no gate.
+  minos = -1;
+  is_resting = false;
+  release();
+}
+
+static bool shall_hold(Kind kind, const char *point, __u64 id) {
+  if (order.stage == REACHED) return (order.hangs && kind != LOG) || equal(order.pattern.bytes, point);
+  if (order.stage == NONE || !matches(order.pattern.bytes, point) || order.skip-- > 0 || !still_waits(id)) return false;
+  order.stage = REACHED;
+  set(&order.pattern, point);
+  tell("reached", order.number, point, 0);
+  return true;
+}
+
+static void take_call(void) {
+  static bool has_told_denial;
+  Request request = {0};
+  long result = sys(ioctl, listener, SECCOMP_IOCTL_NOTIF_RECV, &request);
+  if (result == -ENOENT || result == -EINTR) return;
+  must(result, "receive a call");
+  Text point;
+  Kind kind = name_point(&point, &request);
+  if (is_denied && !has_told_denial && still_waits(request.id)) {
+    has_told_denial = true;
+    tell("denied", 0, "", 0);
+  }
+  if (kind != NO_POINT) tell_seen(kind, point.bytes);
+  if (kind == NO_POINT || !shall_hold(kind, point.bytes, request.id)) return answer(request.id, 0);
+  held[held_count].id = request.id;
+  held[held_count++].thread = request.pid;
+}
+
+static void block_signals(unsigned long mask) { sys(rt_sigprocmask, SIG_SETMASK, &mask, NULL, sizeof mask); }
+
+// Ends as the child has ended. If that leaves processes behind, a copy of the gate serves them.
+static void follow_child(int status) {
+  child = 0;
+  struct pollfd users = {listener, 0, 0};
+  sys(ppoll, &users, 1, &(struct timespec){0});
+  tell("ended", 0, "", 0);
+  if (!(users.revents & POLLHUP) && sys(clone, SIGCHLD) == 0) return;
+  int signal = status & 0x7f;
+  if (signal) {
+    sys(prctl, PR_SET_DUMPABLE, 0);
+    block_signals(~(1UL << (signal - 1)));
+    sys(kill, sys(getpid, 0), signal);
+  }
+  // Process 1 of a container survives its own signal.
+  sys(exit_group, signal ? 128 + signal : status >> 8);
+}
+
+static void take_signal(void) {
+  struct signalfd_siginfo signal;
+  if (sys(read, signals, &signal, sizeof signal) < 0 || !child) return;
+  if (signal.ssi_signo != SIGCHLD && signal.ssi_signo != SIGCONT) sys(kill, child, signal.ssi_signo);
+  int status, of_child = -1;
+  for (long ended; (ended = sys(wait4, -1, &status, WNOHANG)) > 0;)
+    if (ended == child) of_child = status;
+  if (of_child >= 0) follow_child(of_child);
+}
+
+static void serve(void) {
+  for (bool has_users = true; has_users || child;) {
+    bool receives = has_users && !is_resting && held_count < MOST_HELD;
+    struct pollfd files[] = {{minos, POLLIN, 0}, {signals, POLLIN, 0}, {receives ? listener : -1, POLLIN, 0}};
+    if (sys(ppoll, files, COUNT(files)) <= 0) continue;
+    // Orders come first, so one that was sent during a pause applies to the first call after it.
+    if (files[0].revents) take_order();
+    else if (files[1].revents) take_signal();
+    else if (files[2].revents & POLLIN) take_call();
+    else if (files[2].revents & POLLHUP) has_users = false;
+    if (order.error && held_count > 0) release();
+  }
+}
+
+// The way through /proc keeps the address within its 108 bytes.
+static int connect_to(int folder, const char *name) {
+  Text path;
+  set(&path, "/proc/self/fd/");
+  add_number(&path, folder);
+  add(&path, name);
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  memcpy(address.sun_path, path.bytes, path.length);
+  int socket = must(sys(socket, AF_UNIX, SOCK_STREAM | O_CLOEXEC), "open a socket");
+  must(sys(connect, socket, &address, sizeof address), "reach Minos");
+  return socket;
+}
+
+// When a listener closes, all calls fail with ENOSYS. So a copy of it lies in a socket that Minos
+// never reads. If the gate dies before the node, the node's calls only wait.
+static long deposit(int socket, int file) {
+  struct {
+    size_t length;
+    int level, type, file;
+  } rights = {sizeof(size_t) + 3 * sizeof(int), SOL_SOCKET, SCM_RIGHTS, file};
+  struct {
+    long no_address[2];
+    struct iovec *parts;
+    size_t part_count;
+    void *control;
+    size_t control_bytes, flags;
+  } message = {{0}, &(struct iovec){"", 1}, 1, &rights, sizeof rights, 0};
+  return sys(sendmsg, socket, &message, MSG_NOSIGNAL);
+}
+
+// Returns only with an error.
+static long execute(char **words, char **inherited) {
+  int count = 0;
+  const char *folders = "/usr/local/bin:/usr/bin:/bin";
+  for (; inherited[count]; count++) folders = after(inherited[count], "PATH=") ?: folders;
+  char *environment[count + 2];
+  memcpy(environment, inherited, count * sizeof *inherited);
+  // Some releases of Node.js would write through io_uring, which no filter sees.
+  environment[count] = "UV_USE_IO_URING=0";
+  environment[count + 1] = NULL;
+  if (after_first(words[0], "/")) return sys(execve, words[0], words, environment);
+  long error = -ENOENT;
+  do {
+    Text path;
+    cut(&path, 0);
+    while (*folders && *folders != ':') add_byte(&path, *folders++);
+    if (path.length > 0) add(&path, "/");
+    add(&path, words[0]);
+    long result = sys(execve, path.bytes, words, environment);
+    if (result != -ENOENT) error = result;
+  } while (*folders++);
+  return error;
+}
+
+// The child shares the descriptors until it executes the program, and the gate waits so long.
+static void start_child(char **words, char **environment, int safe) {
+  volatile struct {
+    long listener, deposit, execution;
+  } *results = (void *)must(sys(mmap, NULL, sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1), "get memory");
+  child = must(sys(clone, CLONE_FILES | CLONE_VFORK | SIGCHLD), "start a process");
+  if (child == 0) {
+    if ((results->listener = install_filter()) >= 0 && (results->deposit = deposit(safe, results->listener)) >= 0) {
+      block_signals(0);
+      results->execution = execute(words, environment);
+    }
+    sys(exit_group, 1);
+  }
+  listener = must(results->listener, "install a seccomp filter with a listener");
+  must(results->deposit, "hand the listener to Minos");
+  must(results->execution, "execute the node's program");
+  // An older kernel refuses this, and is only slower.
+  sys(ioctl, listener, SET_LISTENER_FLAGS, WAKE_ON_SAME_CORE);
+}
+
+void begin(long *stack) {
+  long count = stack[0];
+  char **words = (char **)(stack + 1);
+  must(count < 4 ? -EINVAL : 0, "start without a command");
+  unsigned long all = ~0UL;
+  block_signals(all);
+  signals = must(sys(signalfd4, -1, &all, sizeof all, SFD_CLOEXEC | SFD_NONBLOCK), "take signals");
+  sys(prctl, PR_SET_CHILD_SUBREAPER, 1);
+  learn_places(words[2]);
+  int folder = must(sys(openat, AT_FDCWD, words[1], O_PATH | O_CLOEXEC), "open its folder");
+  minos = connect_to(folder, "/orders");
+  take_order();
+  start_child(words + 3, words + count + 1, connect_to(folder, "/safe"));
+  serve();
+  sys(exit_group, 0);
+}

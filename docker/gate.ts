@@ -1,0 +1,35 @@
+// Puts the gate of crash points before the command of a container. The image stays as it is.
+import type Docker from "dockerode";
+import { gateInside, type NodeGate } from "../cluster/index.js";
+import { ask } from "./engine.js";
+import { dataDirectory } from "./host-files.js";
+
+type Words = string | readonly string[] | null | undefined;
+
+const listOf = (words: Words): readonly string[] => [words ?? []].flat();
+
+/** What the engine would run. An own entry point also drops the image's command. `quote` applies to the image's words. */
+export async function wholeCommand(
+  docker: Docker,
+  { Image = "", Entrypoint = null, Cmd }: { Image?: string | undefined; Entrypoint?: Words; Cmd?: Words },
+  quote = (word: string) => word,
+): Promise<readonly string[]> {
+  const command = listOf(Cmd);
+  if (Entrypoint !== null) return [...(listOf(Entrypoint).join("") === "" ? [] : listOf(Entrypoint)), ...command];
+  const { Config } = await ask(`inspect the image ${Image}`, () => docker.getImage(Image).inspect());
+  return [...listOf(Config.Entrypoint).map(quote), ...(command.length > 0 ? command : listOf(Config.Cmd).map(quote))];
+}
+
+export async function behindGate(
+  docker: Docker,
+  options: Docker.ContainerCreateOptions,
+  gate: NodeGate,
+): Promise<Docker.ContainerCreateOptions> {
+  const { HostConfig = {} } = options;
+  return {
+    ...options,
+    Entrypoint: [...gate.words(dataDirectory, gateInside)],
+    Cmd: [...(await wholeCommand(docker, options))],
+    HostConfig: { ...HostConfig, Binds: [...(HostConfig.Binds ?? []), `${gate.folder}:${gateInside}:ro`] },
+  };
+}
