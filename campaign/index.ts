@@ -71,6 +71,9 @@ export {
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
 export { shrink } from "./hunt/shrink.js";
+export type { Candidate } from "./shrink/candidate.js";
+export type { EndedRun } from "./shrink/search.js";
+export { readFailedRun, shrinkRun, type FailedRun, type ShrunkRun } from "./shrink/shrink-run.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export {

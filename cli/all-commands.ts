@@ -17,6 +17,7 @@ import { registerReplay } from "./commands/replay.js";
 import { registerReport } from "./commands/report.js";
 import { commandsOfExtensions, registerRun } from "./commands/run.js";
 import { registerServe } from "./commands/serve.js";
+import { registerShrink } from "./commands/shrink.js";
 import { registerSystems } from "./commands/systems.js";
 import { registerTriage } from "./commands/triage.js";
 import { registerTrace } from "./commands/trace.js";
@@ -28,6 +29,7 @@ export const commands: readonly Register[] = [
   registerCampaign,
   registerHunt,
   registerReplay,
+  registerShrink,
   registerBisect,
   registerCheck,
   registerReport,

@@ -20,6 +20,7 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   campaign: ["missing.yaml"],
   hunt: ["--system", "missing"],
   replay: ["missing.json"],
+  shrink: ["missing"],
   bisect: ["missing.json", "--good", "HEAD"],
   check: ["missing.edn"],
   report: ["missing"],

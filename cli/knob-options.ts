@@ -42,10 +42,16 @@ export function addRunOptions(command: Command, except: readonly KnobName[] = []
     if (knob.name === "settings") command.option(flags, describe(knob), withEarlier);
     else command.option(flags, describe(knob));
   }
-  return command
+  command
     .option("--demand-system", "refuse to run if no option or plan names a system, instead of testing the store")
     .option("--store <folder>", "the folder of stored runs", "store")
-    .option("--explain", "for a single run: also print how each key was judged, and the test strength")
+    .option("--explain", "for a single run: also print how each key was judged, and the test strength");
+  return addClusterOptions(command).option("--json", "print one JSON document on standard output");
+}
+
+/** Adds the options that `settingsFrom` reads. */
+export function addClusterOptions(command: Command): Command {
+  return command
     .option(
       "--toxiproxy <path>",
       "use this toxiproxy-server (PATH: the one on PATH): on local instead of the built-in proxy, on docker to build the image",
@@ -53,8 +59,7 @@ export function addRunOptions(command: Command, except: readonly KnobName[] = []
     .option(
       "--base-image <image>",
       "docker: base image of the nodes (default: an image made from this machine's Node.js)",
-    )
-    .option("--json", "print one JSON document on standard output");
+    );
 }
 
 const camel = (flag: string): string => flag.replaceAll(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
@@ -86,6 +91,6 @@ export function withSystemIfDemanded(request: PlanRequest, { demandSystem }: Run
   );
 }
 
-export function settingsFrom(words: RunWords): ClusterSettings {
+export function settingsFrom(words: Pick<RunWords, "toxiproxy" | "baseImage">): ClusterSettings {
   return { toxiproxy: words.toxiproxy ?? null, baseImage: words.baseImage ?? null };
 }

@@ -8,6 +8,7 @@ import {
   exitCodeOf,
   orDamage,
   progressLine,
+  quoted,
   readStoredHistory,
   run,
   type ExitCode,
@@ -16,7 +17,7 @@ import {
   type RunDirectory,
   type RunObserver,
 } from "../run/index.js";
-import { isOfRunning, leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
+import { allowingCode, isOfRunning, leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import type { HistoryEvent, Operation } from "../history/index.js";
@@ -100,6 +101,7 @@ export async function runAndPrint(
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
+    shrink: allowingCode(`minos shrink ${quoted(fromHere(directory.path))}`, prepared.plan),
     isSimulated: prepared.on.isVirtual === true,
     isOfRunning: isOfRunning(prepared.plan),
     isOfProgram: prepared.plan.program !== undefined,
@@ -141,7 +143,7 @@ function faultsOf({ faultsFile }: RunDirectory): readonly HistoryEvent[] {
 }
 
 /** Makes a path relative if it is below the current folder. */
-function fromHere(path: string): string {
+export function fromHere(path: string): string {
   const short = relative(process.cwd(), path);
   return short.startsWith("..") ? path : short;
 }

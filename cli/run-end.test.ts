@@ -85,6 +85,18 @@ test("a violation says what is wrong first, and where to look", () => {
   expect(said(broken, { isSimulated: true })).toContain("look         minos trace store/latest");
 });
 
+test("only a real run with a violation and faults points to minos shrink", () => {
+  const broken = { valid: false, violations: [{ class: "crash", key: null } as Violation] } as const;
+  const shrink = "minos shrink store/latest";
+  expect(said(broken, { shrink })).toContain(`shrink       ${shrink}`);
+  const others = [
+    said({}, { shrink }),
+    said(broken, { shrink, isSimulated: true }),
+    said(broken, { shrink, faults: [] }),
+  ];
+  expect(others.join()).not.toContain(shrink);
+});
+
 test("a documented violation names its source, and the violations that the source does not explain", () => {
   const documented = { sentence: "Replicas may lag.", source: "https://example.org/reads" };
   const stale = { class: "stale read", sentence: "It was old.", key: null, documented };

@@ -25,6 +25,8 @@ export interface EndOfRun {
   readonly report: string;
   /** The command that repeats the run. */
   readonly again: string;
+  /** The command that looks for the faults that a violation needs. */
+  readonly shrink?: string;
   readonly isSimulated: boolean;
   /** The nodes are programs, which have a trace of their messages, but neither disks nor a status. */
   readonly isOfProgram?: boolean;
@@ -66,7 +68,7 @@ function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: st
 }
 
 function brokenLines(
-  { verdict, faults, directory, isSimulated, isOfProgram = false, isOfRunning = false }: EndOfRun,
+  { verdict, faults, directory, shrink, isSimulated, isOfProgram = false, isOfRunning = false }: EndOfRun,
   word: string,
 ): readonly string[] {
   const [first, ...others] = verdict.violations;
@@ -78,6 +80,7 @@ function brokenLines(
   const isTraced = isSimulated || (isOfProgram && first?.class !== "crash");
   const inLogs = isOfRunning ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
   const look = isTraced ? `minos trace ${folder}` : inLogs;
+  const wasStruck = faults.some(({ requested }) => requested !== null);
   return [
     ...folded(word, first === undefined ? verdict.summary : `${violationTitle(first)}: ${first.sentence}${more}`),
     ...proof.map((line) => labelled("", line)),
@@ -85,6 +88,7 @@ function brokenLines(
     ...documentedLines(verdict),
     ...folded("did", whatWasDone(verdict, faults)),
     labelled("look", look),
+    ...(shrink === undefined || isSimulated || !wasStruck ? [] : [labelled("shrink", shrink)]),
   ];
 }
 

@@ -41,7 +41,7 @@ export function minosCommand({ directory, environment }: Surroundings = here()):
 }
 
 const commands =
-  "run|campaign|hunt|replay|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
+  "run|campaign|hunt|replay|shrink|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
 const written = new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx )minos (?=(?:${commands})\\b)`, "g");
 
 /** Rewrites each `minos …` command in the text so that it works here. */

@@ -11,6 +11,7 @@ import { isolateCleaning, temporaryFolder } from "./testing/minos.js";
 
 /** Commands that cannot run as written. tools/pages.test.ts checks their options. */
 const notRun: readonly (readonly [command: RegExp, why: string])[] = [
+  [/ shrink /, "takes many real runs: shrink test"],
   [/ bisect /, "needs a history of commits: bisect-command tests"],
   [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
   [/ --client "python3 client\.py" --nemesis none/, "needs the reader's system and client: client test"],

@@ -12,6 +12,7 @@ const guides: Readonly<Record<string, string>> = {
   "minos campaign": "campaigns.md",
   "minos hunt": "simulation.md",
   "minos replay": "simulation.md#repeat-a-failing-run",
+  "minos shrink": "shrink.md",
   "minos bisect": "bisect.md",
   "minos check": "checker.md",
   "minos report": "report.md",

@@ -9,6 +9,7 @@ import type { DeterministicSystem, System } from "../../cluster/index.js";
 import { finalReadsOption, listOperations, type ListedOperation, type Plan } from "../../run/index.js";
 import { isConnectivity, settingsOption } from "../../simulation/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
+import { ddmin } from "./ddmin.js";
 import {
   faultsIn,
   listedIn,
@@ -223,23 +224,9 @@ class Shrinker {
 
   /** Shortens a list with ddmin. */
   async #fewer<T>({ of, put }: ListIn<T>, seeds: number): Promise<void> {
-    if (of(this.#plan).length > 0 && (await this.#failsAnywhere(put(this.#plan, []), seeds))) return;
-    let parts = 2;
-    for (;;) {
-      const items = of(this.#plan);
-      if (items.length <= 1 || !this.#hasTime()) return;
-      const size = Math.ceil(items.length / parts);
-      let smaller = false;
-      // Start at the front: early items are the least likely to matter.
-      for (let from = 0; from < of(this.#plan).length && this.#hasTime();) {
-        const now = of(this.#plan);
-        const left = [...now.slice(0, from), ...now.slice(from + size)];
-        if (await this.#failsAnywhere(put(this.#plan, left), size >= 4 ? seeds : Math.ceil(seeds / 2))) smaller = true;
-        else from += size;
-      }
-      if (size <= 1 && !smaller) return;
-      parts = Math.min(of(this.#plan).length, parts * 2);
-    }
+    const fails = (left: readonly T[], size: number): Promise<boolean> =>
+      this.#failsAnywhere(put(this.#plan, left), size >= 4 ? seeds : Math.ceil(seeds / 2));
+    await ddmin(of(this.#plan), fails, () => this.#hasTime());
   }
 
   async #fewerScenes(): Promise<void> {

@@ -1,0 +1,62 @@
+// minos shrink: finds the faults that the violation of a real run needs.
+import { join } from "node:path";
+import type { Command } from "commander";
+import { readFailedRun, shrinkRun } from "../../campaign/index.js";
+import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
+import type { Session } from "../cli.js";
+import { interruptible } from "../interrupt.js";
+import { addClusterOptions, settingsFrom, withEarlier, type RunWords } from "../knob-options.js";
+import { allowCodeOption, durationOption, numberOption } from "../options.js";
+import { endedLine, faultsText, openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
+import type { Terminal } from "../terminal.js";
+
+interface ShrinkWords extends Pick<RunWords, "allowCode" | "toxiproxy" | "baseImage"> {
+  readonly budget: number;
+  readonly maxRuns: number;
+  readonly repeats: number;
+  readonly class?: string;
+}
+
+export function registerShrink(program: Command, session: Session): void {
+  const command = program
+    .command("shrink")
+    .description("repeat a real run with fewer faults, and say which of them its violation needs")
+    .argument("<run>", "the folder of a stored run with a violation")
+    .addOption(durationOption("--budget <duration>", "start no run after this time", "30m"))
+    .addOption(numberOption("--max-runs <n>", "make at most this many runs", [2], 200))
+    .addOption(numberOption("--repeats <n>", "fresh runs that count how often the smallest plan fails", [1, 1000], 10))
+    .option(
+      "--class <names>",
+      'count only these kinds of violation, such as "lost write,stale read" (default: the worst kind, and those that can have the same cause)',
+      withEarlier,
+    )
+    .addOption(allowCodeOption());
+  addClusterOptions(command).action(async (path: string, words: ShrinkWords) => {
+    session.exitCode = await performShrink(path, words, session.terminal);
+  });
+}
+
+async function performShrink(path: string, words: ShrinkWords, terminal: Terminal): Promise<ExitCode> {
+  const failed = await readFailedRun(path, {
+    allowCode: words.allowCode === true,
+    classes: words.class?.split(",").map((name) => name.trim()),
+    cluster: settingsFrom(words),
+  });
+  for (const line of openingLines(failed)) terminal.err(line);
+  const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
+    shrinkRun(failed, {
+      budgetMs: words.budget,
+      maxRuns: words.maxRuns,
+      repeats: words.repeats,
+      program: process.argv[1],
+      signal,
+      onStart: (candidate) => terminal.status(`running with ${faultsText(candidate)}`),
+      onRun: (ended) => terminal.err(endedLine(ended)),
+    }),
+  );
+  const document = shrinkDocument(failed, shrunk);
+  for (const line of shrinkLines(document)) terminal.out(line);
+  terminal.document(document);
+  writeJson(join(shrunk.folder, "result.json"), document);
+  return shrunk.end === "finished" && shrunk.withAll.shown > 0 ? exitCodes.valid : exitCodes.unknown;
+}
