@@ -87,7 +87,7 @@ const table = {
   nemesis: knob(
     text(/^[a-z][a-z0-9,-]{0,127}$/, "a preset or kinds of faults, separated by commas"),
     "standard",
-    'the faults: a preset ("standard", "none") or kinds separated by commas ("kill,partition")',
+    'the faults: a preset ("standard", "none") or kinds separated by commas ("kill,partition"); a leader without peers gets "kill" by default',
   ),
   nodes: ranged(whole, ranges.nodes, "number of nodes"),
   replication: ranged(whole, ranges.replication, "nodes in one replication group"),

@@ -67,6 +67,6 @@ test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would p
 
 test("a single node is a group of one, which gets faults and owes no new leader", async () => {
   const { plan } = await prepare({ ...usual, on: local(), nodes: 1 });
-  expect(plan).toMatchObject({ replication: 1, nemesis: { name: "kill,pause" } });
+  expect(plan).toMatchObject({ replication: 1, nemesis: { name: "kill" } });
   expect(plan.floors).not.toHaveProperty("leaders_deposed");
 });

@@ -129,8 +129,8 @@ function usualNemesis(
   nodes: number,
   own: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
-  // `standard` spares a group that cannot lose a member.
-  const usual = nodes === 1 && electsLeaders === true ? "kill,pause" : "standard";
+  // `standard` spares a group that cannot lose a member. A pause of its only node would block all clients.
+  const usual = nodes === 1 && electsLeaders === true ? "kill" : "standard";
   const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? usual);
   return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
 }
