@@ -54,6 +54,9 @@ try {
     await cluster.boot(AbortSignal.timeout(30_000));
     await costUs(cluster, 1);
   }
+  // A pause makes the cluster search for all processes of the node.
+  await gated.processes.pause(node);
+  await gated.processes.resume(node);
   if ((await gated.processes.pids?.(node))?.length !== 2) throw new Error("the time must be that of etcd and its gate");
   await partOf(gated, "gates").arm(node, { point: "write *.wal", skip: 1e9, act: "hang" });
   for (const clients of [1, 16]) {

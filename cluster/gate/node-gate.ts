@@ -14,6 +14,14 @@ import { complaintIn, gateFailureCode, gateProgram } from "./program.js";
 const answerWithinMs = 10_000;
 const mostLineLength = 1_000;
 
+/** A signal can interrupt a call that the gate has not received yet. No local disk does that. */
+const interrupted = /\bEINTR\b|interrupted system call/i;
+
+function lastWordsOf(event: ClusterEvent): readonly string[] {
+  if (event.type === "panic") return [event.line];
+  return event.type === "exited" && !event.expected ? event.logTail : [];
+}
+
 /** Where a container mounts the `folder` of its gate. */
 export const gateInside = "/.minos-gate";
 
@@ -132,6 +140,8 @@ export class NodeGate {
       const complaint = complaintIn(event.logTail);
       if (complaint !== null) this.#fail(complaint);
     }
+    if (this.#excuse === null && lastWordsOf(event).some((line) => interrupted.test(line)))
+      this.#fail("may have ended its node: a signal has interrupted a call (EINTR)");
     if (this.#excuse === null) return event;
     if (event.type === "panic") return { type: "notice", detail: `${event.node} after ${this.#excuse}: ${event.line}` };
     return event.type === "exited" ? { ...event, expected: true } : event;

@@ -4,11 +4,15 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { nodeName, scratchFolder, whyNoGates, type GateOrder } from "../index.js";
+import { nodeName, scratchFolder, whyNoGates, type ClusterEvent, type GateOrder } from "../index.js";
 import { elapse, until } from "../testing/until.js";
 import { NodeGate } from "./node-gate.js";
 
-async function behindGate(script: string, order?: GateOrder) {
+async function behindGate(
+  script: string,
+  order?: GateOrder,
+  emit = (event: ClusterEvent): void => expect.unreachable(JSON.stringify(event)),
+) {
   const folder = scratchFolder("gate");
   const data = join(folder, "data");
   mkdirSync(data);
@@ -17,7 +21,7 @@ async function behindGate(script: string, order?: GateOrder) {
     node: nodeName("n1"),
     directory: join(folder, "gate"),
     report: ({ type, point }) => void points[type].add(point),
-    emit: (event) => expect.unreachable(JSON.stringify(event)),
+    emit,
   });
   onTestFinished(() => {
     gate.close();
@@ -84,6 +88,15 @@ describe.skipIf(whyNoGates() !== null)("the gate", () => {
     const { ended, has } = await behindGate("mkdir x1 x2 x3", { point: "mkdir x#", skip: 1, act: "EIO" });
     await expect(ended).rejects.toMatchObject({ code: 1 });
     expect(["x1", "x2", "x3"].map(has)).toEqual([true, false, true]);
+  });
+
+  test("takes the blame for a panic about an interrupted call, and for no other", async () => {
+    const events: ClusterEvent[] = [];
+    const { gate, ended } = await behindGate(":", undefined, (event) => void events.push(event));
+    await ended;
+    const typeOf = (line: string) => gate.excuse({ type: "panic", node: nodeName("n1"), line }).type;
+    expect(["bad index", "fsync: Interrupted system call"].map(typeOf)).toEqual(["panic", "notice"]);
+    expect(events).toMatchObject([{ type: "error", endsRun: true }]);
   });
 
   test("ends by the signal of its program, and still serves a daemon", async () => {

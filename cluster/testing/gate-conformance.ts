@@ -95,7 +95,7 @@ export function gateConformance(name: string, create: CreateCluster): void {
       expect(await bench.untilExitEvent(node, 0)).toMatchObject({ expected: true, code: 0 });
       await gates().arm(node, { point: "*", skip: 0, act: "hold" });
       await processes().start(node);
-      expect(await untilReached()).toMatch(/^log \w/);
+      expect(await untilReached()).toBe("create incarnation.json.new");
       expect(alarms()).toEqual([]);
     });
 
