@@ -89,7 +89,9 @@ export async function describePatroni(
     },
     setUp: (clients, signal) =>
       withLimit(signal, bootTimeoutMs, (limited) =>
-        retry("Patroni did not get ready", limited, () => createAtPrimary(ask, [...clients.values()], limited)),
+        retry("Patroni did not get ready", limited, () =>
+          createAtPrimary(ask, [...clients.values()], settings, limited),
+        ),
       ),
     async status(admin, signal, { node, nodes }) {
       const [[isStandby, source] = []] = await ask(admin, roleAndSource, signal);
@@ -108,10 +110,17 @@ async function pathOf(part: CatalogueEntry): Promise<string> {
 }
 
 /** Rejects until one primary feeds all other nodes, and all have the table. */
-async function createAtPrimary(ask: Ask, addresses: readonly Address[], signal: AbortSignal): Promise<void> {
+async function createAtPrimary(
+  ask: Ask,
+  addresses: readonly Address[],
+  { standby }: PatroniSettings,
+  signal: AbortSignal,
+): Promise<void> {
   for (const address of addresses) {
-    const standbys = await ask(address, "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'", signal);
-    if (standbys.length === addresses.length - 1) await ask(address, createTable, signal);
+    const standbys = await ask(address, "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming'", signal);
+    // Until Patroni has named its first synchronous standby, a commit waits for none.
+    const keepsClaim = standby === "asynchronous" || standbys.some(([state]) => state === "sync");
+    if (keepsClaim && standbys.length === addresses.length - 1) await ask(address, createTable, signal);
   }
   for (const address of addresses) await ask(address, "SELECT 1 FROM items", signal);
 }
