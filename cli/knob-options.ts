@@ -1,6 +1,6 @@
 // Command-line options made from the table of knobs, and the knobs' values read back from them.
 import { basename } from "node:path";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import {
   givenKnobs,
   knobs,
@@ -38,9 +38,10 @@ export interface RunWords {
 export function addRunOptions(command: Command, except: readonly KnobName[] = []): Command {
   for (const knob of knobs) {
     if (except.includes(knob.name)) continue;
-    const flags = `--${knob.flag} <${knob.type.placeholder}>`;
+    const { placeholder, bare } = knob.type;
+    const flags = `--${knob.flag} ${bare === undefined ? `<${placeholder}>` : `[${placeholder}]`}`;
     if (knob.name === "settings") command.option(flags, describe(knob), withEarlier);
-    else command.option(flags, describe(knob));
+    else command.addOption(new Option(flags, describe(knob)).preset(bare));
   }
   command
     .option("--demand-system", "refuse to run if no option or plan names a system, instead of testing the store")

@@ -4,6 +4,7 @@ import { canaryOf } from "../lies/index.js";
 import type { Run } from "../run/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf } from "../reports/index.js";
+import { syncedCopiesOf } from "../synced-copies/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
 
@@ -79,6 +80,7 @@ function asked(bound: MeasureBound | null): string {
 /** The --json document of a run. Paths are absolute. */
 export function resultDocument(result: Run, seed: number): Readonly<Record<string, unknown>> {
   const { verdict, directory } = result;
+  const copies = syncedCopiesOf(verdict);
   const canary = canaryOf(verdict);
   const isolation = isolationOf(verdict);
   return {
@@ -101,5 +103,6 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     coverage: result.coverage,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
     ...(canary === null ? {} : { canary }),
+    ...(copies === null ? {} : { synced_copies: copies }),
   };
 }

@@ -21,8 +21,11 @@ export interface Processes {
   suspendNow?(node: NodeName): Promise<boolean>;
   resume(node: NodeName): Promise<void>;
   observe(node: NodeName): Promise<ProcessObservation>;
-  /** The node's processes on this machine. It is asked every second, to see whether they starve. */
-  readonly pids?: (node: NodeName) => Promise<readonly number[]>;
+  /**
+   * The node's processes on this machine. It is asked every second, to see whether they starve.
+   * `search` also finds the newest ones, and costs more.
+   */
+  readonly pids?: (node: NodeName, how?: "known" | "search") => Promise<readonly number[]>;
   /** `observe` is cheap enough to go with every status request. */
   readonly isCheapToObserve?: boolean;
 }

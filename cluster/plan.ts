@@ -41,6 +41,8 @@ export interface Plan {
   readonly build: string | null;
   /** A label: the lie that the clients tell, to test the checker. Absent: they are honest. */
   readonly canary?: string;
+  /** A label: `on` if the run counts the synced copies of each write. */
+  readonly synced_copies?: string;
   /** What the run does when a violation is seen; absent: it ends soon. */
   readonly on_violation?: "continue" | "freeze";
   /** The backend's name. */

@@ -173,7 +173,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     pause: async (node) => this.gates.pausing(node, () => this.member(node).pause()),
     resume: async (node) => this.member(node).resume(),
     observe: async (node) => this.member(node).observe(),
-    pids: async (node) => this.member(node).pids("known"),
+    pids: async (node, how = "known") => this.member(node).pids(how),
   };
 
   readonly links: Links = {

@@ -226,6 +226,8 @@ have lsof || install_packages lsof
 have python3 || install_packages python3
 # `npm run image` puts it into the image of Minos.
 have tini || install_packages tini
+# Only --synced-copies needs this.
+have strace || install_packages strace
 # Only clock faults on local nodes need this.
 if ! ls /usr/lib/*/faketime/libfaketimeMT.so.1 >/dev/null 2>&1; then install_packages libfaketime; fi
 if [ "$browser" = yes ] && ! have chromium && ! have chromium-browser && ! have google-chrome; then

@@ -7,6 +7,8 @@ export interface KnobType<T> {
   readonly placeholder: string;
   /** The limits, for people. */
   readonly allowed: string;
+  /** What the flag means without a value. Default: it needs one. */
+  readonly bare?: T;
   /** Checks a value. */
   readonly schema: v.GenericSchema<T>;
   /** Turns a flag's text, or what a file holds, into a value. It leaves mistakes to the schema. */

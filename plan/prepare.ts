@@ -14,6 +14,7 @@ import {
   type SystemWithParts,
   type Test,
 } from "../run/index.js";
+import { withSyncedCopies } from "../synced-copies/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { refuseFaultsOfRunning, systemWordOf } from "./client.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
@@ -69,7 +70,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     const threads = Number.parseInt(perNode, 10) * serverCountOf({ system, workload, nodes });
     return Number(parseKnob("concurrency", threads, `--concurrency ${perNode}`));
   };
-  return {
+  const test: Test = {
     system: canary === undefined ? system : lying(system, canary),
     on: backendNamed(given.on ?? "auto", system, cluster, "--on: "),
     workload,
@@ -95,6 +96,12 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     budget: { timeMs: given.checker_time_ms, memoryMb: given.checker_memory_mb },
     labels: Object.fromEntries(Object.entries(labels).filter(([, one]) => one !== undefined)),
   };
+  if (given.synced_copies !== "on") return test;
+  if (test.on.name !== "local")
+    throw new UsageError(`--synced-copies cannot trace nodes on ${test.on.name}`, "use --system with --on local");
+  if ((request.file?.faults?.length ?? 0) > 0)
+    throw new UsageError("--synced-copies needs a run without faults", "remove the faults from the plan");
+  return withSyncedCopies({ ...test, labels: { ...test.labels, synced_copies: "on" } });
 }
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */

@@ -131,6 +131,11 @@ const table = {
     null,
     "let the clients tell this lie, which the checker must find (docs/test-strength.md)",
   ),
+  synced_copies: knob(
+    { ...choice(["on", "off"]), bare: "on" },
+    null,
+    "count on how many disks each write is synced at its answer, in a short local run without faults; it needs strace (docs/synced-copies.md); the flag alone means on",
+  ),
   on_violation: knob(
     choice(["end", "continue", "freeze"]),
     "end",

@@ -38,7 +38,19 @@ export interface Test {
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
   /** The words that chose the system, so that the stored plan can choose it again. */
   readonly labels?: Partial<
-    Pick<Plan, "program" | "client" | "compose" | "strike" | "serve" | "spare" | "allow" | "settings" | "canary">
+    Pick<
+      Plan,
+      | "program"
+      | "client"
+      | "compose"
+      | "strike"
+      | "serve"
+      | "spare"
+      | "allow"
+      | "settings"
+      | "canary"
+      | "synced_copies"
+    >
   >;
 }
 

@@ -30,6 +30,7 @@ const belowPlan = [
   "reports",
   "run",
   "lies",
+  "synced-copies",
 ];
 
 export const rooms: Readonly<Record<string, Room>> = {
@@ -48,6 +49,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: { may: value("history", "checker", "cluster", "nemesis", "workloads", "simulation", "reports") },
   lies: { may: value("history", "checker", "cluster") },
+  "synced-copies": { may: { ...value("history", "checker", "cluster", "nemesis"), ...type("run") } },
   maelstrom: { may: value("history", "checker", "cluster", "nemesis", "workloads", "local", "run") },
   plan: { may: value(...belowPlan, "maelstrom") },
   campaign: { may: value(...belowPlan, "plan") },

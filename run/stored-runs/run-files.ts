@@ -32,6 +32,7 @@ export const planSchema = v.object({
       "system_version",
       "settings",
       "canary",
+      "synced_copies",
       "isolation",
       "on_violation",
     ],

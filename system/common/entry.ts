@@ -65,6 +65,8 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   readonly experiments: readonly [Experiment, ...Experiment[]];
   /** The rows of the table of power cuts. The safest comes first, and also gets the long runs. */
   readonly durability: readonly Experiment[];
+  /** The rows of the table of synced copies. Default: those of `durability`. */
+  readonly syncedCopies?: readonly Experiment[];
   describe(release: Release, settings: Chosen<S>): Promise<System>;
 }
 

@@ -26,6 +26,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   settings,
   // After a power cut of all nodes, an operator must choose the node that starts first.
   durability: [],
+  syncedCopies: [{ settings: "innodb_snapshot_isolation=on", claim: "the other nodes apply a commit later" }],
   packages: ["mariadb"],
   errors,
   server: {

@@ -27,6 +27,10 @@ export const entry: CatalogueEntry<typeof settings> = {
   settings,
   // That table needs three nodes. Two experiments below cut the power.
   durability: [],
+  syncedCopies: [
+    { settings: "", claim: "durable" },
+    { settings: "synchronous_commit=off", claim: "may lose commits" },
+  ],
   packages: ["pg"],
   errors,
   server: {

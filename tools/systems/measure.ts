@@ -8,6 +8,7 @@ import { systemNamed } from "../../plan/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { messageOf } from "../../history/index.js";
+import type { SyncedCopies } from "../../synced-copies/index.js";
 import { catalogue, installedReleases, type CatalogueEntry, type Experiment } from "../../system/index.js";
 import { machineName } from "../real-rates.js";
 import { systemsPage } from "./pages.js";
@@ -15,7 +16,8 @@ import type { PowerCutRow } from "./power-cuts.js";
 import { keepResult, nameOf, readResults, wordsOf, type RunFigures, type Subject } from "./results.js";
 
 /** Twelve long runs make an hour. Each seed draws another schedule. */
-const usualSeeds = { runs: "1..10", docker: "1..3", long: "1..12", power: "1" };
+const usualSeeds = { runs: "1..10", docker: "1..3", long: "1..12", power: "1", synced: "1" };
+const syncedFlags = ["--synced-copies", "--time-limit 6s"];
 const longFlags = ["--nemesis all", "--time-limit 5m", "--rate 40"];
 
 async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
@@ -41,6 +43,9 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
     // Where a loss is expected, few cuts show it. The control shows whether they were its cause.
     ...lossy.flatMap((one) => rows("power", newest, { ...one, flags: ["--cuts 5"] })),
     ...lossy.flatMap((one) => rows("power", newest, { ...one, ...control })),
+    ...(entry.syncedCopies ?? entry.durability).flatMap((one) =>
+      rows("synced", newest, { ...one, flags: [...syncedFlags, ...(one.flags ?? [])] }),
+    ),
   ];
 }
 
@@ -57,8 +62,8 @@ function documentOf<T>(words: readonly string[]): Promise<T> {
 async function measureRun(words: readonly string[]): Promise<RunFigures> {
   const beganMs = performance.now();
   const command = ["dist/cli/main.js", "run", ...words, "--json"];
-  const { valid, violations, unknown, counts, strength, directory } = await documentOf<
-    Verdict & { readonly directory: string }
+  const { valid, violations, unknown, counts, strength, directory, synced_copies } = await documentOf<
+    Verdict & { readonly directory: string; readonly synced_copies?: SyncedCopies }
   >(command);
   const plan = JSON.parse(readFileSync(join(directory, "plan.json"), "utf8")) as Plan;
   const found = violations.map((one) => ({
@@ -74,6 +79,7 @@ async function measureRun(words: readonly string[]): Promise<RunFigures> {
     confirmedFaults: strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0,
     found: [...new Map(found.map((one) => [JSON.stringify(one), one])).values()],
     sentence: violations[0]?.sentence ?? unknown[0]?.sentence ?? null,
+    copies: synced_copies,
   };
 }
 
@@ -112,7 +118,8 @@ if (!/^[1-9]\d?$/.test(options.parallel)) program.error("--parallel: expected a 
 
 const { version } = await systemNamed("store");
 const store: Subject = { table: "power", system: "store", version, settings: "", claim: "durable", flags: [] };
-const all = [store, ...(await Promise.all((await catalogue()).map(subjectsOf))).flat()];
+const syncedStore: Subject = { ...store, table: "synced", flags: [...syncedFlags, "--nodes 3"] };
+const all = [store, syncedStore, ...(await Promise.all((await catalogue()).map(subjectsOf))).flat()];
 const subjects = all.filter((one) => new RegExp(program.args[0] ?? "").test(nameOf(one)));
 if (subjects.length === 0) program.error("no row matches; --list prints all rows");
 

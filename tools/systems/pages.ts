@@ -1,5 +1,6 @@
 // Fills the tables of docs/systems.md and of each system's README. People write the text around them.
 import { readFileSync } from "node:fs";
+import { verdictNames } from "../../reports/index.js";
 import type { CatalogueEntry } from "../../system/index.js";
 import { table } from "../table.js";
 import { faultsBySystem } from "./faults.js";
@@ -72,6 +73,16 @@ function powerTable(results: readonly Result[]): string {
   return table(["system", "settings", "claim", "cuts", "acknowledged", "lost", "unreadable", "broken clusters"], rows);
 }
 
+function syncedTable(results: readonly Result[]): string {
+  const disks = [0, 1, 2, 3];
+  const rows = results.map(({ run, ...subject }) => {
+    const { counted = [], not_found: notFound = "no trace" } = run?.copies ?? {};
+    const writes = disks.map((wanted) => counted.find(({ copies }) => copies === wanted)?.writes ?? "");
+    return [...subjectCells(subject), ...[...writes, notFound].map(String), verdictNames[`${run?.valid ?? "unknown"}`]];
+  });
+  return table(["system", "settings", "claim", ...disks.map((one) => `on ${one}`), "not found", "verdict"], rows);
+}
+
 export function systemsPage(): string {
   const results = readResults();
   const of = (name: Subject["table"]) => results.filter((one) => one.table === name);
@@ -86,6 +97,7 @@ export function systemsPage(): string {
     docker: runsTable(of("docker")),
     long: runsTable(of("long")),
     power: powerTable(of("power")),
+    synced: syncedTable(of("synced")),
     unknown: unknown.length === 0 ? "No run was unknown." : table(["run", "seed", "reason"], unknown),
   });
 }

@@ -1,6 +1,7 @@
 // The measurements behind docs/systems.md. `npm run systems` adds to them, one run at a time.
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Validity } from "../../checker/index.js";
+import type { SyncedCopies } from "../../synced-copies/index.js";
 import type { PowerCutRow } from "./power-cuts.js";
 
 const file = "tools/systems/results.jsonl";
@@ -8,7 +9,7 @@ const file = "tools/systems/results.jsonl";
 /** One row of a table. */
 export interface Subject {
   /** `runs`: the experiments. `docker`: the defaults in containers. `long`: the preset `all`. */
-  readonly table: "runs" | "docker" | "long" | "power";
+  readonly table: "runs" | "docker" | "long" | "power" | "synced";
   readonly system: string;
   readonly version: string;
   readonly settings: string;
@@ -29,6 +30,7 @@ export interface RunFigures {
   readonly found: readonly { readonly class: string; readonly source: string | null }[];
   /** The first violation, or the first reason for unknown. */
   readonly sentence: string | null;
+  readonly copies?: SyncedCopies | undefined;
 }
 
 export type Result = Subject & {

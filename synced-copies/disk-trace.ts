@@ -1,0 +1,138 @@
+// Reads what strace has printed for one node, and finds when each tag was written and synced.
+// The meaning of the calls is that of fsync(2), open(2) and pwritev2(2).
+import { normalize } from "node:path";
+import { tagLength, tagsIn } from "./tags.js";
+
+const calls = {
+  write: ["write", "pwrite64", "writev", "pwritev", "pwritev2"],
+  // sync_file_range is absent, because it flushes neither metadata nor the disk's cache.
+  syncFile: ["fsync", "fdatasync"],
+  syncAll: ["sync", "syncfs"],
+  open: ["open", "openat", "openat2", "creat"],
+  duplicate: ["dup", "dup2", "dup3", "fcntl"],
+  rename: ["rename", "renameat", "renameat2"],
+  hidden: ["msync", "io_submit", "io_uring_enter"],
+};
+
+/** The options of strace whose output `DiskTrace` reads. `?` allows for calls that a processor lacks. */
+export const traceOptions = [
+  ..."-f -ttt -T -y -xx -s 4194304 -e signal=none -e".split(" "),
+  `trace=?${Object.values(calls).flat().join(",?")}`,
+];
+
+/** An open file of a process. */
+export interface Descriptor {
+  readonly number: number;
+  readonly path: string;
+}
+
+interface File {
+  /** The tags that were written and not yet synced. */
+  readonly dirty: Set<string>;
+  /** The numbers of its descriptors with O_DSYNC or O_SYNC. */
+  readonly syncing: Set<number>;
+  /** The last bytes of the last write, which may begin a tag. */
+  tail: string;
+}
+
+const bytesOf = (escaped = ""): Buffer => Buffer.from(escaped.replaceAll("\\x", ""), "hex");
+const stringsIn = (text: string): Buffer[] => text.split('"').flatMap((part, at) => (at % 2 ? [bytesOf(part)] : []));
+
+function descriptorAt(text: string): Descriptor {
+  const [, number, path] = /^(\d+)<([^>]*)>/.exec(text) ?? [];
+  return { number: Number(number), path: bytesOf(path).toString() };
+}
+
+/** Applies a call that has succeeded. */
+type Effect = (result: string, endMs: number) => void;
+
+/** What one node did with its files. All times are Unix times of the wall clock. */
+export class DiskTrace {
+  /** When each tag first reached a file. */
+  readonly writtenMs = new Map<string, number>();
+  /** When each tag was first durable. */
+  readonly syncedMs = new Map<string, number>();
+  /** The starts of calls that may sync bytes which no trace shows. */
+  readonly hiddenMs: number[] = [];
+  readonly #files = new Map<string, File>();
+  /** The call that each thread is in. */
+  readonly #unfinished = new Map<string, Effect | null>();
+
+  /** Only files below `dataDirectory` count. `syncing` were open with O_DSYNC or O_SYNC before the trace. */
+  constructor(
+    private readonly dataDirectory: string,
+    syncing: readonly Descriptor[] = [],
+  ) {
+    for (const { path, number } of syncing) this.#file(path)?.syncing.add(number);
+  }
+
+  /** Takes the next line. strace prints a call in two lines if another thread comes between. */
+  read(line: string): void {
+    const [head, thread = "", seconds, name] = /^(\d+) +([\d.]+) (?:(\w+)\(|<\.\.\. )/.exec(line) ?? [];
+    if (head === undefined) return;
+    const atMs = Number(seconds) * 1000;
+    const effect = name === undefined ? this.#unfinished.get(thread) : this.#begin(name, line.slice(head.length), atMs);
+    this.#unfinished.set(thread, line.endsWith("<unfinished ...>") ? (effect ?? null) : null);
+    const [, result, tookS] = /^ = (\d.*) <([\d.]+)>$/.exec(line.slice(line.lastIndexOf(" = "))) ?? [];
+    if (result !== undefined) effect?.(result, name === undefined ? atMs : atMs + Number(tookS) * 1000);
+  }
+
+  #begin(name: string, rest: string, atMs: number): Effect | null {
+    if (calls.hidden.includes(name)) this.hiddenMs.push(atMs);
+    if (calls.syncAll.includes(name)) return this.#sync([...this.#files.values()]);
+    if (calls.open.includes(name)) return this.#open(/\bO_D?SYNC\b/.test(rest));
+    if (calls.rename.includes(name)) return () => this.#rename(stringsIn(rest).map((one) => normalize(String(one))));
+    const { number, path } = descriptorAt(rest);
+    const file = this.#file(path);
+    if (file === null) return null;
+    if (calls.syncFile.includes(name)) return this.#sync([file]);
+    if (calls.duplicate.includes(name)) return this.#open(file.syncing.has(number));
+    if (!calls.write.includes(name)) return null;
+    return this.#write(file, Buffer.concat(stringsIn(rest)), file.syncing.has(number) || /RWF_D?SYNC/.test(rest));
+  }
+
+  #write(file: File, offered: Buffer, syncs: boolean): Effect {
+    return (count, endMs) => {
+      const bytes = file.tail + offered.toString("latin1", 0, Number(count));
+      file.tail = bytes.slice(1 - tagLength);
+      for (const tag of tagsIn(bytes)) {
+        if (!this.writtenMs.has(tag)) this.writtenMs.set(tag, endMs);
+        if (syncs) this.#synced(file, tag, endMs);
+        else file.dirty.add(tag);
+      }
+    };
+  }
+
+  /** A sync covers only the writes that have ended before its start. */
+  #sync(files: readonly File[]): Effect {
+    const covered = files.flatMap((file) => [...file.dirty].map((tag) => ({ file, tag })));
+    return (_, endMs) => covered.forEach(({ file, tag }) => this.#synced(file, tag, endMs));
+  }
+
+  #synced(file: File, tag: string, atMs: number): void {
+    file.dirty.delete(tag);
+    if (!this.syncedMs.has(tag)) this.syncedMs.set(tag, atMs);
+  }
+
+  #open(syncs: boolean): Effect {
+    return (result) => {
+      const { number, path } = descriptorAt(result);
+      this.#file(path)?.syncing[syncs ? "add" : "delete"](number);
+    };
+  }
+
+  /** The trace does not show the working directory, so a relative name matches the end of a path. */
+  #rename([from = "", to = ""]: readonly string[]): void {
+    const [path, file] = [...this.#files].find(([one]) => one === from || one.endsWith(`/${from}`)) ?? [];
+    if (path === undefined || file === undefined) return;
+    this.#files.delete(path);
+    this.#files.set(to.startsWith("/") ? to : path.slice(0, -from.length) + to, file);
+  }
+
+  #file(path: string): File | null {
+    if (!path.startsWith(`${this.dataDirectory}/`)) return null;
+    const file = this.#files.get(path) ?? { dirty: new Set(), syncing: new Set(), tail: "" };
+    this.#files.set(path, file);
+    return file;
+  }
+}
