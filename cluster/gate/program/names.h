@@ -30,17 +30,27 @@ static bool announces_random(const char *word, int length) {
   return length == 3 && (after(word, "tmp") || (is_upper(word[0]) && is_digit(word[1]) && is_upper(word[2])));
 }
 
+// Python appends eight random letters, digits and underscores to `tmp`, or to a name with its extension.
+// Returns the length of such an end of a name, or 0.
+static int temporary_length(const char *word, char before) {
+  int length = 0;
+  while (is_lower(word[length]) || is_digit(word[length]) || word[length] == '_') length++;
+  if (after(word, "tmp")) return length == 3 + 8 ? length : 0;
+  return before == '.' && !word[length] && length >= 3 + 8 && length <= 4 + 8 ? length : 0;
+}
+
 static void add_path_pattern(Text *point, const char *path) {
   bool is_announced = false;
   while (*path) {
-    int length = word_length(path);
+    int temporary = temporary_length(path, point->bytes[point->length - 1]);
+    int length = temporary ?: word_length(path);
     if (length == 0) {
       add_byte(point, *path < ' ' || *path > '~' || *path == '*' ? '?' : *path);
       path++;
       continue;
     }
     if (after(path, "tmp") && length >= 3 + LEAST_RANDOM_LETTERS) add(point, "tmp#");
-    else if (varies(path, length) || (is_announced && length >= LEAST_RANDOM_LETTERS)) add(point, "#");
+    else if (temporary || varies(path, length) || (is_announced && length >= LEAST_RANDOM_LETTERS)) add(point, "#");
     else
       for (int at = 0; at < length; at++) {
         if (!is_digit(path[at])) add_byte(point, path[at]);

@@ -1,0 +1,54 @@
+// Real servers behind their gates: confined, with their companions, on disks that can lose power.
+import { expect, onTestFinished, test } from "vitest";
+import { nodeName, partOf, type CapabilityName, type GateEvent } from "../cluster/index.js";
+import { BenchCluster, type CreateCluster } from "../cluster/testing/bench-cluster.js";
+import { until } from "../cluster/testing/until.js";
+import { createLocalCluster } from "../local/index.js";
+import { describeWithPowerCuts } from "../local/testing/require-power-cuts.js";
+import { systemNamed } from "../plan/index.js";
+import { entry as etcd } from "./etcd/index.js";
+import { entry as nats } from "./nats/index.js";
+import { entry as patroni } from "./patroni/index.js";
+import { describeInstalled } from "./testing/installed.js";
+import { entry as zookeeper } from "./zookeeper/index.js";
+
+const node = nodeName("n1");
+
+function testGates(name: string, usual: RegExp, ...more: readonly CapabilityName[]): void {
+  const create: CreateCluster = (options) =>
+    createLocalCluster({ ...options, prepare: ["crash-points", "power-cut", ...more] });
+  describeWithPowerCuts(name, () =>
+    test("shows its points, and comes back from a pause and a power cut at a held call", async () => {
+      const bench = await BenchCluster.create(create, await systemNamed(name), { nodes: 3, replication: 3 });
+      const { cluster } = bench;
+      onTestFinished(async () => {
+        expect((await cluster.teardown()).leftBehind).toEqual([]);
+        await bench.removeDirectory();
+      });
+      const [gates, events] = [partOf(cluster, "gates"), [] as GateEvent[]];
+      gates.listen((event) => events.push(event));
+      await cluster.boot(AbortSignal.timeout(120_000));
+      await until("its usual point is seen", () => events.some(({ point }) => usual.test(point)));
+
+      await cluster.processes.kill(node);
+      await gates.arm(node, { point: "write *", skip: 0, act: "hang" });
+      await cluster.processes.start(node);
+      await until("a write is held", () => events.some(({ type }) => type === "reached"));
+      await cluster.processes.pause(node);
+      await bench.untilState(node, "paused");
+      await cluster.processes.resume(node);
+      expect(await partOf(cluster, "power").cut(node, { hangMs: 50, flush: true })).toBe("kept");
+      await cluster.processes.start(node);
+      await bench.untilReady([node]);
+      const isUsual = (event: (typeof bench.events)[number]) =>
+        event.type === "started" || (event.type === "exited" && event.expected);
+      expect(bench.events.filter((event) => !isUsual(event))).toEqual([]);
+    }, 180_000),
+  );
+}
+
+testGates("store", /^sync /, "clock");
+await describeInstalled(etcd, "Go", () => testGates("etcd", /^sync etcd\/member\/wal\/#-#\.wal$/));
+await describeInstalled(nats, "Go", () => testGates("nats", /^write .*\/S-R#F-#\//));
+await describeInstalled(zookeeper, "Java", () => testGates("zookeeper", /^rename version-#\/currentEpoch$/, "clock"));
+await describeInstalled(patroni, "C and Python", () => testGates("patroni", /^sync postgresql\/pg_wal\/#$/));
