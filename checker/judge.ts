@@ -19,7 +19,7 @@ import { finishedRun, type PackedRun } from "./common/packed-run.js";
 import { countErrors } from "./common/errors.js";
 import { withRecorded } from "./findings.js";
 import { nothingAnswered } from "./linearizability/observation.js";
-import { notSettled } from "./checkers/not-settled.js";
+import { endsUnsettled, notSettled } from "./checkers/not-settled.js";
 import { brokenClient, diagnosed, hasAnswer, runnerAsLimit, starvedBefore } from "./strength/diagnosis.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
@@ -77,7 +77,7 @@ export function judge({
   const [{ mode }, events] = [input, history.others];
   const logs = logsOf(input);
   const unsettled = notSettled(history);
-  const run: PackedRun = { ...input, logs, isUnsettled: unsettled !== null };
+  const run: PackedRun = { ...input, logs, isUnsettled: endsUnsettled(history) };
   // A run has checkers of its user, and none may change what the others see.
   if (mode === "run") freezeDeeply({ ...run, logs: null });
   const resultsOn = (one: Checker): readonly CheckerResult[] => resultsOf(one, finishedRun(run));

@@ -1,4 +1,5 @@
 // One run with its progress on the terminal: shared by `minos run` and `minos campaign`.
+import { isPaced } from "../nemesis/index.js";
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
@@ -57,7 +58,10 @@ export function announce(plan: Plan, terminal: Terminal): void {
   const what = isOfRunning(plan)
     ? `${plan.workload.name} on a system that already runs, with the client "${plan.client}":`
     : `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes${size},`;
-  terminal.err(`${what} ${plan.time_limit_ms / 1000} s, ${plan.nemesis.faults.length} faults, seed ${plan.seed}`);
+  const { faults } = plan.nemesis;
+  terminal.err(
+    `${what} ${plan.time_limit_ms / 1000} s, ${isPaced(faults) ? "up to " : ""}${faults.length} faults, seed ${plan.seed}`,
+  );
 }
 
 /** One run with its progress; Ctrl-C ends it cleanly. */

@@ -10,7 +10,7 @@ import {
   type FaultSpan,
   type Verdict,
 } from "../checker/index.js";
-import { blindSpots } from "../nemesis/index.js";
+import { blindSpots, spotsOfFaults } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
@@ -55,7 +55,9 @@ function checkerLines(verdict: Verdict): readonly string[] {
 
 function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: string): readonly string[] {
   const kinds = faults.flatMap(({ kind, confirmedOn }) => (confirmedOn === null ? [] : [kind]));
-  const named = [...blindSpots([]), ...spotsOfStatuses].filter(({ sentence }) => verdict.cannotSee.includes(sentence));
+  const named = [...blindSpots([]), ...spotsOfFaults, ...spotsOfStatuses].filter(({ sentence }) =>
+    verdict.cannotSee.includes(sentence),
+  );
   const spots = [...blindSpots(kinds), ...named].filter(({ topic }) => !isOfProgram || topic === "partitions");
   const topics = (unknown: boolean): string =>
     [...new Set(spots.flatMap(({ topic = [], isUnknown = false }) => (isUnknown === unknown ? topic : [])))].join(", ");

@@ -228,7 +228,7 @@ export interface PlanDefaults {
 export interface DocumentedWeakness {
   /** The classes of violations that it explains, as `verdict.json` names them. */
   readonly classes: readonly string[];
-  /** It explains a violation only after a fault of one of these kinds. Default: at any time. */
+  /** It explains a violation only after a fault of one of these kinds, or `operation NAME`. Default: at any time. */
   readonly afterFaults?: readonly string[];
   /** It explains nothing later than this after the end of such a fault. Default: no limit. */
   readonly withinMs?: number;

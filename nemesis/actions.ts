@@ -19,6 +19,8 @@ export interface Seen {
 export interface Action {
   begin(cluster: Cluster, control: NodeControl): Promise<unknown>;
   end(cluster: Cluster, control: NodeControl): Promise<unknown>;
+  /** The fields that `begin` has chosen. The history adds them to the fault, so that a plan can repeat it. */
+  chosen?(): Readonly<Record<string, string>>;
   /** What to observe beforehand, for comparison. Default: the processes or the links. */
   readonly looksBefore?: Looks;
   /** Default: once. */

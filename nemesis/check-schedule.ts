@@ -5,6 +5,7 @@ import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { groupsDisturbed } from "./groups.js";
 import { partThatNeedsLeader } from "./leaderless.js";
+import { isPaced } from "./pace.js";
 import { isMember } from "./roles.js";
 
 /** What the rules for a schedule depend on. */
@@ -23,6 +24,9 @@ export interface ScheduleLimits {
   readonly operations?: Operations["offered"];
   /** The system says that it has no leader. */
   readonly isLeaderless?: boolean;
+  /** As the system describes them. */
+  readonly leaseMs?: number | undefined;
+  readonly claimsDurability?: boolean | undefined;
   /** Only the boot will show whether the clocks can be moved, so no preset draws such faults. */
   readonly areClocksUntried?: boolean;
 }
@@ -145,8 +149,14 @@ function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly s
   return [...problems.values()];
 }
 
+function checkPace(faults: readonly Fault[]): readonly string[] {
+  const timed = faults.findIndex(({ paced }) => paced !== true);
+  return timed < 0 ? [] : [`faults[${timed}]: is not paced, and others are; give "paced: true" to all or to none`];
+}
+
 function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
-  const reasons = new Map(faults.flatMap((fault) => Object.entries(definitionOf(fault, kinds).excludes ?? {})));
+  const present = faults.flatMap((fault) => [fault.kind, ...(definitionOf(fault, kinds).countsAs?.(fault) ?? [])]);
+  const reasons = new Map(present.flatMap((kind) => Object.entries(kinds.get(kind)?.excludes ?? {})));
   return faults.flatMap(({ kind }, index) => {
     const reason = reasons.get(kind);
     return reason === undefined ? [] : [`faults[${index}] (${kind}): ${reason}`];
@@ -158,5 +168,9 @@ export function checkSchedule(faults: readonly Fault[], limits: ScheduleLimits):
   const single = faults.flatMap((fault, index) =>
     checkFault(fault, limits).map((problem) => `faults[${index}] (${fault.kind}): ${problem}`),
   );
-  return [...single, ...checkExclusions(faults, limits), ...checkGaps(faults, limits)];
+  return [
+    ...single,
+    ...checkExclusions(faults, limits),
+    ...(isPaced(faults) ? checkPace(faults) : checkGaps(faults, limits)),
+  ];
 }

@@ -1,8 +1,10 @@
 // The interface of an executor, which carries a schedule out: its options, limits, events and final report.
+import type { Checker } from "../checker/index.js";
 import type { Cluster, GroupLayout, NodeName, Plan, SystemTiming } from "../cluster/index.js";
 import type { FaultEvent, HistoryEvent, Random } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Fault, FaultKinds } from "./faults/index.js";
+import type { Pace } from "./pace.js";
 
 /** A fault event without its time. The executor records it as soon as the stage is reached. */
 export type FaultRecord = Omit<FaultEvent, "time">;
@@ -70,6 +72,8 @@ export interface ExecutorOptions {
   readonly record: (event: FaultRecord) => void;
   /** Lets faults wait for operations, because a fault without load shows nothing. */
   readonly load?: LoadWatch;
+  /** Set if the faults are paced. They then keep to it, and not to a timetable. */
+  readonly pace?: Pace | undefined;
   /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
   /** Milliseconds of one monotonic clock; default `performance.now`. */
@@ -124,7 +128,9 @@ export interface RefusedNode {
 
 export interface Executor {
   /** If the schedule does not say how many faults there are: those that began, and those without a target. */
-  readonly tally?: { readonly faults: number; readonly skipped: number };
+  readonly tally?: { readonly faults: number; readonly skipped: number } | undefined;
+  /** Judges what only the executor knows of its faults. */
+  readonly checker?: Checker | undefined;
   /**
    * Executes the schedule and resolves when every fault is over. Times count from this call.
    * When `signal` aborts, pending faults are recorded as void, running confirmations finish, and

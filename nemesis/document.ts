@@ -5,6 +5,7 @@ import { groupTargets } from "./faults/fields.js";
 import { builtInKinds } from "./faults/index.js";
 import { partitionShapes, shapeNamed } from "./faults/partition-shapes.js";
 import { modes } from "./faults/partitions.js";
+import { deep } from "./deep.js";
 import { presets } from "./presets.js";
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -38,7 +39,7 @@ faults:
 
 ## Presets
 
-${Object.entries(presets)
+${Object.entries({ ...presets, deep })
   .map(([name, { description }]) => `- ${code(name)}: ${description}`)
   .join("\n")}
 

@@ -20,10 +20,12 @@ import {
 } from "./contract.js";
 import { NodeControl } from "./node-control.js";
 import { delayWithTimer } from "./delay.js";
-import type { Fault } from "./faults/index.js";
+import { needsOf, type Fault } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
 import { bounded, createObserver, type Looks, type Observer, type Sample } from "./observe.js";
-import { keepTimetable } from "./timetable.js";
+import { keepPace } from "./pace.js";
+import { pointsChecker } from "./points/checker.js";
+import { keepTimetable, type TimetableOptions } from "./timetable.js";
 import { watchFlowing, type Sight, type Watcher } from "./watcher.js";
 import { watchUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
@@ -37,7 +39,7 @@ const asError = (error: unknown): Error => (error instanceof Error ? error : new
 /** A fault that was requested and is not over. */
 interface OpenFault {
   readonly fault: number;
-  readonly spec: Fault;
+  spec: Fault;
   readonly targets: readonly string[];
   readonly action: FaultAction;
   readonly before: readonly Sample[];
@@ -49,6 +51,8 @@ interface OpenFault {
 }
 
 class ConfirmingExecutor implements Executor {
+  tally: Executor["tally"];
+  checker: Executor["checker"];
   readonly #options: ExecutorOptions;
   readonly #cluster: Cluster;
   readonly #limits: ExecutorLimits;
@@ -90,7 +94,7 @@ class ConfirmingExecutor implements Executor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { faults, groups } = this.#options;
+    const { faults, groups, pace, kinds } = this.#options;
     const [originMs, stopped] = [this.#nowMs(), this.#stop.signal];
     const nowMs = (): number => this.#nowMs() - originMs;
     const sleepUntil = async (atMs: number): Promise<void> => {
@@ -100,6 +104,7 @@ class ConfirmingExecutor implements Executor {
     const carryOut = async (spec: Fault, index: number): Promise<void> => {
       if (stopped.aborted) return;
       pending.delete(index);
+      this.#control.points.allServe();
       const open = await this.#begin(spec, index, signal);
       if (open?.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
       if (open !== null) await this.#heal(open, signal);
@@ -109,20 +114,25 @@ class ConfirmingExecutor implements Executor {
     setMaxListeners(0, stopped);
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
-    await keepTimetable(faults, {
+    if (faults.some((fault) => needsOf(fault, kinds).includes("crash-points")))
+      this.checker = pointsChecker(this.#control.points);
+    const options: TimetableOptions = {
       groupsOf: (fault) => groupsDisturbed(fault, groups()),
       gapMs: this.#limits.gapMs,
       nowMs,
       sleepUntil,
       carryOut: (spec, index) => carryOut(spec, index).catch((error: unknown) => this.#fail(error)),
-    });
+    };
+    await (pace === undefined ? keepTimetable(faults, options) : keepPace(faults, options, pace, stopped));
     signal.removeEventListener("abort", stop);
     if (this.#failure !== null) {
       await Promise.all([...this.#open.values()].map((open) => this.#healOpen(open, signal)));
       throw this.#failure;
     }
-    for (const [fault, spec] of pending)
-      this.#record({ fault, spec, targets: [] }, "void", { reason: "load ended before it could start" });
+    if (pace !== undefined) this.tally = { faults: faults.length - pending.size, skipped: 0 };
+    else
+      for (const [fault, spec] of pending)
+        this.#record({ fault, spec, targets: [] }, "void", { reason: "load ended before it could start" });
   }
 
   #fail(error: unknown): void {
@@ -131,12 +141,14 @@ class ConfirmingExecutor implements Executor {
   }
 
   #record(
-    { fault, spec, targets }: Pick<OpenFault, "fault" | "spec" | "targets">,
+    { fault, spec, targets, action }: Pick<OpenFault, "fault" | "spec" | "targets"> & Partial<OpenFault>,
     stage: FaultStage,
     evidence: JsonValue,
   ): void {
     const { kinds, record } = this.#options;
-    const words = stage === "requested" || stage === "void" ? { words: wordsOf(spec, targets, kinds) } : {};
+    const isNew =
+      stage === "requested" || stage === "void" || (stage === "confirmed-on" && action?.chosen !== undefined);
+    const words = isNew ? { words: wordsOf(spec, targets, kinds) } : {};
     try {
       record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
     } catch (error) {
@@ -160,6 +172,7 @@ class ConfirmingExecutor implements Executor {
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
     this.#record(open, "requested", null);
     const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
+    if (action.chosen !== undefined) open.spec = { ...spec, ...action.chosen() };
     const watched = await this.#confirm(
       this.#watchLinks(action, false, action.watchOn(this.#seen(before))),
       new AbortController().signal,

@@ -18,6 +18,7 @@ export * from "./contract.js";
 export { defineFault, type Active, type OwnFault } from "./faults/own.js";
 export * from "./executor.js";
 export * from "./nemeses.js";
+export { isPaced, type Pace } from "./pace.js";
 export * from "./parse.js";
 export { presetFloors, unseatsLeader, type FloorsBeyond, type PresetFloor } from "./preset-floors.js";
 export { presetNames, presets, type PresetName } from "./presets.js";

@@ -2,13 +2,14 @@ import { expect, test } from "vitest";
 import { cases } from "../test/testing/cases.js";
 import { checkSchedule } from "./check-schedule.js";
 import type { Fault } from "./faults/index.js";
-import { presetNames } from "./presets.js";
+import { presets } from "./presets.js";
 import { drawn, limitsOf, parseBuiltIn } from "./testing/schedule-limits.js";
 
 const limits = { ...limitsOf(6, 3, 60_000), isLeaderless: true };
 const outline = (faults: readonly Fault[]) => faults.map(({ kind, at_ms, for_ms }) => [kind, at_ms, for_ms]);
 
-test.for(presetNames)("without a leader, the preset %s keeps its faults and aims them elsewhere", (preset) => {
+// `deep` leaves out the late answers to a leader; deep.test.ts covers it.
+test.for(Object.keys(presets))("without a leader, the preset %s keeps its faults and aims them elsewhere", (preset) => {
   for (let seed = 0; seed < cases(10); seed += 1) {
     const faults = drawn({ ...limits, seed, nemesis: preset });
     expect(JSON.stringify(faults)).not.toMatch(/leader|follower|role-/);

@@ -3,6 +3,7 @@ import { createRandom, messageOf, type JsonValue, type Random } from "../history
 import { nodeNames } from "../cluster/index.js";
 import { kindsOn, type Card } from "./cards.js";
 import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
+import { deep } from "./deep.js";
 import { builtInKinds, definitionOf, type Fault, type FaultDefinition } from "./faults/index.js";
 import { parseFaults } from "./parse.js";
 import { unseatsLeader, type FloorsBeyond } from "./preset-floors.js";
@@ -18,6 +19,8 @@ export interface Nemesis {
   readonly name: string;
   /** The kinds that it adds to those of Minos and of the system. */
   readonly kinds?: readonly FaultDefinition[];
+  /** The default length of the load, in place of the system's. */
+  readonly timeLimitMs?: number;
   /** The same seed and limits must give the same schedule. Throws an Error if there can be none. */
   draw(seed: number, limits: ScheduleLimits): Schedule;
   /** The further floors of test strength that its faults cannot reach. Absent: it promises none. */
@@ -84,6 +87,7 @@ export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis
   const preset = presetNames.find((one) => asked.includes(one));
   if (names.length === 0 || (preset !== undefined && names.length > 1))
     throw new Error(`faults(${name}): expected one preset, such as "none", or kinds of faults`);
+  if (preset === "deep") return deep;
   if (preset !== undefined) return ofPreset(preset, presets[preset]);
   return {
     name,

@@ -7,6 +7,7 @@ import type { ExecutorLimits } from "./contract.js";
 import type { DiskDamage } from "./faults/disk-damage.js";
 import { MemberChanges, type IsLate } from "./member-changes.js";
 import { statusesOf } from "./observe.js";
+import { PointLedger } from "./points/ledger.js";
 import type { Sight } from "./watcher.js";
 
 /** Longest wait for one call that changes the cluster: the contract's ten seconds. */
@@ -34,10 +35,12 @@ export class NodeControl {
     renew: (node) => this.#renew(node),
     wait: (ms) => this.wait(ms),
   });
+  readonly points: PointLedger;
 
   constructor(options: NodeControlOptions) {
     this.#options = options;
     this.cluster = options.cluster;
+    this.points = new PointLedger(options.cluster);
   }
 
   clients(): ClientControl {
@@ -50,10 +53,15 @@ export class NodeControl {
     return how === "kill" ? this.cluster.processes.kill(node) : this.cluster.processes.terminate(node);
   }
 
-  async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
+  /** Stops the node, and waits until it has ended. */
+  async stopFully(node: NodeName, how: "kill" | "terminate"): Promise<void> {
     await this.stop(node, how);
     if (!(await this.until(node, "exited", how === "terminate" ? this.#options.stopMs : 0)))
       throw new Error(`${node} did not end, so it was not started again`);
+  }
+
+  async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
+    await this.stopFully(node, how);
     await this.cluster.processes.start(node);
   }
 
@@ -90,6 +98,41 @@ export class NodeControl {
 
   wait(ms: number): Promise<void> {
     return this.#options.delay(ms, new AbortController().signal);
+  }
+
+  /** Gives null if the work takes longer, by the cluster's clock. Its signal aborts when the wait is over. */
+  async atMost<T>(limitMs: number, work: (done: AbortSignal) => Promise<T>): Promise<T | null> {
+    const done = new AbortController();
+    try {
+      return await Promise.race([work(done.signal), this.#options.delay(limitMs, done.signal).then(() => null)]);
+    } finally {
+      done.abort();
+    }
+  }
+
+  async #hasExited(node: NodeName): Promise<boolean> {
+    return (await this.cluster.processes.observe(node).catch(() => null))?.state === "exited";
+  }
+
+  /** Asks the node until its status fits. Null once it has exited, or `done` has aborted. */
+  async untilStatus(
+    node: NodeName,
+    fits: (status: NodeStatus) => boolean,
+    done: AbortSignal,
+  ): Promise<NodeStatus | null> {
+    for (; !done.aborted; await this.#options.delay(statusPollMs, done)) {
+      const status = await this.cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null);
+      if (status === null ? await this.#hasExited(node) : fits(status)) return status;
+    }
+    return null;
+  }
+
+  /** Waits until a started node is ready and has a leader, or until `sooner` resolves. It gives up quietly. */
+  async untilJoined(node: NodeName, sooner: Promise<unknown>): Promise<void> {
+    const until = (limitMs: number, fits: (status: NodeStatus) => boolean) =>
+      this.atMost(limitMs, (done) => Promise.race([sooner, this.untilStatus(node, fits, done)]));
+    await until(this.#options.bootMs, ({ ready }) => ready);
+    await until(this.#options.resolveMs, ({ groups }) => groups.every(({ leader }) => leader !== null));
   }
 
   /** Calls a user's code. Rejects if it fails or hangs; the limit is on the cluster's clock. */
@@ -150,8 +193,15 @@ export class NodeControl {
       );
     for (let giveUpMs = nowMs() + bootMs + resolveMs; nowMs() < giveUpMs; await this.wait(statusPollMs)) {
       const asked = nodes.map((node) => this.cluster.status(node, AbortSignal.timeout(statusTimeoutMs)));
-      const statuses = await Promise.all(asked).catch(() => null);
-      if (statuses?.every(({ ready }) => ready) !== true) continue;
+      const statuses = (await Promise.allSettled(asked)).flatMap((one) =>
+        one.status === "fulfilled" && one.value.ready ? one.value : [],
+      );
+      if (statuses.length < nodes.length) {
+        if ((await Promise.all(nodes.map((node) => this.#hasExited(node)))).includes(true)) return;
+        // A standby may need the absent primary even to get ready.
+        if (statuses.length > 0) giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs + callTimeoutMs);
+        continue;
+      }
       // The new leader gets a moment to write under its ballot.
       if (statuses.every(follows)) return this.wait(firstWritesMs);
       giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs);

@@ -33,6 +33,8 @@ const good = [
   { kind: "pause", ...timed, target: { by: "ring-neighbours", group: 1 } },
   { kind: "bit-flip", ...timed, target: { by: "leader", group: 0 }, bits: 8 },
   { kind: "roll-back", ...timed, target: { by: "minority", group: 0 }, forgets_ms: 500 },
+  { kind: "crash-point", ...timed, target: { by: "all" }, how: "EIO", point: "sync wal/#.wal", power_cut: true },
+  { kind: "kill-again", ...timed, target: { by: "all" }, times: 2, up_ms: 300 },
   { kind: "latent-error", ...timed, target: { by: "random", count: 1 } },
   { kind: "wipe-disk", ...timed, target: { by: "follower", group: "random" } },
   { kind: "operation", ...timed, target: { by: "leader", group: 0 }, name: "compact" },

@@ -8,7 +8,7 @@ import { timed } from "./faults/definition.js";
 import { name, read, target } from "./faults/fields.js";
 import { builtInKinds, definitionOf, type Fault, type FaultKinds } from "./faults/index.js";
 
-const maxFaults = 10_000;
+export const maxFaults = 10_000;
 
 const named = v.looseObject({ kind: name }, "expected an object with a kind");
 

@@ -181,14 +181,15 @@ export const presets = {
   },
   all: {
     description:
-      "The faults of all presets except `varied` and `members`, and [power cuts](power-cuts.md). It suits long runs.",
+      "The faults of all presets except `varied`, `members` and `deep`, and [power cuts](power-cuts.md). It suits long runs.",
     deck: [...cuts, ...crashes, ...mixed, ...links, ...gentle, ...elections, ...brutal, ...powerCuts],
     marks: ["power-cut"],
     floorsBeyond: mayKeepLeaders,
   },
 } as const satisfies Readonly<Record<string, Preset>>;
-export type PresetName = keyof typeof presets;
-export const presetNames = Object.keys(presets) as readonly PresetName[];
+/** `deep` deals no cards, because it has no timetable (`deep.ts`). */
+export type PresetName = keyof typeof presets | "deep";
+export const presetNames = [...Object.keys(presets), "deep"] as readonly PresetName[];
 
 /** The cards of the other presets take a group's majority, or repeat these. */
 const byKind = [...cuts, ...crashes, ...mixed, ...powerCuts];

@@ -15,6 +15,9 @@ export function wordsOf(fault: Fault, targets: readonly string[], kinds: FaultKi
   };
 }
 
+/** Every blind spot that only a run with some fault has. */
+export const spotsOfFaults: readonly BlindSpot[] = definitions.flatMap(({ unseenWith }) => unseenWith ?? []);
+
 /** What a run with these kinds of faults cannot have seen: "valid" does not cover it. */
 export function blindSpots(kinds: readonly string[]): readonly BlindSpot[] {
   const had = definitions.filter(({ kind }) => kinds.includes(kind));

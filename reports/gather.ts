@@ -30,7 +30,11 @@ export function gatherFaults(events: readonly HistoryEvent[]): readonly FaultRec
       own.find((event) => event.stage === stage)?.time ?? null;
     const { kind = "", spec = null } = own.at(-1) ?? {};
     // Histories of other tools have no words.
-    const { title = kind, begins = kind, ends = `The ${kind} ends` } = own[0]?.words ?? {};
+    const {
+      title = kind,
+      begins = kind,
+      ends = `The ${kind} ends`,
+    } = own.findLast(({ words }) => words !== undefined)?.words ?? {};
     return {
       fault: Number(fault),
       kind,

@@ -1,16 +1,20 @@
 // Marks the violations that the system's own documentation allows. They stay violations.
 import { faultSpans, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
 import type { DocumentedWeakness } from "../cluster/index.js";
-import { fieldOf, type HistoryEvent } from "../history/index.js";
+import type { HistoryEvent } from "../history/index.js";
+import { builtInKinds, type Fault } from "../nemesis/index.js";
 
-/** The confirmed faults. A control that flushes before its power cut counts as the kill that it is. */
+/** The confirmed faults, once for each kind that they count as. A power cut after a flush, for example, is only a kill. */
 export function effectiveFaults(events: readonly HistoryEvent[]): readonly FaultSpan[] {
-  const controls = new Set(
-    events.flatMap((event) => (event.type === "fault" && fieldOf(event.spec, "flush") === true ? event.fault : [])),
+  // The executor has recorded each fault as it was parsed.
+  const specs = new Map(
+    events.flatMap((one) => (one.type === "fault" ? [[one.fault, Object(one.spec) as Fault]] : [])),
   );
-  return faultSpans(events)
-    .filter(({ confirmedOn }) => confirmedOn !== null)
-    .map((span) => (controls.has(span.fault) ? { ...span, kind: "kill" } : span));
+  return faultSpans(events).flatMap((span) => {
+    const spec = specs.get(span.fault);
+    if (span.confirmedOn === null || spec === undefined) return [];
+    return (builtInKinds.get(span.kind)?.countsAs?.(spec) ?? [span.kind]).map((kind) => ({ ...span, kind }));
+  });
 }
 
 /** Adds to each violation the first of the weaknesses that explains it. */

@@ -16,6 +16,7 @@ import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
+import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
 import { servingIn } from "./prepare.js";
 import { noProgress, type RunObserver } from "./progress.js";
@@ -138,7 +139,7 @@ export class Execution {
       faults: Math.max(this.#executor?.tally?.faults ?? planned, Math.min(1, planned)),
       /** Faults that found no target; `faults` does not count them. */
       skippedFaults: this.#executor?.tally?.skipped ?? 0,
-      checker: this.cluster.checker,
+      checkers: [this.cluster.checker, this.#executor?.checker],
       /** The violation that a check saw while the run went on. */
       seenLive: this.#seenLive,
       cutShort: recording.brokenOff,
@@ -197,7 +198,15 @@ export class Execution {
     const { plan, system, signal } = this.input;
     const { servers: nodes, answering, clientsRoute, onlyLeaderServes } = servingIn(this.input);
     const [recording, runtime, freeze] = [this.#recording, this.#runtime, this.#freeze];
-    const run = (this.#run = createLoad(this.input, this.#watch.groups(), recording.note));
+    const groups = this.#watch.groups();
+    this.#run = createLoad(this.input, groups, recording.note);
+    const { run, pace } = pacing(this.input, this.#run, {
+      groups,
+      runtime: freeze ?? runtime,
+      recorder,
+      recording,
+      isViolated: () => this.#seenLive !== null,
+    });
     const loop = new RunLoop({
       driver: system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
@@ -207,7 +216,7 @@ export class Execution {
       among: { firstThread: 0, threads: plan.concurrency + this.#patient },
       operationTimeoutMs: plan.operation_timeout_ms,
     });
-    const nemesis = (this.#executor = this.#createExecutor(loop, recorder));
+    const nemesis = (this.#executor = this.#createExecutor(loop, recorder, pace));
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
     const patients = { plan, driver, recorder, nodes, clientsRoute, run };
@@ -318,7 +327,7 @@ export class Execution {
     return new Set(refused.map(({ node }) => node));
   }
 
-  #createExecutor(loop: RunLoop, recorder: Recorder): Executor {
+  #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
     const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = 0 } = plan.floors;
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
@@ -337,6 +346,7 @@ export class Execution {
       record: (event) => this.#recording.record(event),
       subscribe: (listener) => recorder.subscribe(listener),
       askStatuses: () => this.cluster.nodes.forEach((node) => this.#watch.refresh(node)),
+      pace,
       clients: loop.clients,
       // A schedule without such floors keeps to its times: a script may count on them.
       ...(inFlight === undefined && leastCalled === 0 ? {} : { load }),

@@ -1,6 +1,6 @@
 // The floors of a test: how much a run must do and see before it may be valid.
 import { servingOf } from "../cluster/index.js";
-import { kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
+import { isPaced, kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { noFloors, type Floors } from "./plan.js";
@@ -39,13 +39,35 @@ export function floorsOf(test: Test, asked: WorkloadOptions, replication: number
     max_runner_lag_ms: maxRunnerLagMs,
     ...floorsOfLoad(test, options),
     ...further?.asked,
-    ...(!isVirtual && electsLeaders && deposingFaults > 0 ? { leaders_deposed: 1 } : {}),
+    ...(!isVirtual && electsLeaders && deposingFaults > 0 && !isPaced(faults) ? { leaders_deposed: 1 } : {}),
+    ...(isPaced(faults) ? floorsOfPace(test, faults.length, arrivals, clientsRoute ? 0 : perNode) : {}),
     ...test.floors,
   };
   // Bursts of three make operations overlap all the time, not only while the system stalls.
   const needsBursts =
     workload.ownOptions.some(({ name }) => name === "burst") && Object.keys(further?.asked ?? {}).length > 0;
   return { floors, ...(further === null ? {} : { floors_not_asked: further.notAsked }), needsBursts };
+}
+
+/**
+ * Under paced faults, a system is down for much of the time, and each kill leaves outcomes unknown.
+ * The time limit drops most of a long list, and a short list ends the load early.
+ */
+function floorsOfPace({ workload }: Test, faults: number, arrivals: number, perNode: number): Partial<Floors> {
+  if (workload.reads?.length === 0)
+    throw new UsageError(
+      `paced faults, as in deep, need reads after each strike, and ${workload.name} has none`,
+      "give the workload a function in `reads`, or use --nemesis crash-point",
+    );
+  const completed = Math.max(1, Math.min(Math.floor(arrivals / 20), 20 * faults));
+  return {
+    completed_operations: completed,
+    operations_per_node: Math.ceil((perNode * completed) / arrivals),
+    confirmed_faults: Math.min(faults, 3),
+    max_info_share: 0.5,
+    reads_after_fault: 1,
+    ...(hasTransactions(workload) ? { contended_transactions: 5 } : {}),
+  };
 }
 
 /** A floor that the user asks for must not go unmeasured. */

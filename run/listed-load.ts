@@ -101,7 +101,8 @@ export function createLoad(
   };
 }
 
-const withLoad = (run: WorkloadRun, load: Generator): WorkloadRun => ({
+/** The same run with another load. */
+export const withLoad = (run: WorkloadRun, load: Generator): WorkloadRun => ({
   get keys() {
     return run.keys;
   },

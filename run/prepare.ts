@@ -167,7 +167,7 @@ function numbersOf(test: Test) {
     nodes,
     replication: test.replication ?? (nodes === 1 ? 1 : replication),
     seed: test.seed ?? randomInt(ranges.seed.maximum),
-    time_limit_ms: load.timeLimitMs ?? usual("time_limit_ms"),
+    time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? usual("time_limit_ms"),
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? ranges.rate_per_s.default,
     concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * serverCountOf(test),
     keys: load.keys ?? prefers?.keys ?? usual("keys"),
@@ -202,6 +202,8 @@ export async function scheduleLimits({
     capabilities: capabilitiesOf(cluster, system),
     operations: cluster.operations?.offered ?? [],
     isLeaderless: system.electsLeaders === false,
+    leaseMs: system.timing.leaseMs,
+    claimsDurability: system.claimsDurability,
     areClocksUntried: on.isVirtual !== true && system.reportsClock !== true,
   };
 }

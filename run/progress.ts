@@ -1,5 +1,5 @@
 // The progress of a run, as plain values for the command line and tests.
-import type { ActiveFault } from "../nemesis/index.js";
+import { isPaced, type ActiveFault } from "../nemesis/index.js";
 import type { Plan } from "./plan.js";
 
 export interface Progress {
@@ -11,7 +11,8 @@ export interface Progress {
   readonly info: number;
   readonly active: readonly Pick<ActiveFault, "kind" | "targets">[];
   readonly faultsConfirmed: number;
-  readonly faultsPlanned: number;
+  /** Null: as many as the system has time for. */
+  readonly faultsPlanned: number | null;
 }
 
 export interface RunObserver {
@@ -33,7 +34,7 @@ export function noProgress(plan: Plan, phase: Progress["phase"]): Progress {
     info: 0,
     active: [],
     faultsConfirmed: 0,
-    faultsPlanned: plan.nemesis.faults.length,
+    faultsPlanned: isPaced(plan.nemesis.faults) ? null : plan.nemesis.faults.length,
   };
 }
 
@@ -51,7 +52,7 @@ export function progressLine(progress: Progress): string {
   const clock = phase === "load" ? `${seconds} of ${(timeLimitMs / 1000).toFixed(0)} s` : `${seconds} s, ending`;
   const done = ok + fail + info;
   const unanswered = fail + info === 0 ? "" : ` (${count.format(ok)} ok)`;
-  const head = `${clock}  ${count.format(done)} operations${unanswered}  ${faultsConfirmed} of ${faultsPlanned} faults`;
+  const head = `${clock}  ${count.format(done)} operations${unanswered}  ${faultsConfirmed}${faultsPlanned === null ? "" : ` of ${faultsPlanned}`} faults`;
   if (active.length === 0) return head;
   // Show targets if they fit, else kinds, else the count.
   const full = active.map(({ kind, targets }) => `${kind} ${targets.join(",")}`);

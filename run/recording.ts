@@ -79,11 +79,13 @@ export class Recording {
     if (event.type === "exited" && !event.expected)
       this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
     if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
+    this.decide(`${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`);
+  }
+
+  /** Ends the run at once, because a node's mistake has decided its verdict. */
+  decide(reason: string): void {
     this.decided.abort();
-    this.cut({
-      reason: `${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`,
-      cause: "violation",
-    });
+    this.cut({ reason, cause: "violation" });
     this.stopLoad.abort();
   }
 

@@ -21,7 +21,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     mode: "run",
     events: history,
     checker: test.workload.checker,
-    others: [system.checker, run.checker, snapshots && snapshotFigures(snapshots)],
+    others: [system.checker, ...run.checkers, snapshots && snapshotFigures(snapshots)],
     isolation: plan.isolation,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },

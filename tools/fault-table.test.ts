@@ -9,6 +9,9 @@ const nodes = nodeNames(3);
 /** What the parser demands of a kind beyond a target. */
 const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>> = {
   partition: { shape: "halves", mode: "stall", group: 0, scope: "group" },
+  "crash-point": { how: "hang" },
+  "kill-again": { times: 1, up_ms: 100 },
+  operation: { name: "compact" },
   restart: { how: "kill" },
   bandwidth: { rate_kb_per_s: 4 },
   slicing: { piece_bytes: 8, pause_ms: 4 },

@@ -16,6 +16,7 @@ import { realRateCells, realRatesFile, realRatesHead, type RealRates } from "./r
 import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard } from "./scoreboard.js";
 import { faultsJson } from "./systems/faults.js";
 import { readmeOf, systemsPage } from "./systems/pages.js";
+import { yardstickPage } from "./yardstick/page.js";
 import { table } from "./table.js";
 
 const defaultOf = ({ usual, type }: Knob): string => (usual === null ? "" : type.wordOf(usual));
@@ -179,6 +180,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/schemas/composition.schema.json": compositionSchemaText,
   "docs/workloads.md": () => workloadsDocument(workloads.values()),
   "docs/systems.md": systemsPage,
+  "docs/yardstick.md": yardstickPage,
   "system/faults.json": faultsJson,
   ...Object.fromEntries((await catalogue()).map((entry) => [`system/${entry.name}/README.md`, () => readmeOf(entry)])),
 };

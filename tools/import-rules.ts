@@ -37,7 +37,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   history: { may: {} },
   checker: { may: value("history") },
   cluster: { may: { ...value("history"), ...type("checker", "nemesis") } },
-  nemesis: { may: value("history", "cluster") },
+  nemesis: { may: { ...value("history", "cluster"), ...type("checker") } },
   workloads: { may: value("history", "checker", "cluster") },
   system: { may: value("history", "cluster") },
   toxiproxy: { may: value("cluster") },

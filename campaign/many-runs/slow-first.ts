@@ -1,5 +1,6 @@
 // Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
+import { faults, presetNames } from "../../nemesis/index.js";
 import { parseDuration } from "../../run/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
 import { isVirtualBackend, knobByName } from "../../plan/index.js";
@@ -18,7 +19,9 @@ const costs = {
 /** About how long a run takes, from its clock and its time limit. */
 export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, words: Words = {}): number {
   const plan = plans[cell.entry ?? 0] ?? {};
-  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? knobByName("time_limit_ms").usual;
+  const preset = presetNames.find((name) => name === (cell.nemesis ?? words["nemesis"] ?? plan["nemesis"]));
+  const ofPreset = preset === undefined ? undefined : faults(preset).timeLimitMs;
+  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? ofPreset ?? knobByName("time_limit_ms").usual;
   const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
   const on = cell.on ?? words["on"] ?? plan["on"];
   const { fixedMs, perMs } = typeof on === "string" && isVirtualBackend(on) ? costs.virtual : costs.real;

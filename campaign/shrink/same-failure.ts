@@ -32,15 +32,14 @@ export function sameFailure(violations: readonly Seen[], asked?: readonly string
   const seen = classesOf({ violations });
   const worst = violations.find((one) => asked?.includes(one.class) ?? true);
   if (worst === undefined) throw new UsageError("--class: the run has no such violation", `it has: ${seen.join(", ")}`);
-  if (asked !== undefined) return { classes: asked, matches: (one) => asked.includes(one.class) };
+  // A bug must not shrink to what the system's documentation allows.
+  const isNoMilder = (one: Seen): boolean => one.documented === undefined || worst.documented !== undefined;
+  if (asked !== undefined) return { classes: asked, matches: (one) => isNoMilder(one) && asked.includes(one.class) };
   const asBad = seen.filter((name) => isAsBad(name, worst.class));
   const isLoss = mayBeLoss(worst);
   return {
     classes: [...new Set([...asBad, ...(isLoss ? classesOfLoss : [])])],
-    matches: (one) =>
-      // A bug must not shrink to what the system's documentation allows.
-      (one.documented === undefined || worst.documented !== undefined) &&
-      (asBad.includes(one.class) || (isLoss && mayBeLoss(one))),
+    matches: (one) => isNoMilder(one) && (asBad.includes(one.class) || (isLoss && mayBeLoss(one))),
   };
 }
 

@@ -5,6 +5,12 @@ import { withCommonestError } from "../common/errors.js";
 import { fieldOf, listOf, numberIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
+/** A stall between paced faults does not count here, if the system has settled after the final heal. */
+export function endsUnsettled({ others }: History): boolean {
+  const stall = others.findLastIndex((one) => one.type === "runner" && one.what === "not-settled");
+  return stall > others.findIndex((one) => one.type === "phase" && one.phase === "heal");
+}
+
 /** Why the system had not settled, or null if the run saw no such problem. */
 export function notSettled(history: History): UnknownReason | null {
   const event = history.others.find((one) => one.type === "runner" && one.what === "not-settled");

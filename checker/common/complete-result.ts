@@ -42,7 +42,7 @@ function storable<Value>(value: Value): Value {
 }
 
 /** A complete result names its checker. Any other keeps only these fields, because reports trust the rest. */
-const words = ["sentence", "warnings", "figures", "isBoundByTime", "details"];
+const words = ["sentence", "warnings", "figures", "table", "isBoundByTime", "details"];
 const fields = ["valid", "violations", "unknown", "parts", ...words];
 
 function violationOf(checker: string, finding: Finding | Violation, all: Sequence<Operation>): Violation {
@@ -68,6 +68,13 @@ const isText = (value: unknown): boolean => typeof value === "string" && value !
 const isListOf = <Item>(list: readonly Item[], isItem: (item: Item | null) => boolean): boolean =>
   Array.isArray(list) && list.every(isItem);
 
+const isCell = (cell: unknown): boolean => typeof cell === "string" || Number.isFinite(cell);
+const isTable = (table: NonNullable<Result["table"]> | null): boolean =>
+  table !== null &&
+  isText(table.title) &&
+  isListOf(table.columns, isText) &&
+  isListOf(table.rows, (row) => row !== null && isListOf(row, isCell));
+
 function nonsenseIn(result: Result | null, count: number): string | null {
   if (result instanceof Promise) {
     // Its rejection would end the process.
@@ -87,6 +94,7 @@ function nonsenseIn(result: Result | null, count: number): string | null {
   if (!isText(sentence) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
   if (!isListOf(figures, (one) => isText(one?.name) && Number.isFinite(one?.value)))
     return "figures that are not a list of { name, value }";
+  if (result?.table !== undefined && !isTable(result.table)) return "a table that is not { title, columns, rows }";
   // Dropping a misspelt `violations` would turn it into valid.
   const odd = Object.keys(result ?? {}).find((name) => !fields.includes(name));
   if (valid === true && odd !== undefined && !("checker" in Object(result))) return `the unknown field "${odd}"`;

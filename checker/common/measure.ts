@@ -38,6 +38,11 @@ const measures = {
     "fewest operations in flight when a fault began",
     "a fault that interrupts nothing shows nothing; of more than ten faults, the best ten count",
   ],
+  reads_after_fault: [
+    "operations",
+    "fewest answered reads after a fault",
+    "before the next fault began; only a read shows what a fault has lost",
+  ],
   called_during_fault: [
     "operations",
     "fewest operations called during a fault",

@@ -203,6 +203,12 @@ export interface Result {
   readonly warnings?: readonly string[];
   /** Numbers that people compare between runs. */
   readonly figures?: readonly Figure[];
+  /** A list for the report. The first cell names its row. */
+  readonly table?: {
+    readonly title: string;
+    readonly columns: readonly string[];
+    readonly rows: readonly (readonly (string | number)[])[];
+  };
   /** Its violations are missed time bounds. On a starved machine they count as unknown. */
   readonly isBoundByTime?: true;
   /** Anything else that `verdict.json` shall keep. */

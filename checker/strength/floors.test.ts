@@ -35,7 +35,11 @@ const cut = (
   const about = { kind: "partition", spec: null, targets: Object.keys(evidence), evidence } as const;
   return { type: "fault", time: atMs * ms, fault: number, stage: "confirmed-on", ...about } as const;
 };
-const fault = (atMs: number, number: number, stage: "requested" | "confirmed-on" | "heal-requested"): HistoryEvent => {
+const fault = (
+  atMs: number,
+  number: number,
+  stage: "requested" | "confirmed-on" | "heal-requested" | "confirmed-off",
+): HistoryEvent => {
   const about = { kind: "kill", spec: null, targets: ["n1"], evidence: null };
   return { type: "fault", time: atMs * ms, fault: number, stage, ...about };
 };
@@ -78,6 +82,8 @@ const figures: readonly (readonly [keyof FurtherFloors, number])[] = [
   ["in_flight_at_fault", 0],
   // Two during the first, one during the second.
   ["called_during_fault", 1],
+  // No fault was seen to end.
+  ["reads_after_fault", 0],
   ["leader_changes_open", 1],
   // The one at n1, from which the lead went to n2 meanwhile.
   ["leaders_deposed", 1],
@@ -98,6 +104,23 @@ test.each(figures)("%s is %d: a floor there holds, one above makes the run weak"
   expect(weaknesses(at)).toEqual([]);
   const above = measureFloors({ [name]: value + 0.0001 }, {}, input);
   expect(weaknesses(above)).toMatchObject([{ code: "weak" }]);
+});
+
+test.each([
+  [25, 1],
+  [45, 0],
+])("with a read at %d ms, the fault with the fewest reads after it has %d", (atMs, fewest) => {
+  const whole = (fromMs: number, number: number) => [
+    fault(fromMs, number, "confirmed-on"),
+    fault(fromMs + 10, number, "confirmed-off"),
+  ];
+  const reads = [atMs, 50, 60].flatMap((one) => [call(one, 0, "n1", "k"), end(one + 1, 0, "k")]);
+  const timeOf = (event: HistoryEvent): number => ("time" in event ? event.time : 0);
+  const all = [header, ...whole(10, 0), ...whole(30, 1), ...reads].toSorted(
+    (one, other) => timeOf(one) - timeOf(other),
+  );
+  const run = { history: History.of(all), faults: faultSpans(all), nodes: ["n1"] };
+  expect(measureFloors({ reads_after_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
 });
 
 test.each(limits)("%s is %d: a limit there holds, one below makes the run starved", (name, value) => {

@@ -27,6 +27,8 @@ export interface FurtherFloors {
    * A disturbance is a fault, a series, or faults that overlap on the same nodes.
    */
   readonly called_during_fault?: number;
+  /** The fewest answered reads between the end of a fault and the start of the next. Every fault counts. */
+  readonly reads_after_fault?: number;
   readonly leader_changes_open?: number;
   /** The number of faults that deposed a leader among their targets. */
   readonly leaders_deposed?: number;
@@ -42,7 +44,7 @@ export interface FurtherFloors {
   readonly max_runner_lag_share?: number;
 }
 
-type FloorsInput = Required<Pick<PackedRun, "history" | "faults" | "nodes">>;
+type FloorsInput = Required<Pick<PackedRun, "history" | "faults" | "nodes">> & Pick<PackedRun, "setup">;
 
 /** The measures with an upper limit. */
 const limits = { max_runner_lag_p99_ms: "runner_lag_p99_ms", max_runner_lag_share: "runner_lag_share" } as const;
@@ -60,6 +62,7 @@ const figures: Readonly<Record<keyof FurtherFloors, (input: FloorsInput) => numb
     return leastOfBest(counts);
   },
   called_during_fault: fewestCalled,
+  reads_after_fault: fewestReadsAfter,
   leader_changes_open: ({ history, faults }) => {
     const changes = leaderChanges(history.others);
     // A system may refuse all clients during an election. The operations at risk are then those
@@ -136,6 +139,21 @@ function fewestCalled({ faults, history }: FloorsInput): number {
     return [Math.max(0, history.calledBy(to) - history.calledBy(from - 1))];
   });
   return leastOfBest(counts);
+}
+
+function fewestReadsAfter({ faults, history, setup }: FloorsInput): number {
+  const starts = faults.map(startOf);
+  const counts = faults.flatMap(({ confirmedOn, confirmedOff }) => {
+    if (confirmedOn === null || confirmedOff === null) return [];
+    const untilNs = Math.min(history.endNs, ...starts.filter((startNs) => startNs >= confirmedOff));
+    let reads = 0;
+    for (let [index, end] = [history.calledBy(confirmedOff - 1), history.calledBy(untilNs)]; index < end; index++) {
+      const operation = history.outcome(index) === "ok" ? history.at(index) : undefined;
+      if (operation !== undefined && keysWritten(operation, setup?.declared?.reads).length === 0) reads += 1;
+    }
+    return reads;
+  });
+  return counts.length === 0 ? 0 : Math.min(...counts);
 }
 
 /** An operation that found no connection takes no time, and competes with nothing. */

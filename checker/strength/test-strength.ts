@@ -21,7 +21,7 @@ import { measureFloors, openAt } from "./floors.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { runnerLag, runnerMeasures } from "./runner-lag.js";
 
-type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "floorsNotAsked" | "nodes">;
+type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "floorsNotAsked" | "nodes" | "setup">;
 
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, floors = {}, mode } = input;
@@ -57,7 +57,7 @@ function measuresOfRun(input: StrengthInput): readonly Measure[] {
     ...(isFloor ? [] : [measureRun("leader_changes_open", open.length)]),
     measureRun("runner_lag_ms", lag.worstMs, boundOf("at-most", floors.max_runner_lag_ms)),
     ...(lag.throttledMs === null ? [] : [measureRun("runner_throttled_ms", lag.throttledMs)]),
-    ...measureFloors(floors, floorsNotAsked, { history, faults, nodes }),
+    ...measureFloors(floors, floorsNotAsked, { ...input, nodes }),
     ...faults.flatMap((fault) => measureFault(fault, history)),
   ];
 }
@@ -112,6 +112,7 @@ const causeOfMeasure: Partial<Record<MeasureId, Cause>> = {
   contended_transactions: "no-contention",
   in_flight_at_fault: "faults-met-no-load",
   called_during_fault: "faults-met-no-load",
+  reads_after_fault: "not-settled",
   sent_to_deposed: "leader-kept",
   leader_changes_open: "leader-kept",
   leaders_deposed: "leader-kept",

@@ -8,7 +8,7 @@ import type { PlannedFault } from "../planning.js";
 import { resolveTarget } from "../targets.js";
 import type { ClusterView } from "../view.js";
 import type { PartitionShape } from "./partition-shapes.js";
-import { name, number, object, target, type Frozen, type Target } from "./fields.js";
+import { flag, name, number, object, optional, target, type Frozen, type Target } from "./fields.js";
 
 /** Every fault has these. Times are milliseconds since load began. */
 export const timed = {
@@ -17,14 +17,11 @@ export const timed = {
   glitch: v.exactOptional(
     v.pipe(v.boolean("expected true or false"), v.description("Allows a fault shorter than three operation timeouts.")),
   ),
-  paced: v.exactOptional(
-    v.pipe(
-      v.boolean("expected true or false"),
-      v.description(
-        "It begins when the fault before it in the list is over and all keys were read, but not before `at_ms`. The time limit drops the rest of the list. All faults of a plan are paced, or none.",
-      ),
-    ),
+  paced: optional(
+    flag,
+    "It begins when the system has served after the fault before it in the list, but not before `at_ms`. All faults of a plan are paced, or none.",
   ),
+  droppable: optional(flag, "If this paced fault and all later ones have this, the time limit may drop them."),
   series: v.exactOptional(
     v.pipe(
       name,
@@ -70,6 +67,8 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly unseenWith?: BlindSpot;
   /** The blind spot of other kinds that such a fault removes. */
   readonly reveals?: BlindSpot;
+  /** The kinds whose blind spots and documented weaknesses apply to this fault. Default: its own. */
+  countsAs?(fault: F): readonly string[];
   readonly layer: Layer;
 
   /** All capabilities that a fault of this kind may need. */

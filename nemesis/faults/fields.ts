@@ -37,6 +37,12 @@ export const oneOf = <const T extends string>(choices: readonly T[]) =>
 
 export const name = v.pipe(v.string("expected a name"), v.nonEmpty("expected a name"));
 
+export const flag = v.boolean("expected true or false");
+
+/** A field that may be left out, with its text for docs/faults.md. */
+export const optional = <S extends v.GenericSchema>(schema: S, description: string) =>
+  v.exactOptional(v.pipe(schema, v.description(description)));
+
 /** A non-empty list of strings. */
 export function names(what = "names", one: v.GenericSchema<string> = v.string(`expected a list of ${what}`)) {
   const message = `expected a list of ${what}`;

@@ -2,10 +2,12 @@
 import type { CapabilityName } from "../../cluster/index.js";
 import { clientFaults } from "./clients.js";
 import { clockFaults } from "./clocks.js";
+import { crashPointFaults } from "./crash-point.js";
 import type { AimedFault, FaultDefinition } from "./definition.js";
 import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
 import { lateAnswerFaults } from "./late-answers.js";
+import { killAgainFaults } from "./kill-again.js";
 import { latencyFaults } from "./latency.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
@@ -35,6 +37,8 @@ const definitions = [
   ...diskDamageFaults,
   ...rollBackFaults,
   ...powerCutFaults,
+  ...crashPointFaults,
+  ...killAgainFaults,
   ...memberFaults,
   ...operationFaults,
 ] as const;

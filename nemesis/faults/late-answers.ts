@@ -28,6 +28,7 @@ export const lateAnswerFaults = [
       confirmedOff: "each link delivers bytes again",
       begins: (_, [link = ""]) => `the answers to the leader ${link.split(">")[0]} are held back`,
       ends: () => "The old leader gets the held answers",
+      countsAs: () => ["late-answers", "partition"],
       layer: "links",
       needs: ["cut-stall", "replace-leader"],
       needsOfSystem: "`leader` in its status",

@@ -2,10 +2,11 @@
 import { allOrFirstError, needsLeader, partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "../actions.js";
+import type { ScheduleLimits } from "../check-schedule.js";
 import { strikeNodes } from "../planning.js";
 import { watchNodes } from "../watcher.js";
 import { defineKind } from "./definition.js";
-import { name } from "./fields.js";
+import { name, type Target } from "./fields.js";
 
 export const operationFaults = [
   defineKind(
@@ -18,21 +19,12 @@ export const operationFaults = [
       confirmedOff: "at once, because there is nothing to undo",
       title: (fault) => fault.name,
       begins: (fault, targets) => `The operation ${fault.name} on ${targets.join(", ")}`,
+      countsAs: (fault) => ["operation", `operation ${fault.name}`],
       layer: "processes",
       needs: ["operations"],
       needsOfSystem: "`operations`",
       onlyByName: true,
-      problems(fault, { operations = [] }) {
-        const asked = operations.find((one) => one.name === fault.name);
-        if (asked === undefined && operations.length > 0)
-          return [
-            `there is no operation "${fault.name}": choose one of ${operations.map((one) => one.name).join(", ")}`,
-          ];
-        const mayLead = fault.target.by === "leader" || fault.target.by === "name";
-        return asked !== undefined && needsLeader[asked.on] && !mayLead
-          ? [`only the leader takes "${fault.name}": aim at it by "leader"`]
-          : [];
-      },
+      problems: (fault, limits) => problemsOfOperation(fault.name, fault.target, limits),
       plan: strikeNodes((nodes, fault) => operate(fault.name, nodes)),
       draw({ operations, random, target }) {
         const drawn = random.pick(operations);
@@ -42,15 +34,31 @@ export const operationFaults = [
   ),
 ] as const;
 
+/** Why the target cannot be asked for this operation. */
+export function problemsOfOperation(
+  operation: string,
+  { by }: Target,
+  { operations = [] }: ScheduleLimits,
+): readonly string[] {
+  const asked = operations.find((one) => one.name === operation);
+  if (asked === undefined && operations.length > 0)
+    return [`there is no operation "${operation}": choose one of ${operations.map((one) => one.name).join(", ")}`];
+  const mayLead = by === "leader" || by === "name";
+  return asked !== undefined && needsLeader[asked.on] && !mayLead
+    ? [`only the leader takes "${operation}": aim at it by "leader"`]
+    : [];
+}
+
 function operate(operation: string, nodes: readonly NodeName[]): Action {
   const done = new Map<NodeName, JsonValue>();
   const over = new AbortController();
   return {
-    begin: (cluster) =>
+    begin: (cluster, control) =>
       allOrFirstError(
-        nodes.map(async (node) =>
-          done.set(node, await partOf(cluster, "operations").perform(operation, node, over.signal)),
-        ),
+        nodes.map(async (node) => {
+          control.points.enter(node, `operation ${operation}`);
+          done.set(node, await partOf(cluster, "operations").perform(operation, node, over.signal));
+        }),
       ),
     end: async () => over.abort(),
     hasSteps: true,

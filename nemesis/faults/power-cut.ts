@@ -1,27 +1,12 @@
 // Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
-import * as v from "valibot";
 import { allOrFirstError, partOf, type Marker, type NodeName, type PowerCut } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { planProcessFault } from "../planning.js";
-import { majoritySize, type ClusterView } from "../view.js";
 import { watchAll, watchNodes } from "../watcher.js";
 import { defineKind } from "./definition.js";
-import { whole } from "./fields.js";
+import { flag, optional, whole } from "./fields.js";
 import { endsWithRestart, missingFsyncs, recoveryFromDisk, watchRestarted, watchStopped } from "./processes.js";
-
-/** The nodes that go down. */
-interface Struck {
-  /** They lose power. */
-  readonly cut: readonly NodeName[];
-  /** They are killed a while earlier, and so miss the last writes. */
-  readonly behind: readonly NodeName[];
-  /** They know the last writes. They are killed after the cut, and return last. */
-  readonly informed: readonly NodeName[];
-}
-
-const optional = <S extends v.GenericSchema>(schema: S, description: string) =>
-  v.exactOptional(v.pipe(schema, v.description(description)));
+import { killAll, startInformedLast, witnessesOf, type Witnesses } from "./witnesses.js";
 
 export const powerCutFaults = [
   defineKind(
@@ -32,10 +17,7 @@ export const powerCutFaults = [
         "Kills a minority of the group this long before, and the rest just after the cut. The rest returns last.",
       ),
       hang_ms: optional(whole(1, 2_000), "The target's disk takes no write for this long before the cut."),
-      flush: optional(
-        v.boolean("expected true or false"),
-        "A control: the disk does not hang and is flushed first, so that it loses nothing.",
-      ),
+      flush: optional(flag, "A control: the disk does not hang and is flushed first, so that it loses nothing."),
     },
     {
       ...endsWithRestart,
@@ -49,6 +31,7 @@ export const powerCutFaults = [
         return `${what}${behind_ms === undefined ? ":" : ", and kills around it:"} ${targets.slice(0, 4).join(", ")}`;
       },
       unseenWithout: recoveryFromDisk,
+      countsAs: ({ flush }) => [flush === true ? "kill" : "power-cut"],
       reveals: missingFsyncs,
       unseenWith: {
         topic: "torn writes",
@@ -62,8 +45,8 @@ export const powerCutFaults = [
         "disk-slow": "a run with power-cut has disks of another kind, which it cannot slow; use hang_ms",
       },
       plan: ({ behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false }, cut, view, random) => {
-        const { behind, informed } = othersOf(behindMs === 0 ? [] : cut, view, random);
-        const action = powerCut({ cut, behind, informed }, behindMs, { hangMs, flush });
+        const { behind, informed } = witnessesOf(behindMs === 0 ? [] : cut, view, random);
+        const action = powerCut(cut, { behind, informed }, behindMs, { hangMs, flush });
         return planProcessFault([...cut, ...behind, ...informed], view, action);
       },
       beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
@@ -71,45 +54,26 @@ export const powerCutFaults = [
   ),
 ] as const;
 
-/** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
-function othersOf(cut: readonly NodeName[], view: ClusterView, random: Random): Omit<Struck, "cut"> {
-  const groups = view.groups.filter(({ members }) => members.some((node) => cut.includes(node)));
-  const spared = groups.flatMap(({ group, members }) =>
-    random
-      .shuffle(members.filter((node) => !cut.includes(node) && node !== view.leaders.get(group)))
-      .slice(0, members.length - majoritySize(members.length)),
-  );
-  const others = view.nodes.filter(
-    (node) => !cut.includes(node) && groups.some(({ members }) => members.includes(node)),
-  );
-  return {
-    behind: others.filter((node) => spared.includes(node)),
-    informed: others.filter((node) => !spared.includes(node)),
-  };
-}
-
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
-function powerCut({ cut, behind, informed }: Struck, behindMs: number, { hangMs, flush }: PowerCut): Action {
+function powerCut(
+  cut: readonly NodeName[],
+  { behind, informed }: Witnesses,
+  behindMs: number,
+  { hangMs, flush }: PowerCut,
+): Action {
   const nodes = [...cut, ...behind, ...informed];
   /** What each disk showed after the cut. */
   const markers = new Map<NodeName, Marker>();
   return {
     async begin(cluster, control) {
-      await allOrFirstError(behind.map((node) => cluster.processes.kill(node)));
+      await killAll(cluster, behind);
       if (behindMs > 0) await control.wait(behindMs);
       await allOrFirstError(
         cut.map(async (node) => markers.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
       );
-      await allOrFirstError(informed.map((node) => cluster.processes.kill(node)));
+      await killAll(cluster, informed);
     },
-    async end(_, control) {
-      const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
-      const first = [...cut, ...behind];
-      await start(first);
-      // An informed node that takes part in the election would repair the loss.
-      if (informed.length > 0) await control.untilOneLeads(first);
-      await start(informed);
-    },
+    end: (_, control) => startInformedLast(control, cut, { behind, informed }),
     startsNodes: true,
     hasSteps: true,
     watchOn: ({ last }) => {

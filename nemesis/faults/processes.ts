@@ -171,6 +171,13 @@ export const watchRestarted = (nodes: readonly NodeName[], before: Sample): Watc
     return { confirmed: is?.state === "running" && isRenewed(node, before, sample) && ready, evidence };
   });
 
+/** Like `watchRestarted`, but it does not wait for a new process that has already ended. */
+export function watchRecovered(nodes: readonly NodeName[], before: Sample): Watcher {
+  const watcher = watchRestarted(nodes, before);
+  const hasEnded = (sample: Sample): boolean => nodes.some((node) => sample.processes.get(node)?.state === "exited");
+  return { ...watcher, see: (sample) => ({ ...watcher.see(sample), isFinal: hasEnded(sample) }) };
+}
+
 /** The system reports a stopped process, whose CPU time does not grow for a while. */
 function watchPaused(nodes: readonly NodeName[], observationMs: number): Watcher {
   const idle = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();

@@ -54,7 +54,7 @@ const thawPollMs = 50;
 const remindEveryMs = 60_000;
 
 /** The methods of a cluster's parts that change nothing. */
-const onlyLooks = /^(observe|attempt|probe)/;
+const onlyLooks = /^(observe|attempt|probe|listen)/;
 
 export class Freeze {
   #frozen = false;

@@ -27,7 +27,7 @@ afterAll(() => void server.kill());
 
 const clients: Readonly<Record<keyof Ports, (address: Address) => Client>> = {
   store: (address) => connectToStore(address, never),
-  grpc: (address) => leanClient(address, { client: "lean", reads: "linearizable", fsync: "on", commits: "periodic" }),
+  grpc: (address) => leanClient(address, { client: "lean", reads: "linearizable", fsync: "on" }),
   lines: (address) =>
     libraryClient({
       async open() {

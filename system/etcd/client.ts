@@ -24,7 +24,7 @@ export function leanClient(address: Address, { reads }: EtcdSettings): Client {
 }
 
 /** The fields of a range's request and response. */
-export const range = { key: 1, end: 2, limit: 3, serializable: 7, pairs: 2 } as const;
+export const range = { key: 1, end: 2, limit: 3, revision: 4, serializable: 7, pairs: 2 } as const;
 const pair = { value: 5 } as const;
 const put = { key: 1, value: 2 } as const;
 const compare = { target: 2, key: 3, value: 7 } as const;

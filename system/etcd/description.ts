@@ -25,7 +25,7 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
       electionTimeoutMs: 1_000,
       bootTimeoutMs: 30_000,
       stopTimeoutMs: 30_000,
-      statusEveryMs: settings.commits === "forced" ? 100 : 300,
+      statusEveryMs: 300,
     },
     defaults: {
       nodes: 3,
@@ -49,7 +49,7 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     snapshotLines,
     refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
     launch: (context) => ({ program, args: argsOf(context, release, settings), environment: {}, files: [] }),
-    status: statusReader(settings),
+    status: statusReader(),
     connect: async (address) => clientOf(address, settings),
   };
 }

@@ -9,10 +9,6 @@ const settings = {
     values: ["linearizable", "serializable"],
   },
   fsync: { help: "off starts the members with --unsafe-no-fsync", values: ["on", "off"] },
-  commits: {
-    help: "forced asks each member for its hash twice every 100 ms, which makes it commit its database",
-    values: ["periodic", "forced"],
-  },
   client: {
     help: "lean speaks gRPC itself; etcd3 is the npm package, which takes several times the processor time",
     values: ["lean", "etcd3"],
@@ -55,12 +51,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     { settings: "reads=serializable", claim: "reads may be stale" },
     { settings: "", claim: "power cuts lose nothing", flags: powerCuts, versions: [newest] },
     { settings: "fsync=off", claim: "power cuts may lose writes", flags: powerCuts, versions: [newest] },
-    {
-      settings: "commits=forced",
-      claim: "a killed member skips no write",
-      flags: ["--plan", "system/etcd/skipped-write.yaml"],
-      versions: ["3.5.2", "3.5.9", newest],
-    },
   ],
   describe: async (release, chosen) => (await import("./description.js")).describeEtcd(entry, release, chosen),
 };

@@ -23,7 +23,15 @@ async function headerOf(channel: Channel): Promise<Message> {
   return header;
 }
 
+/** The mildest come first, because `deep` brings them in one after the other. */
 export const operations = {
+  // It commits the database first.
+  hash: onAnyMember(async (channel) => ({ hash: (await channel.call(`${maintenance}/Hash`, [])).integer(field.hash) })),
+  snapshot: onAnyMember(async (channel) => {
+    let bytes = 0;
+    await channel.call(`${maintenance}/Snapshot`, [], (more) => (bytes += more));
+    return { received_bytes: bytes };
+  }),
   // With `physical`, the member answers only when the old revisions have left its database.
   compact: onAnyMember(async (channel) => {
     const revision = (await headerOf(channel)).integer(field.revision);
@@ -37,13 +45,6 @@ export const operations = {
     await channel.call(`${maintenance}/Defragment`, []);
     return { database_bytes: (await channel.call(`${maintenance}/Status`, [])).integer(field.databaseBytes) };
   }),
-  snapshot: onAnyMember(async (channel) => {
-    let bytes = 0;
-    await channel.call(`${maintenance}/Snapshot`, [], (more) => (bytes += more));
-    return { received_bytes: bytes };
-  }),
-  // It commits the database first.
-  hash: onAnyMember(async (channel) => ({ hash: (await channel.call(`${maintenance}/Hash`, [])).integer(field.hash) })),
   "move-leader": {
     on: "leader",
     needsPeers: true,

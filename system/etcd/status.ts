@@ -4,7 +4,6 @@ import { keepingAsker, type NodeName, type System } from "../../cluster/index.js
 import { range } from "./client.js";
 import { Channel } from "./grpc/channel.js";
 import type { Fields } from "./grpc/protobuf.js";
-import type { EtcdSettings } from "./index.js";
 
 /**
  * The member's own copy of the first keys, with their versions and revisions. A skipped write moves
@@ -20,42 +19,56 @@ const firstKeys: Fields = [
 /** Every answer has a header. Only that of `Status` has a leader. */
 const field = { header: 1, memberId: 2, revision: 3, leader: 4 } as const;
 
+/** Members that have diverged are hardly ever seen at one revision. So each reports these when it has passed them. */
+const milestoneEvery = 128;
+
+/** The member's state now, or at a milestone that it has passed since the revision `reported`. */
+export async function stateOf(channel: Pick<Channel, "call">, reported: number) {
+  const read = (...more: Fields) => channel.call("/etcdserverpb.KV/Range", [...firstKeys, ...more]);
+  const [keys, status] = await Promise.all([read(), channel.call("/etcdserverpb.Maintenance/Status", [])]);
+  const header = keys.message(field.header);
+  if (header === null) throw new Error("etcd's answer has no header");
+  const revision = header.integer(field.revision);
+  const milestone = revision - (revision % milestoneEvery);
+  // A compaction may have removed it.
+  const earlier = milestone > reported ? await read([range.revision, milestone]).catch(() => null) : null;
+  return {
+    id: header.id(field.memberId),
+    leaderId: status.id(field.leader),
+    revision: earlier === null ? revision : milestone,
+    pairs: (earlier ?? keys).all(range.pairs),
+  };
+}
+
 const ask = keepingAsker(async (address, signal) => {
   const channel = await Channel.open(address, signal);
-  const maintenance = (method: string) => channel.call(`/etcdserverpb.Maintenance/${method}`, []);
   return {
     socket: channel.socket,
-    async query({ commits }: EtcdSettings) {
-      // Corked, both requests leave in one write.
+    query(reported: number) {
+      // Corked, the first two requests leave in one write.
       channel.socket.cork();
-      const asked = Promise.all([channel.call("/etcdserverpb.KV/Range", firstKeys), maintenance("Status")]);
+      const state = stateOf(channel, reported);
       channel.socket.uncork();
-      const answers = await asked;
-      // Each `Hash` commits the database. A write that waits for one commit may fall behind the next.
-      if (commits === "forced") await Promise.all([maintenance("Hash"), maintenance("Hash")]);
-      return answers;
+      return state;
     },
   };
 });
 
 /** It reports no ballot, because etcd does not read its term and its leader together. */
-export function statusReader(settings: EtcdSettings): System["status"] {
+export function statusReader(): System["status"] {
   // etcd names its leader by id, and each member tells its own id.
   const names = new Map<string, NodeName>();
+  const reported = new Map<NodeName, number>();
   return async (admin, signal, { node, nodes }) => {
-    const [keys, status] = await ask(admin, settings, signal);
-    const header = keys.message(field.header);
-    if (header === null) throw new Error("etcd's answer has no header");
-    names.set(header.id(field.memberId), node);
+    const { id, leaderId, revision, pairs } = await ask(admin, reported.get(node) ?? 0, signal);
+    names.set(id, node);
+    reported.set(node, revision);
     const group = {
       group: 0,
       members: nodes,
-      leader: names.get(status.id(field.leader)) ?? null,
-      decidedIndex: header.integer(field.revision),
-      logHash: createHash("sha256")
-        .update(Buffer.concat(keys.all(range.pairs)))
-        .digest("hex")
-        .slice(0, 16),
+      leader: names.get(leaderId) ?? null,
+      decidedIndex: revision,
+      logHash: createHash("sha256").update(Buffer.concat(pairs)).digest("hex").slice(0, 16),
     };
     return { node, ready: true, groups: [group] };
   };

@@ -31,7 +31,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       concurrency: 18,
       operation_timeout_ms: 1_000,
       // A replaced leader needs up to 4 s for each write that it could not commit (README.md).
-      recovery_bound_ms: 300_000,
+      recovery_bound_ms: settings.catch_up === "checked" ? 300_000 : 60_000,
     },
     documentedWeaknesses: weaknessesOf(settings),
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],

@@ -27,7 +27,7 @@ const staleReads: Readonly<Record<Reads, readonly DocumentedWeakness[]>> = {
   leader: [
     {
       classes: ["stale read"],
-      afterFaults: ["partition", "pause", "kill", "terminate", "operation"],
+      afterFaults: ["partition", "pause", "kill", "terminate", "operation step-down"],
       withinMs: 10_000,
       sentence: "A maintainer of NATS explains that a replaced leader may still answer a get with an old value.",
       source: "https://github.com/nats-io/nats-server/pull/7146",

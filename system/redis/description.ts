@@ -166,7 +166,7 @@ function weaknessesOf({ claim }: CatalogueEntry, { wait, appendfsync }: RedisSet
     source: "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/",
   };
   const failover = {
-    afterFaults: ["partition", "kill", "terminate", "pause", "power-cut", "operation"],
+    afterFaults: ["partition", "kill", "terminate", "pause", "power-cut", "operation failover"],
     sentence: "A deposed primary serves its clients until it becomes a replica, and then discards their writes.",
     source: claim.source,
   };

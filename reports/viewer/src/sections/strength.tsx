@@ -5,6 +5,7 @@ import { measure } from "../format.js";
 import type { Run } from "../load.js";
 import { Section, State, Table } from "../parts.js";
 import { sortMeasures, standingOf, type Pivot } from "../sort-measures.js";
+import { CheckerTables } from "./checker-tables.js";
 import { Errors } from "./errors.js";
 
 function PivotTable({
@@ -131,6 +132,7 @@ export function Strength({ run }: { readonly run: Run }) {
           )}
         </div>
       </div>
+      <CheckerTables checkers={checkers} />
       <Errors errors={errors} />
       {byFault.rows.length > 0 && (
         <>

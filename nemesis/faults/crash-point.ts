@@ -1,0 +1,122 @@
+// Strikes a node just before it changes a file or writes a log line. Its gate confirms the point.
+import * as v from "valibot";
+import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
+import type { Action } from "../actions.js";
+import { planProcessFault } from "../planning.js";
+import { Ambush, heldMs, isNamed, usualReleaseMs, type Aim } from "../points/ambush.js";
+import { watchAll, watchNodes, type Watcher } from "../watcher.js";
+import { defineKind, oneNode } from "./definition.js";
+import { flag, name, oneOf, optional, whole } from "./fields.js";
+import { problemsOfOperation } from "./operation.js";
+import { endsWithRestart, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
+import { killAll, startInformedLast, witnessesOf, type Witnesses } from "./witnesses.js";
+
+const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
+const point = v.pipe(v.string(noPoint), v.regex(new RegExp(`^(?:${pointCalls.join("|")}|\\*) .{1,250}$`), noPoint));
+
+const fields = {
+  how: v.pipe(
+    oneOf(["hang", "hold", "release", "EIO", "ENOSPC"]),
+    v.description(`What happens to the call, ${heldMs} ms before the strike.`),
+  ),
+  point: optional(point, "Default: the least tried point of a file. With `*`: the least tried one that matches."),
+  skip: optional(whole(0, 10_000), "So many calls at the point pass first."),
+  starting: optional(flag, "Kills the target first, and strikes while it starts and catches up."),
+  operation: optional(name, "Asks the target for this operation of the system, and strikes into it."),
+  release_ms: optional(whole(1, 1_000), `The longest time from a release to the strike. Default: ${usualReleaseMs}.`),
+  power_cut: optional(flag, "The strike is a power cut. Default: a kill."),
+  behind_ms: optional(
+    whole(1, 5_000),
+    "A minority misses the writes of this time; with `starting`, the target does. The rest of the group dies after the strike, and returns last.",
+  ),
+};
+
+export const crashPointFaults = [
+  defineKind("crash-point", fields, {
+    ...endsWithRestart,
+    description:
+      "Holds or fails a call with which the target changes a file or writes a log line, and then kills it or cuts its power. Afterwards it starts again. See [crash points](crash-points.md).",
+    confirmedOn:
+      "the old process has exited; if the fault names one point, the gate has reported that call before it had an effect",
+    title: (aim) => `crash-point: ${momentOf(aim)}`,
+    begins: (aim, [node, ...others]) =>
+      `${node} ${aim.power_cut === true ? "loses power" : "is killed"} (${momentOf(aim)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
+    unseenWithout: recoveryFromDisk,
+    unseenWith: {
+      topic: "points in mmap and io_uring",
+      sentence: "Crash points are system calls, so no strike was aimed at a write through mmap or io_uring.",
+    },
+    countsAs: ({ power_cut: cutsPower }) => ["crash-point", cutsPower === true ? "power-cut" : "kill"],
+    layer: "processes",
+    needs: ["crash-points", "kill"],
+    needsOf: ({ power_cut: cutsPower, operation }) => [
+      "crash-points",
+      cutsPower === true ? "power-cut" : "kill",
+      ...(operation === undefined ? [] : (["operations"] as const)),
+    ],
+    problems({ starting, operation, target }, limits) {
+      if (operation === undefined) return [];
+      return starting === true
+        ? ["a node that starts takes no operation; leave one out"]
+        : problemsOfOperation(operation, target, limits);
+    },
+    plan(aim, struck, view, random) {
+      const witnesses = witnessesOf(aim.behind_ms === undefined ? [] : struck, view, random);
+      const nodes = [...struck, ...witnesses.behind, ...witnesses.informed];
+      return planProcessFault(nodes, view, strikeAtPoint(struck, witnesses, aim));
+    },
+    draw: ({ target, members, random }) => ({
+      target: target(oneNode.slice(0, members.length)),
+      how: random.pick(["hang", "hold", "release"] as const),
+    }),
+    onlyByName: true,
+  }),
+] as const;
+
+function momentOf({ how, point: at, starting, operation }: Aim): string {
+  const during = starting === true ? "its start" : operation;
+  return `${how}${at === undefined ? "" : ` at ${at}`}${during === undefined ? "" : `, during ${during}`}`;
+}
+
+function strikeAtPoint(struck: readonly NodeName[], witnesses: Witnesses, aim: Aim): Action {
+  const { behind, informed } = witnesses;
+  const nodes = [...struck, ...behind, ...informed];
+  const reached = new Map<NodeName, Point | null>();
+  const markers = new Map<NodeName, Marker>();
+  const gates = watchNodes(struck, {}, (node) => {
+    const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
+    const isAtPoint = evidence.point !== null || !isNamed(aim.point);
+    return { confirmed: isAtPoint && (aim.power_cut !== true || evidence.marker === "lost"), evidence };
+  });
+  return {
+    async begin(cluster, control) {
+      const [first, second] = aim.starting === true ? [struck, behind] : [behind, []];
+      await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
+      await control.wait(aim.behind_ms ?? 0);
+      await killAll(cluster, second);
+      const strike = async (node: NodeName): Promise<unknown> =>
+        aim.power_cut === true
+          ? markers.set(node, await partOf(cluster, "power").cut(node, { hangMs: 0, flush: false }))
+          : cluster.processes.kill(node);
+      await allOrFirstError(
+        struck.map(async (node) =>
+          reached.set(node, await new Ambush(cluster, control, node, aim).spring(() => strike(node))),
+        ),
+      );
+      await killAll(cluster, informed);
+    },
+    end: (_, control) => startInformedLast(control, struck, witnesses),
+    chosen() {
+      const [only = null, ...others] = new Set(reached.values());
+      return only === null || others.length > 0 ? {} : { point: only };
+    },
+    startsNodes: true,
+    hasSteps: true,
+    callMustSucceed: true,
+    watchOn({ last }): Watcher {
+      const all = watchAll({ gates, processes: watchStopped(nodes, last) });
+      return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !gates.see(sample).confirmed }) };
+    },
+    watchOff: ({ last }) => watchRecovered(nodes, last),
+  };
+}

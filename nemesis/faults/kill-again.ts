@@ -1,0 +1,73 @@
+// Kills nodes again while they recover. Unlike `crash-loop`, it does not wait until they are ready.
+import * as v from "valibot";
+import { allOrFirstError, type NodeName, type NodeStatus } from "../../cluster/index.js";
+import type { JsonValue } from "../../history/index.js";
+import type { Action } from "../actions.js";
+import { strikeNodes } from "../planning.js";
+import { watchAll } from "../watcher.js";
+import { defineKind } from "./definition.js";
+import { whole } from "./fields.js";
+import { endsWithRestart, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
+
+/** All lives together must fit into the time limit of one call. */
+export const mostUpMs = 5_000;
+
+export const killAgainFaults = [
+  defineKind(
+    "kill-again",
+    {
+      times: v.pipe(whole(1, 3), v.description("The kills after the first.")),
+      up_ms: v.pipe(
+        whole(1, mostUpMs),
+        v.description("The time from a start to the next kill. It ends early if a target names a leader."),
+      ),
+    },
+    {
+      ...endsWithRestart,
+      description:
+        "Kills the target, starts it, and kills it again while it recovers. With all nodes as the target and `up_ms` below an election, no leader is elected in between. Afterwards it starts again.",
+      confirmedOn: "each process exited before the next start, and the last one has exited",
+      begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${targets.slice(0, 4).join(", ")}`,
+      unseenWithout: recoveryFromDisk,
+      countsAs: () => ["kill-again", "kill"],
+      layer: "processes",
+      needs: ["kill"],
+      plan: strikeNodes((nodes, { times, up_ms: upMs }) => killAgain(nodes, times, upMs)),
+      draw: ({ members, between }) => ({
+        target: { by: "name", nodes: members },
+        times: 1,
+        up_ms: between(1_000, 200),
+      }),
+      onlyByName: true,
+    },
+  ),
+] as const;
+
+const namesLeader = ({ groups }: NodeStatus): boolean => groups.some(({ leader }) => leader != null);
+
+function killAgain(nodes: readonly NodeName[], times: number, upMs: number): Action {
+  const lives: JsonValue[] = [];
+  return {
+    async begin(_, control) {
+      while (lives.length < times) {
+        await allOrFirstError(nodes.map((node) => control.stopFully(node, "kill")));
+        await allOrFirstError(nodes.map((node) => control.startIfDown(node)));
+        const led = await control.atMost(upMs, (done) =>
+          Promise.race(nodes.map((node) => control.untilStatus(node, namesLeader, done))),
+        );
+        lives.push({ had_leader: led !== null });
+      }
+      await allOrFirstError(nodes.map((node) => control.stop(node, "kill")));
+    },
+    end: (_, control) => allOrFirstError(nodes.map((node) => control.startIfDown(node))),
+    startsNodes: true,
+    hasSteps: true,
+    callMustSucceed: true,
+    watchOn: ({ last }) =>
+      watchAll({
+        lives: { looks: () => ({}), see: () => ({ confirmed: true, evidence: lives }) },
+        processes: watchStopped(nodes, last),
+      }),
+    watchOff: ({ last }) => watchRecovered(nodes, last),
+  };
+}

@@ -1,0 +1,47 @@
+// A group hides what one member has lost. A fault with `behind_ms` kills the others around its
+// strike, so that the group must rely on the struck node.
+import { allOrFirstError, type Cluster, type NodeName } from "../../cluster/index.js";
+import type { Random } from "../../history/index.js";
+import type { NodeControl } from "../node-control.js";
+import { majoritySize, type ClusterView } from "../view.js";
+
+/** The other members of the struck nodes' groups. */
+export interface Witnesses {
+  /** They are killed before the strike, and so miss what comes last. */
+  readonly behind: readonly NodeName[];
+  /** They know all of it. They are killed after the strike, and return last. */
+  readonly informed: readonly NodeName[];
+}
+
+/** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
+export function witnessesOf(struck: readonly NodeName[], view: ClusterView, random: Random): Witnesses {
+  const groups = view.groups.filter(({ members }) => members.some((node) => struck.includes(node)));
+  const spared = groups.flatMap(({ group, members }) =>
+    random
+      .shuffle(members.filter((node) => !struck.includes(node) && node !== view.leaders.get(group)))
+      .slice(0, members.length - majoritySize(members.length)),
+  );
+  const others = view.nodes.filter(
+    (node) => !struck.includes(node) && groups.some(({ members }) => members.includes(node)),
+  );
+  return {
+    behind: others.filter((node) => spared.includes(node)),
+    informed: others.filter((node) => !spared.includes(node)),
+  };
+}
+
+export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
+  allOrFirstError(nodes.map((node) => cluster.processes.kill(node)));
+
+/** Starts all nodes again. An informed node that took part in the election would repair the loss. */
+export async function startInformedLast(
+  control: NodeControl,
+  struck: readonly NodeName[],
+  { behind, informed }: Witnesses,
+): Promise<void> {
+  const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
+  const first = [...struck, ...behind];
+  await start(first);
+  if (informed.length > 0) await control.untilOneLeads(first);
+  await start(informed);
+}

@@ -1,0 +1,104 @@
+// The load of a paced schedule. It reads all keys after each fault, and says when the system has served.
+import { isRefusedCas, keysWritten } from "../../checker/index.js";
+import type { ClientRequest, NodeName, Runtime, Serving } from "../../cluster/index.js";
+import type { HistoryEvent } from "../../history/index.js";
+import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../workloads/index.js";
+import { Sweep } from "./sweep.js";
+
+export interface PacedLoadOptions {
+  readonly load: Generator;
+  /** The requests that read all keys now. None if each read changes something, as that of a queue does. */
+  readonly reads: () => readonly ClientRequest[];
+  /** The functions that change nothing, if the workload declares them. */
+  readonly readFunctions: readonly string[] | undefined;
+  readonly serving: Serving;
+  readonly runtime: Pick<Runtime, "nowMs" | "delay">;
+  readonly boundMs: number;
+  /** The system has not served within the bound. These servers owe answers; if none does, a write is missing. */
+  readonly onStall: (debtors: readonly NodeName[]) => void;
+}
+
+const lookEveryMs = 10;
+
+export class PacedLoad implements Generator {
+  #sweep: Sweep | null = null;
+  /** After a restart, the load waits for the reads, because a later put hides a lost one. */
+  #isHeld = false;
+  #isOver = false;
+  readonly #restarted = new Set<NodeName>();
+  /** By thread: what ends its read of a sweep. */
+  readonly #reading = new Map<number, (update: GeneratorUpdate) => void>();
+  /** The threads that began an operation of the load since the last fault, and what these have achieved. */
+  #since = { threads: new Set<number>(), hasWritten: false, hasRead: false };
+
+  constructor(private readonly options: PacedLoadOptions) {}
+
+  /** Takes each event of the history. */
+  see(event: HistoryEvent): void {
+    if (event.type === "phase" && event.phase === "heal") [this.#sweep, this.#isOver] = [null, true];
+    if (event.type !== "node" || event.what !== "started" || this.#isOver) return;
+    this.#restarted.add(event.node as NodeName);
+    this.#sweep = new Sweep(this.options.reads(), this.options.serving.servers, []);
+    this.#isHeld = true;
+  }
+
+  /** Waits until all keys are read, also through each restarted node, and a write is acknowledged. */
+  async untilServed(signal: AbortSignal): Promise<boolean> {
+    const { serving, runtime, boundMs, onStall } = this.options;
+    const owing = serving.onlyLeaderServes ? [] : serving.answering.filter((node) => this.#restarted.has(node));
+    this.#restarted.clear();
+    const reads = this.options.reads();
+    const sweep = (this.#sweep = new Sweep(reads, serving.servers, owing));
+    const since = (this.#since = { threads: new Set<number>(), hasWritten: false, hasRead: reads.length > 0 });
+    for (const giveUpMs = runtime.nowMs() + boundMs; !signal.aborted; await runtime.delay(lookEveryMs, signal)) {
+      if (sweep.hasReadAll && sweep.debtors.length === 0 && since.hasWritten && since.hasRead) {
+        this.#sweep = null;
+        return true;
+      }
+      if (runtime.nowMs() < giveUpMs) continue;
+      onStall(sweep.hasReadAll ? sweep.debtors : serving.servers);
+      break;
+    }
+    return false;
+  }
+
+  next(context: GeneratorContext): GeneratorStep {
+    // The faults are over and the system has settled, so the rest of the time limit would show nothing.
+    if (context.keepGoing !== true) return { type: "done" };
+    const read = this.#nextRead(context);
+    if (read !== null) return read;
+    this.#isHeld &&= this.#sweep?.hasReadAll === false;
+    const soonMs = context.nowMs + lookEveryMs;
+    if (this.#isHeld) return { type: "wait", untilMs: soonMs };
+    const step = this.options.load.next(context);
+    if (step.type === "operation") this.#since.threads.add(step.operation.thread);
+    return step.type === "wait" ? { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) } : step;
+  }
+
+  #nextRead({ nowMs, freeThreads }: GeneratorContext): GeneratorStep | null {
+    const [sweep, { servers }] = [this.#sweep, this.options.serving];
+    if (sweep === null) return null;
+    for (const thread of freeThreads) {
+      const node = servers[thread % servers.length];
+      const read = node === undefined ? null : sweep.take(node, nowMs);
+      if (node === undefined || read === null) continue;
+      this.#reading.set(thread, (end) => sweep.completed(node, read, end.reply.outcome === "ok", end.nowMs));
+      return { type: "operation", operation: { ...read, thread, intendedMs: nowMs, phase: "load" } };
+    }
+    return null;
+  }
+
+  update(update: GeneratorUpdate): void {
+    const { operation, reply } = update;
+    const endRead = this.#reading.get(operation.thread);
+    if (this.#reading.delete(operation.thread)) return endRead?.(update);
+    this.options.load.update(update);
+    if (reply.outcome !== "ok" || !this.#since.threads.has(operation.thread)) return;
+    if (keysWritten(operation, this.options.readFunctions).length === 0) this.#since.hasRead = true;
+    else this.#since.hasWritten ||= !isRefusedCas({ function: operation.function, output: reply.output });
+  }
+
+  droppedArrivals(): number {
+    return this.options.load.droppedArrivals?.() ?? 0;
+  }
+}

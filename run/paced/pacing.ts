@@ -1,0 +1,65 @@
+// Joins a paced schedule and the load of a run.
+import type { ClientRequest, GroupLayout, Runtime } from "../../cluster/index.js";
+import type { Recorder } from "../../history/index.js";
+import { isPaced, type Pace } from "../../nemesis/index.js";
+import { getsOf, type WorkloadRun } from "../../workloads/index.js";
+import { withLoad } from "../listed-load.js";
+import { servingIn, workloadOptionsOf } from "../prepare.js";
+import type { Recording } from "../recording.js";
+import type { PreparedTest } from "../test.js";
+import { PacedLoad } from "./paced-load.js";
+
+interface Surroundings {
+  readonly groups: readonly GroupLayout[];
+  readonly runtime: Pick<Runtime, "nowMs" | "delay">;
+  readonly recorder: Pick<Recorder, "subscribe">;
+  readonly recording: Recording;
+  /** A check of the growing history has seen a violation. */
+  readonly isViolated: () => boolean;
+}
+
+/** Of keys that come and go, only the newest are still written. A sweep reads this many for each one in use. */
+const generations = 4;
+
+/** The run with its reads after each fault, and the pace of the faults. Any other schedule leaves the run as it is. */
+export function pacing(
+  test: PreparedTest,
+  run: WorkloadRun,
+  { groups, runtime, recorder, recording, isViolated }: Surroundings,
+): { readonly run: WorkloadRun; readonly pace?: Pace } {
+  const { plan, workload } = test;
+  if (!isPaced(plan.nemesis.faults)) return { run };
+  const options = workloadOptionsOf(test, groups);
+  const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
+  const reads = (): readonly ClientRequest[] =>
+    readsOf(workload.bearsKeys === true ? run.keys.slice(-generations * plan.keys) : run.keys, options).filter(
+      (request) => workload.reads?.includes(request.function) ?? true,
+    );
+  const boundMs = plan.recovery_bound_ms;
+  const load = new PacedLoad({
+    load: run.load,
+    reads,
+    readFunctions: workload.reads,
+    serving: servingIn(test),
+    runtime,
+    boundMs,
+    onStall(nodes) {
+      recording.note(`the system has not served for ${boundMs / 1000} s, so no further fault begins`);
+      const detail = { nodes, groups: nodes.length > 0 ? [] : groups.map(({ group }) => group), waited_ms: boundMs };
+      recording.record({ type: "runner", what: "not-settled", detail });
+    },
+  });
+  recorder.subscribe((event) => {
+    load.see(event);
+    // Nothing restarts a node that has crashed, so all further waits would only run out.
+    if (event.type === "node" && event.what === "exited" && !event.expected)
+      queueMicrotask(() => recording.decide(`${event.node} has ended`));
+  });
+  // The load goes on for a moment after a violation, and a further fault would blur its cause.
+  const goesOn = (): boolean => plan.on_violation === "continue" || !isViolated();
+  const pace: Pace = {
+    timeLimitMs: plan.time_limit_ms,
+    untilServed: async (signal) => (await load.untilServed(signal)) && goesOn(),
+  };
+  return { run: withLoad(run, load), pace };
+}

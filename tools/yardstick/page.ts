@@ -1,0 +1,97 @@
+// The text of docs/yardstick.md.
+import { grouped } from "../../checker/index.js";
+import { table } from "../table.js";
+import { lackOf, readResults, type Result } from "./results.js";
+import { controlOf, optionsOf, rows, type Row } from "./rows.js";
+
+function verdictsOf(results: readonly Result[]): string {
+  const wordsOf = ({ valid, found }: Result): string =>
+    valid === true ? "valid" : `${valid === false ? "violated" : "unknown"} (${found.join(", ")})`;
+  return [...grouped(results, wordsOf)].map(([words, { length }]) => `${length} ${words}`).join("; ");
+}
+
+export function yardstickPage(results = readResults()): string {
+  const of = ({ name }: Row): readonly Result[] => results.filter(({ row }) => row === name);
+  const missing = (row: Row): string | undefined => lackOf(row, of(row))?.concat(" not measured yet");
+  const summary = (row: Row, some = of(row)): string =>
+    [verdictsOf(some), missing(row)].filter(Boolean).join("; ") || "–";
+  const bugs = rows.flatMap(({ bug, ...row }) => (bug === undefined ? [] : { ...row, bug }));
+  const finds = bugs.map((row) => {
+    const { report, fixed, withinS } = row.bug;
+    const hits = of(row).filter(({ isTheBug, foundAfterS }) => isTheBug && (foundAfterS ?? Infinity) <= withinS);
+    return [
+      `[${row.name}](${report})`,
+      `\`${optionsOf(row)}\``,
+      `${hits.length} of ${of(row).length}`,
+      hits.map(({ seed, foundAfterS }) => `${foundAfterS} s (${seed ?? "not kept"})`).join(", ") || "–",
+      summary(
+        row,
+        of(row).filter((one) => !hits.includes(one)),
+      ),
+      `${fixed}: ${summary(controlOf(row, fixed))}`,
+    ];
+  });
+  const counts = (which: Row["table"]): string =>
+    table(
+      [
+        "row",
+        "options of `minos run`",
+        "verdicts",
+        "minutes under faults",
+        "confirmed faults",
+        "of them at a point",
+        "operations",
+      ],
+      rows
+        .filter((row) => row.table === which)
+        .map((row) => {
+          const sum = (name: "underFaultsS" | "faults" | "strikes" | "operations"): number =>
+            of(row).reduce((all, one) => all + one[name], 0);
+          const figures = [sum("faults"), sum("strikes"), sum("operations")].map((one) => one.toLocaleString("en"));
+          return [row.name, `\`${optionsOf(row)}\``, summary(row), (sum("underFaultsS") / 60).toFixed(1), ...figures];
+        }),
+    );
+  const where = [...new Set(results.map(({ date, machine }) => `${date} (${machine})`))].join(", ");
+  return `# The yardstick
+
+See which published bugs [\`deep\`](deep.md) finds in unmodified systems, and measure that again in a clone:
+
+\`\`\`sh
+npm run yardstick -- --list
+npm run yardstick -- etcd-14370
+\`\`\`
+
+Without a row, the command measures all runs that are missing. \`minos systems NAME\` says how to install a version.
+
+## Published bugs
+
+We knew these bugs when we designed the preset, so they do not show how often it finds others. Each
+run draws its own seed. Times count from the start of the load. If a system crashed or stopped
+serving, we say so and do not keep the seed.
+
+${table(["bug", "options of `minos run`", "found", "after (seed)", "other runs", "fixed version"], finds)}
+
+A violation counts as a find only if it has the bug's symptom:
+
+${table(
+  ["bug", "symptom", "within"],
+  bugs.map(({ name, bug }) => [name, bug.symptom.words, `${bug.withinS / 60} min`]),
+)}
+
+## Fixed versions
+
+A fixed version may have other bugs. [deep.md](deep.md#what-it-has-found) describes each violation.
+
+${counts("controls")}
+
+## Our store
+
+${counts("store")}
+
+## The newest versions
+
+${counts("long")}
+
+${where === "" ? "Nothing is measured yet" : `Measured on ${where}`}. This page is made by \`npm run yardstick\`.
+`;
+}

@@ -1,0 +1,81 @@
+// The rows of the yardstick: published bugs, their fixed versions, our store, and long runs.
+import * as symptoms from "./symptoms.js";
+
+export interface Row {
+  readonly name: string;
+  readonly table: "bugs" | "controls" | "store" | "long";
+  readonly system: string;
+  readonly version?: string;
+  /** Further options of `minos run`. */
+  readonly flags?: string;
+  readonly runs: number;
+  /** A violation ends a run early, so the row gets further runs until it was under faults for this long. */
+  readonly minutes?: number;
+  readonly bug?: {
+    readonly report: string;
+    /** The version of its control. */
+    readonly fixed: string;
+    readonly withinS: number;
+    readonly symptom: symptoms.Symptom;
+  };
+}
+
+function bug(
+  name: string,
+  version: string,
+  fixed: string,
+  report: string,
+  symptom: symptoms.Symptom,
+  withinS = 180,
+): Row {
+  const [system = ""] = name.split("-");
+  return {
+    name,
+    table: "bugs",
+    system,
+    version,
+    runs: 3,
+    bug: { report: `https://github.com/${report}`, fixed, withinS, symptom },
+  };
+}
+
+/** A run ends at its first violation, so each row has the last version with its bug, or Debian's. */
+const bugs: readonly Row[] = [
+  bug("etcd-13766", "3.5.2", "3.5.6", "etcd-io/etcd/issues/13766", symptoms.skippedWrite),
+  { ...bug("etcd-14370", "3.5.4", "3.5.6", "etcd-io/etcd/issues/14370", symptoms.answerBeforeLog), flags: "--nodes 1" },
+  bug("etcd-14685", "3.5.5", "3.5.6", "etcd-io/etcd/pull/14685", symptoms.appliedTwice),
+  bug("nats-4319", "2.9.20", "2.9.21", "nats-io/nats-server/pull/4319", symptoms.twoUpdates),
+  bug("nats-6888", "2.10.22", "2.10.23", "nats-io/nats-server/issues/6888", symptoms.streamGone),
+  bug("zookeeper-4643", "3.8.0", "3.9.4", "apache/zookeeper/pull/2028", symptoms.epochBeforeLog),
+  bug("patroni-2689", "3.0.2", "3.0.3", "patroni/patroni/pull/2689", symptoms.leadTakenBack, 360),
+];
+
+/** The same command with the fixed version. */
+export function controlOf({ system, flags }: Row, fixed: string): Row {
+  const row = { name: `${system}-${fixed}`, table: "controls", system, version: fixed, runs: 3 } as const;
+  return flags === undefined ? row : { ...row, name: `${row.name}-alone`, flags };
+}
+
+const newest = { etcd: "3.7.4", nats: "2.15.3", zookeeper: "3.9.6" };
+
+export const rows: readonly Row[] = [
+  ...bugs,
+  ...new Map(bugs.map((row) => controlOf(row, row.bug?.fixed ?? "")).map((row) => [row.name, row])).values(),
+  { name: "store", table: "store", system: "store", runs: 10 },
+  { name: "store-ignores-fsync", table: "store", system: "store", flags: "--mutant M60", runs: 3 },
+  ...Object.entries(newest).map(([system, version]): Row => ({
+    name: `${system}-newest`,
+    table: "long",
+    system,
+    version,
+    flags: "--time-limit 5m",
+    minutes: 30,
+    runs: 3,
+  })),
+];
+
+/** The options of `minos run`, without the seed. */
+export const optionsOf = ({ system, version, flags }: Row): string =>
+  [`--system ${system}`, version === undefined ? [] : `--system-version ${version}`, "--nemesis deep", flags ?? []]
+    .flat()
+    .join(" ");

@@ -1,0 +1,85 @@
+// Tells each published bug from any other violation, by what its report describes.
+import type { Verdict } from "../../checker/index.js";
+import type { StatusSample } from "../../cluster/index.js";
+import { fieldOf, type FaultEvent } from "../../history/index.js";
+
+/** What a run with a violation has left. */
+export interface Evidence {
+  readonly verdict: Pick<Verdict, "violations" | "errors">;
+  /** The last event of each fault that began before the first violation. */
+  readonly faults: readonly Pick<FaultEvent, "kind" | "spec" | "targets">[];
+  readonly nodes: readonly {
+    readonly name: string;
+    readonly log: string;
+    readonly samples: readonly Pick<StatusSample, "status">[];
+  }[];
+}
+
+export interface Symptom {
+  readonly words: string;
+  isShown(evidence: Evidence): boolean;
+}
+
+const has = ({ verdict }: Evidence, classes: RegExp): boolean =>
+  verdict.violations.some((one) => classes.test(one.class));
+/** What clients do next decides as which class a loss shows. */
+const loss = /^(?:lost write|stale read|dirty read|forked CAS|incompatible orders|lost update|G.*)$/;
+const logs = ({ nodes }: Evidence, line: RegExp): boolean => nodes.some(({ log }) => line.test(log));
+
+/** The members that were asked to defragment in a strike. */
+const defragmented = ({ faults }: Evidence): readonly string[] =>
+  faults.flatMap(({ spec, targets }) => (fieldOf(spec, "operation") === "defragment" ? targets : []));
+
+/** The last revision that each member reported. */
+const revisions = ({ nodes }: Evidence): ReadonlyMap<string, number> =>
+  new Map(
+    nodes.map(({ name, samples }) => [
+      name,
+      samples.findLast(({ status }) => status !== null)?.status?.groups[0]?.decidedIndex ?? NaN,
+    ]),
+  );
+
+// A later cas can make up for one skipped revision, so the last revisions do not tell.
+export const skippedWrite: Symptom = {
+  words: "members have different data at one revision, before any strike in a defragmentation",
+  isShown: (seen) => has(seen, /^replica divergence$/) && defragmented(seen).length === 0,
+};
+
+export const appliedTwice: Symptom = {
+  words: "members differ, and one that was struck in a defragmentation ends at a higher revision than another",
+  isShown(seen) {
+    const last = revisions(seen);
+    const isAhead = (node: string): boolean => (last.get(node) ?? NaN) > Math.min(...last.values());
+    return has(seen, /^replica divergence$/) && defragmented(seen).some(isAhead);
+  },
+};
+
+export const answerBeforeLog: Symptom = {
+  words: "the only member loses an acknowledged write, and was not struck in a defragmentation",
+  isShown: (seen) => seen.nodes.length === 1 && has(seen, loss) && defragmented(seen).length === 0,
+};
+
+export const twoUpdates: Symptom = {
+  words: "competing updates lose a write before the first fault",
+  isShown: (seen) => has(seen, loss) && seen.faults.length === 0,
+};
+
+export const streamGone: Symptom = {
+  words: 'after kills, the servers answer "stream not found" until the end',
+  isShown: ({ verdict }) =>
+    verdict.violations.some((one) => one.class === "unavailable" && one.sentence.includes("stream not found")),
+};
+
+export const epochBeforeLog: Symptom = {
+  words: "a follower dies while it catches up, another server then truncates its log, and committed writes are lost",
+  isShown: (seen) =>
+    has(seen, loss) &&
+    seen.faults.slice(-2).some(({ spec }) => fieldOf(spec, "starting") === true) &&
+    logs(seen, /Truncating log to get in sync/),
+};
+
+export const leadTakenBack: Symptom = {
+  words:
+    'commits are lost after a primary was away for longer than its lease, and it logs that it "had the session lock"',
+  isShown: (seen) => has(seen, loss) && logs(seen, /promoted self to leader because I had the session lock/),
+};
