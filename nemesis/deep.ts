@@ -77,12 +77,19 @@ class Round {
   /** A slow system may not get through one round, so the faults that end in an election come early in it. */
   draw(): readonly Fault[] {
     const quick = [...this.random.shuffle([...this.#atPoints(), ...this.#operations(), this.#lostAnswers()])];
+    const [recovery, absence] = [[this.#killAll(), ...this.#inCatchUp()], this.#pastLease()];
+    // Where safety rests on a lease, that is the first thing to try.
     const slow = [
-      this.#killAll(),
-      ...this.random.shuffle([...this.#inCatchUp(), ...this.#pastLease()]),
+      ...(this.limits.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
       ...this.#inTurn(),
     ];
     return [...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
+  }
+
+  /** A system with a lease may serve before it has named a successor. Its leader cannot be replaced until then. */
+  #withSuccessor() {
+    const { leaseMs } = this.limits;
+    return leaseMs === undefined ? atOnce : { ...atOnce, calm_ms: 1.5 * leaseMs };
   }
 
   /** An election takes longer than a strike, so most strikes spare the leader. */
@@ -114,7 +121,7 @@ class Round {
       const target = needsLeader[on] ? this.#leader : this.#follower;
       const ways = needsLeader[on] ? (["hang"] as const) : (["hang", "release", "release"] as const);
       return [
-        { kind: "operation", ...atOnce, target, name },
+        { kind: "operation", ...this.#withSuccessor(), target, name },
         ...ways.map((how) => this.#strike(how, { target, operation: name })),
       ];
     });
@@ -140,20 +147,20 @@ class Round {
   #pastLease(): readonly Fault[] {
     if (!this.#hasMinority) return [];
     const { leaseMs, electionTimeoutMs } = this.limits;
-    const long = { ...atOnce, for_ms: 2 * Math.max(leaseMs ?? 0, electionTimeoutMs) };
+    const long = { ...this.#withSuccessor(), for_ms: 2 * Math.max(leaseMs ?? 0, electionTimeoutMs) };
     const mode = this.random.pick(["stall", "drop"] as const);
     const both: readonly Fault[] = [
       { kind: "pause", ...long, target: this.#leader },
       { kind: "partition", ...long, shape: "isolate-leader", mode, group: this.layout.group, scope: "group" },
     ];
-    return leaseMs === undefined ? [this.random.pick(both)] : both;
+    return leaseMs === undefined ? [this.random.pick(both)] : this.random.shuffle(both);
   }
 
   /** Two slow faults share one place. */
   #inTurn(): readonly Fault[] {
     if (this.number % 2 === 1)
       return this.#hasMinority && this.limits.isLeaderless !== true
-        ? [{ kind: "late-answers", ...atOnce, for_ms: 100, target: this.#leader }]
+        ? [{ kind: "late-answers", ...this.#withSuccessor(), for_ms: 100, target: this.#leader }]
         : [];
     const around = this.#hasMinority ? { behind_ms: 300 } : {};
     return [this.#strike("EIO", { target: this.#follower, point: "sync *", power_cut: true, ...around })];

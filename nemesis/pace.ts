@@ -26,7 +26,7 @@ export async function keepPace(
   await sleepUntil(warmUpMs);
   if (!(await pace.untilServed(signal))) return;
   for (const [index, fault] of faults.entries()) {
-    await sleepUntil(fault.at_ms);
+    await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
     if (index > lastOwed && nowMs() >= pace.timeLimitMs) return;
     await carryOut(fault, index);
     if (!(await pace.untilServed(signal))) return;

@@ -21,6 +21,7 @@ export const timed = {
     flag,
     "It begins when the system has served after the fault before it in the list, but not before `at_ms`. All faults of a plan are paced, or none.",
   ),
+  calm_ms: optional(number(0, 600_000), "The system serves for this long before this paced fault begins."),
   droppable: optional(flag, "If this paced fault and all later ones have this, the time limit may drop them."),
   series: v.exactOptional(
     v.pipe(

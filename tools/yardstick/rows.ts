@@ -61,7 +61,7 @@ const newest = { etcd: "3.7.4", nats: "2.15.3", zookeeper: "3.9.6" };
 export const rows: readonly Row[] = [
   ...bugs,
   ...new Map(bugs.map((row) => controlOf(row, row.bug?.fixed ?? "")).map((row) => [row.name, row])).values(),
-  { name: "store", table: "store", system: "store", runs: 10 },
+  { name: "store-correct", table: "store", system: "store", runs: 10 },
   { name: "store-ignores-fsync", table: "store", system: "store", flags: "--mutant M60", runs: 3 },
   ...Object.entries(newest).map(([system, version]): Row => ({
     name: `${system}-newest`,

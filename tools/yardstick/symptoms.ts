@@ -11,7 +11,7 @@ export interface Evidence {
   readonly nodes: readonly {
     readonly name: string;
     readonly log: string;
-    readonly samples: readonly Pick<StatusSample, "status">[];
+    readonly samples: readonly Pick<StatusSample, "status" | "time_ns">[];
   }[];
 }
 
@@ -30,14 +30,15 @@ const logs = ({ nodes }: Evidence, line: RegExp): boolean => nodes.some(({ log }
 const defragmented = ({ faults }: Evidence): readonly string[] =>
   faults.flatMap(({ spec, targets }) => (fieldOf(spec, "operation") === "defragment" ? targets : []));
 
-/** The last revision that each member reported. */
-const revisions = ({ nodes }: Evidence): ReadonlyMap<string, number> =>
-  new Map(
-    nodes.map(({ name, samples }) => [
-      name,
-      samples.findLast(({ status }) => status !== null)?.status?.groups[0]?.decidedIndex ?? NaN,
-    ]),
-  );
+type Node = Evidence["nodes"][number];
+const atOnceNs = 20e6;
+
+/** In at least 8 of its last 20 statuses, the member has a higher revision than the other one at that moment. Milestones hide that in many. */
+function isAhead({ samples }: Node, other: Node): boolean {
+  const revisionIn = (sample?: Node["samples"][number]): number => sample?.status?.groups[0]?.decidedIndex ?? NaN;
+  const atTimeOf = (timeNs: number) => other.samples.findLast(({ time_ns }) => Math.abs(time_ns - timeNs) < atOnceNs);
+  return samples.slice(-20).filter((one) => revisionIn(one) > revisionIn(atTimeOf(one.time_ns))).length >= 8;
+}
 
 // A later cas can make up for one skipped revision, so the last revisions do not tell.
 export const skippedWrite: Symptom = {
@@ -46,11 +47,10 @@ export const skippedWrite: Symptom = {
 };
 
 export const appliedTwice: Symptom = {
-  words: "members differ, and one that was struck in a defragmentation ends at a higher revision than another",
+  words: "members differ, and one that was struck in a defragmentation stays at a higher revision than another",
   isShown(seen) {
-    const last = revisions(seen);
-    const isAhead = (node: string): boolean => (last.get(node) ?? NaN) > Math.min(...last.values());
-    return has(seen, /^replica divergence$/) && defragmented(seen).some(isAhead);
+    const struck = seen.nodes.filter(({ name }) => defragmented(seen).includes(name));
+    return has(seen, /^replica divergence$/) && struck.some((one) => seen.nodes.some((other) => isAhead(one, other)));
   },
 };
 
@@ -81,5 +81,8 @@ export const epochBeforeLog: Symptom = {
 export const leadTakenBack: Symptom = {
   words:
     'commits are lost after a primary was away for longer than its lease, and it logs that it "had the session lock"',
-  isShown: (seen) => has(seen, loss) && logs(seen, /promoted self to leader because I had the session lock/),
+  isShown: (seen) =>
+    has(seen, loss) &&
+    seen.faults.slice(-2).some(({ kind }) => ["pause", "partition", "late-answers"].includes(kind)) &&
+    logs(seen, /promoted self to leader because I had the session lock/),
 };
