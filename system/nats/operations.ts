@@ -34,6 +34,15 @@ async function metaLeaderAt(node: NodeName, site: OperationSite): Promise<NodeNa
   return leader;
 }
 
+/** Waits for a meta leader other than `old` that names itself. A server may still name one that has restarted. */
+const untilMetaLeader = (site: OperationSite, old: NodeName | null): Promise<NodeName> =>
+  retry(`no ${old === null ? "" : "other "}server became the meta leader`, site.signal, async () => {
+    const leader = await metaLeaderAt(site.node, site);
+    if (leader === old || (await metaLeaderAt(leader, site)) !== leader)
+      throw new Error(`${site.node} names ${leader}`);
+    return leader;
+  });
+
 export const operations = {
   "step-down": {
     on: "leader",
@@ -47,14 +56,9 @@ export const operations = {
     on: "any",
     needsPeers: true,
     async perform(site) {
-      const old = await metaLeaderAt(site.node, site);
+      const old = await untilMetaLeader(site, null);
       await connected(site, operator, (connection) => request(connection, "META.LEADER.STEPDOWN"));
-      return retry("no other server became the meta leader", site.signal, async () => {
-        const leader = await metaLeaderAt(site.node, site);
-        if (leader === old || (await metaLeaderAt(leader, site)) !== leader)
-          throw new Error(`${site.node} names ${leader}`);
-        return { meta_leader: leader };
-      });
+      return { meta_leader: await untilMetaLeader(site, old) };
     },
   },
   snapshot: {
