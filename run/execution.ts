@@ -329,7 +329,8 @@ export class Execution {
 
   #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
-    const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = 0 } = plan.floors;
+    // A paced fault may last a millisecond, so it waits until it has met an operation.
+    const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = pace === undefined ? 0 : 1 } = plan.floors;
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
     const options: ExecutorRun = {
