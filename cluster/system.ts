@@ -288,6 +288,8 @@ export interface System {
   readonly thresholds?: Readonly<Record<string, readonly [number, ...number[]]>>;
   /** What a node logs once for each snapshot that it takes, and for each that another node sends to it. */
   readonly snapshotLines?: { readonly taken: RegExp; readonly received?: RegExp };
+  /** A group needs an operator, or loses its data by design, once all members were down. `deep` then spares some. Default: false. */
+  readonly needsSurvivor?: boolean;
   /** Its groups can add and remove members while they serve. Without this, such faults are refused. */
   readonly membership?: Membership;
   /** Its clients can resend a request byte for byte. Default: false (such faults are refused). */

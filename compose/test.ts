@@ -79,7 +79,7 @@ export const usualTimeLimitMs = (electionTimeoutMs: number): number =>
 
 /** The file decides the nodes, and `x-minos` the times. */
 function onServices(system: System, project: Project, settings: Settings): System {
-  const { nodes, servers, client, recoveryBoundMs, ...times } = project.roles;
+  const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor, ...times } = project.roles;
   const { electionTimeoutMs = system.timing.electionTimeoutMs, bootTimeoutMs = system.timing.bootTimeoutMs } = times;
   const text = settingsText(Object.entries(settings));
   const made: System = {
@@ -87,9 +87,18 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     buildHash: project.hash,
     ...(text === undefined ? {} : { settings: text }),
     servers,
+    // The file decides the settings, so only it can say that they are durable.
+    claimsDurability: claimsDurability ?? false,
+    ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
     // Only `launch` could apply them.
     thresholds: {},
-    timing: { ...system.timing, electionTimeoutMs, bootTimeoutMs, stopTimeoutMs: project.stopTimeoutMs },
+    timing: {
+      ...system.timing,
+      electionTimeoutMs,
+      bootTimeoutMs,
+      stopTimeoutMs: project.stopTimeoutMs,
+      ...(leaseMs === undefined ? {} : { leaseMs }),
+    },
     defaults: {
       time_limit_ms: usualTimeLimitMs(electionTimeoutMs),
       ...system.defaults,

@@ -27,6 +27,7 @@ export interface ScheduleLimits {
   /** As the system describes them. */
   readonly leaseMs?: number | undefined;
   readonly claimsDurability?: boolean | undefined;
+  readonly needsSurvivor?: boolean | undefined;
   /** Only the boot will show whether the clocks can be moved, so no preset draws such faults. */
   readonly areClocksUntried?: boolean;
 }

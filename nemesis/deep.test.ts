@@ -16,6 +16,12 @@ test("deep is refused without crash points, with the cluster's reason", () => {
   expect(() => deep({ capabilities: unable("crash-points") })).toThrow("needs crash points: no such thing here");
 });
 
+test("a group that needs a survivor is never down as a whole", () => {
+  expect(JSON.stringify(deep())).toMatch(/kill-again.*behind_ms/);
+  expect(JSON.stringify(deep({ needsSurvivor: true, claimsDurability: true }))).not.toMatch(/kill-again|behind_ms/);
+  expect(() => deep({ ...limitsOf(1, 1), needsSurvivor: true })).toThrow("needs survivors");
+});
+
 test("a pause and a partition outlast the lease", () => {
   const long = deep({ leaseMs: 9_000 }).filter(({ for_ms }) => for_ms > 9_000);
   expect(new Set(long.map(({ kind }) => kind))).toEqual(new Set(["pause", "partition"]));

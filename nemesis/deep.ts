@@ -43,13 +43,18 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
     );
   const isAble = (name: CapabilityName): boolean =>
     limits.capabilities[name].able && (name !== "power-cut" || limits.claimsDurability === true);
+  if (limits.needsSurvivor === true && limits.groups.some(({ members }) => members.length < 3))
+    throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
+  const isAllowed = (one: Fault): boolean =>
+    one.for_ms <= limits.timeLimitMs &&
+    !(limits.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
   const faults: Fault[] = [];
   for (let number = 0; faults.length < count; number += 1) {
     const [place, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
     const group = limits.groups[place];
     if (group === undefined) break;
     const round = new Round(limits, group, lap, random.fork(`round ${number}`)).draw();
-    const able = round.filter((one) => needsOf(one, limits.kinds).every(isAble) && one.for_ms <= limits.timeLimitMs);
+    const able = round.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
     faults.push(...(limits.isLeaderless === true ? able.flatMap((one) => withoutLeader([one], group, random)) : able));
   }
   return faults.slice(0, count);

@@ -13,7 +13,7 @@ const fieldsOf = {
     "reportsClock", "electsLeaders", "onlyLeaderServes", "owesRecovery", "checker", "refuses", "launch", "setUp",
     "servers", "clientsRoute", "status", "groupOfKey", "decisions", "connect",
     "clientCommand", "clientsAt", "wrapDriver", "deterministic", "operations", "thresholds", "snapshotLines",
-    "claimsDurability",
+    "claimsDurability", "needsSurvivor",
   ] satisfies (keyof System)[],
   workload: [
     "description", "checker", "functions", "reads", "bearsKeys", "readsOf", "ownOptions", "prefers", "ownFaults",

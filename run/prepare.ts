@@ -204,6 +204,7 @@ export async function scheduleLimits({
     isLeaderless: system.electsLeaders === false,
     leaseMs: system.timing.leaseMs,
     claimsDurability: system.claimsDurability,
+    needsSurvivor: system.needsSurvivor,
     areClocksUntried: on.isVirtual !== true && system.reportsClock !== true,
   };
 }

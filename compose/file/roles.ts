@@ -29,10 +29,14 @@ export interface Roles {
   readonly electionTimeoutMs: number | undefined;
   readonly bootTimeoutMs: number | undefined;
   readonly recoveryBoundMs: number | undefined;
+  readonly leaseMs: number | undefined;
+  readonly claimsDurability: boolean | undefined;
+  readonly needsSurvivor: boolean | undefined;
 }
 
 const names = v.optional(v.array(v.string("expected a name"), "expected a list of names, such as [a, b]"));
 const duration = v.optional(v.string('expected a duration, such as "2s"'));
+const flag = v.optional(v.boolean("expected true or false"));
 const entries = {
   nodes: names,
   serve: names,
@@ -43,6 +47,9 @@ const entries = {
   election_timeout: duration,
   boot_timeout: duration,
   recovery_bound: duration,
+  lease: duration,
+  claims_durability: flag,
+  needs_survivor: flag,
 };
 const schema = v.strictObject(entries, `expected only the fields ${Object.keys(entries).join(", ")}`);
 const hint = "see docs/compose.md";
@@ -96,7 +103,7 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
   const hidden = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
   if (hidden !== undefined)
     throw new UsageError(`${file}: no client can reach ${hidden}, which has no network`, "name others with --serve");
-  const msOf = (field: "election_timeout" | "boot_timeout" | "recovery_bound"): number | undefined => {
+  const msOf = (field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease"): number | undefined => {
     const ms = own[field] === undefined ? undefined : parseDuration(own[field], `${file}: x-minos.${field}`);
     if (ms !== undefined && (ms < 100 || ms > 600_000))
       throw new UsageError(`${file}: x-minos.${field}: expected a duration from 100ms to 10m`);
@@ -111,6 +118,9 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
     electionTimeoutMs: msOf("election_timeout"),
     bootTimeoutMs: msOf("boot_timeout"),
     recoveryBoundMs: msOf("recovery_bound"),
+    leaseMs: msOf("lease"),
+    claimsDurability: own.claims_durability,
+    needsSurvivor: own.needs_survivor,
   };
 }
 

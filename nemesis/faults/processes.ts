@@ -5,7 +5,7 @@ import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
-import { watchNodes, type Watcher } from "../watcher.js";
+import { watchNodes, type Sight, type Watcher } from "../watcher.js";
 import { defineKind, type BlindSpot, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 
@@ -171,11 +171,19 @@ export const watchRestarted = (nodes: readonly NodeName[], before: Sample): Watc
     return { confirmed: is?.state === "running" && isRenewed(node, before, sample) && ready, evidence };
   });
 
-/** Like `watchRestarted`, but it does not wait for a new process that has already ended. */
+/** A cluster starts a node that may exit again sooner than this. */
+const downForGoodMs = 3_000;
+
+/** Like `watchRestarted`, but it does not wait for a new process that has ended and stays down. */
 export function watchRecovered(nodes: readonly NodeName[], before: Sample): Watcher {
   const watcher = watchRestarted(nodes, before);
-  const hasEnded = (sample: Sample): boolean => nodes.some((node) => sample.processes.get(node)?.state === "exited");
-  return { ...watcher, see: (sample) => ({ ...watcher.see(sample), isFinal: hasEnded(sample) }) };
+  let downSinceMs = Infinity;
+  function see(sample: Sample): Sight {
+    const isDown = nodes.some((node) => sample.processes.get(node)?.state === "exited");
+    downSinceMs = isDown ? Math.min(downSinceMs, sample.endedMs) : Infinity;
+    return { ...watcher.see(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };
+  }
+  return { ...watcher, see };
 }
 
 /** The system reports a stopped process, whose CPU time does not grow for a while. */

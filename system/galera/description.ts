@@ -45,6 +45,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     },
     documentedWeaknesses: isolation === "serializable" ? [writeSkew] : [],
     crashPatterns: [/ got signal \d+ ;/, /Inconsistency detected/],
+    needsSurvivor: true,
     electsLeaders: false,
     operations: {
       // All nodes rebuild the table at the same place in the order of transactions.
