@@ -80,7 +80,7 @@ ${table(
 
 ## Fixed versions
 
-A fixed version may have other bugs. [deep.md](deep.md#what-it-has-found) describes each violation.
+A fixed version may have other bugs. [deep.md](deep.md#what-it-has-found) describes what showed.
 
 ${counts("controls")}
 

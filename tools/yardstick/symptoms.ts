@@ -80,9 +80,13 @@ export const epochBeforeLog: Symptom = {
 
 export const leadTakenBack: Symptom = {
   words:
-    'commits are lost after a primary was away for longer than its lease, and it logs that it "had the session lock"',
-  isShown: (seen) =>
-    has(seen, loss) &&
-    seen.faults.slice(-2).some(({ kind }) => ["pause", "partition", "late-answers"].includes(kind)) &&
-    logs(seen, /promoted self to leader because I had the session lock/),
+    "a primary returns after its lease, and its healthy successor loses the lock; commits are lost, or no standby can follow",
+  isShown(seen) {
+    const absence = seen.faults.findLast(({ kind }) => ["pause", "partition", "late-answers"].includes(kind));
+    // The first link of such a cut begins at the leader.
+    const away = absence?.targets[0]?.split(">")[0];
+    const others = seen.nodes.filter(({ name }) => away !== undefined && name !== away);
+    const isDeposed = logs({ ...seen, nodes: others }, /demoting self because I do not have the lock/);
+    return isDeposed && (has(seen, loss) || has(seen, /^unavailable$/));
+  },
 };
