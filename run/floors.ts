@@ -18,7 +18,7 @@ export function floorsOf(test: Test, asked: WorkloadOptions, replication: number
   const isVirtual = on.isVirtual === true;
   const electsLeaders = system.electsLeaders === true;
   const kinds = kindsWith(system.faults);
-  // Nobody can replace the leader of a group of one.
+  // No node can replace the leader of a group of one.
   const deposingFaults = replication === 1 ? 0 : faults.filter((fault) => unseatsLeader(fault, kinds)).length;
   // A scripted load has its own floors.
   const own = workload.floors?.(options);

@@ -90,7 +90,7 @@ export async function shrinkRun(failed: FailedRun, options: ShrinkRunOptions) {
     store: join(folder, "runs"),
     toxiproxy: cluster.toxiproxy,
     "base-image": cluster.baseImage,
-    // Nobody waits to inspect frozen nodes.
+    // No user waits to inspect frozen nodes.
     "on-violation": plan.on_violation === "freeze" ? "end" : null,
   };
   const words = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));

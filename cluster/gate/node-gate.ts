@@ -50,7 +50,7 @@ export class NodeGate {
   readonly #descriptor: number;
   readonly #servers: Server[] = [];
   #session: Session | null = null;
-  /** Holds a copy of the seccomp listener as long as nobody reads it. */
+  /** Holds a copy of the seccomp listener as long as Minos does not read it. */
   #safe: Socket | null = null;
   #forNextStart: GateOrder | null = null;
   #requests = 0;

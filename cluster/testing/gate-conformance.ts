@@ -112,7 +112,7 @@ export function gateConformance(name: string, create: CreateCluster): void {
       expect(new Set(alarms().map(({ type }) => type))).toEqual(new Set(["panic", "exited"]));
     });
 
-    test("a dead gate ends the run, and nobody blames the node", async ({ skip }) => {
+    test("a dead gate ends the run, and the node is not blamed", async ({ skip }) => {
       await strike("hold");
       const pids = (await processes().pids?.(node)) ?? [];
       const gate = pids.find((pid) => readFileSync(`/proc/${pid}/comm`, "utf8") === "minos-gate\n");

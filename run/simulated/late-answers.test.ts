@@ -27,7 +27,7 @@ test("late answers are confirmed by another leader, and the store survives them"
   expect(verdict.violations).toEqual([]);
 });
 
-test("late answers are not confirmed if the others elect nobody", async () => {
+test("late answers are not confirmed if the others elect no leader", async () => {
   const pause: Fault = { kind: "pause", target: { by: "follower", group: 0 }, at_ms: 220, for_ms: 9_000 };
   const { stages } = await simulated([late, pause], 5);
   expect(stages[1]).toMatchObject({ stage: "unconfirmed", evidence: { new_leader: null } });
