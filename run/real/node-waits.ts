@@ -19,6 +19,7 @@ const mostThreads = 256;
 
 /** Reads the kernel's counters (Documentation/scheduler/sched-stats.rst). Empty where there are none. */
 export function readTimes(pids: readonly number[]): NodeTimes {
+  if (process.platform !== "linux") return new Map();
   const threads = pids.flatMap((pid) => namesIn(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
   const times = new Map<string, Times>();
   for (const thread of threads.slice(0, mostThreads)) {

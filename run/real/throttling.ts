@@ -3,6 +3,7 @@ import { parseCgroups, parseThrottling, readText, type Throttling } from "../../
 
 /** The total throttling of a process's cgroup; null if the kernel does not report it. */
 export function readThrottling(pid: number | "self" = "self"): Throttling | null {
+  if (process.platform !== "linux") return null;
   for (const path of statFiles(readText(`/proc/${pid}/cgroup`) ?? "")) {
     const parsed = parseThrottling(readText(path) ?? "");
     if (parsed !== null) return parsed;
