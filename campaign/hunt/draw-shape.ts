@@ -15,8 +15,8 @@ export interface Shape {
   readonly settings: Readonly<Record<string, string>>;
   /** How wrong a clock may be; null if the system trusts none. */
   readonly boundMs: number | null;
-  /** A schedule that replaces the random one: a follower's long absence, lost leases, or late answers. */
-  readonly directed: "absence" | "duels" | "late-answers" | null;
+  /** A schedule that replaces the random one. It repeats a situation that chance seldom reaches. */
+  readonly directed: "absence" | "duels" | "late-answers" | "splits" | "flaky-links" | null;
   /** Without spare nodes. */
   readonly size: Size;
   readonly loadFactor: number;
@@ -86,6 +86,12 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   // Late answers need a free client at the old leader even after the election.
   if (system.electsLeaders === true && loadFactor === 1 && random.fork("answers").chance(0.08))
     return { ...shape, directed: "late-answers", size: smallest(), loadFactor: 2, perNode: 24 };
+  // Only a large group tells a majority from a fixed number of nodes.
+  if (system.electsLeaders === true && loadFactor === 1 && fits(seven) && random.fork("halves").chance(0.07))
+    return { ...shape, directed: "splits", size: seven, perNode: 4 };
+  // Clients wait long on slow links. More of them keep writes under way during each handshake.
+  if (system.electsLeaders === true && loadFactor === 1 && random.fork("links").chance(0.09))
+    return { ...shape, directed: "flaky-links", size: smallest(), loadFactor: 2, perNode: 12 };
   const usual = random.pick(fitting);
   const grows = usual.replication === 5 && fits(seven) && loadFactor === 1 && random.fork("seven").chance(0.25);
   return { ...shape, size: grows ? seven : usual };

@@ -25,6 +25,20 @@ test("seeds draw all kinds of reads, small and usual limits, large groups and he
   expect(words).toEqual(expect.arrayContaining([...wanted, "group of 5", "group of 7", "rate 500", "rate 1250"]));
 });
 
+test("more than one seed in thirty keeps splitting a group of seven, and as many have slow and flaky links", async () => {
+  const drawn = await plans(600);
+  const splits = drawn.filter(
+    ({ replication, nemesis: { faults } }) =>
+      replication === 7 && faults.filter((fault) => "shape" in fault && fault.shape === "halves").length >= 5,
+  );
+  const flaky = drawn.filter(
+    ({ nemesis: { faults, options } }) =>
+      faults.some(({ kind }) => kind === "latency") && JSON.stringify(options).includes("resetEveryMs"),
+  );
+  expect(splits.length).toBeGreaterThan(20);
+  expect(flaky.length).toBeGreaterThan(20);
+});
+
 test("a pinned setting is in every plan, and with leases no clock leaves its bound", async () => {
   const drawn = await plans(100, "reads=lease,clock-bound-ms=150");
   const errorsMs = drawn.flatMap(({ nemesis }) =>

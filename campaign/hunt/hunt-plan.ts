@@ -8,6 +8,7 @@ import { isConnectivity, drawSettings } from "../../simulation/index.js";
 import { drawRests, putRests, restMs } from "./calm.js";
 import { drawClocks, drawDuels } from "./draw-clocks.js";
 import { drawLateAnswers } from "./draw-late-answers.js";
+import { drawSlowLeaders, drawSplits, flakyWorld } from "./draw-links.js";
 import { drawChanges, drawChangeTriggers, drawSpares } from "./draw-members.js";
 import { drawScenes } from "./draw-scenes.js";
 import { drawShape, pairsOf } from "./draw-shape.js";
@@ -82,6 +83,8 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
     absence: () => longAbsence(input),
     duels: () => drawDuels(input, boundMs ?? 0),
     "late-answers": () => drawLateAnswers(input, deterministic.leaseOf?.(pairs.join(","))?.waitMs ?? 0),
+    splits: () => drawSplits(input),
+    "flaky-links": () => drawSlowLeaders(input),
   };
   const swarm = isDirected ? schedules[directed]() : alone ? [] : drawSwarm(input);
   const clocks = alone && directed !== "duels" ? [] : drawClocks(input, swarm, boundMs);
@@ -116,6 +119,7 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
         ],
         ...(scenes.length === 0 ? {} : { scenes }),
         ...(onFiles.length === 0 ? {} : { settings: { usesFiles: 1, keptAtCrashChance: 0.2, tornAtCrashChance: 0.6 } }),
+        ...(directed === "flaky-links" ? { settings: flakyWorld(input) } : {}),
       },
       faults,
     },
