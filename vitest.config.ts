@@ -3,14 +3,20 @@ import { defineConfig } from "vitest/config";
 import { isNightly } from "./test/testing/cases.js";
 import { kinds, patternsOf, type Kind } from "./tools/tests/kinds.js";
 
+/** A real cluster beside other work is starved, so it shares the machine with no other file or kind. */
+function filesAtOnce(kind: Kind): number | string {
+  if (kind === "unit") return "100%";
+  // The night's real systems are the exception. They get little load, and mostly wait for their elections.
+  return kind === "systems" && isNightly ? 3 : 1;
+}
+
 function projectOf(kind: Kind, place: number) {
   const isReal = kind !== "unit";
   return {
     test: {
       name: kind,
       ...patternsOf(kind, isNightly),
-      // A real cluster beside other work is starved, so it shares the machine with no other file or kind.
-      maxWorkers: isReal ? 1 : "100%",
+      maxWorkers: filesAtOnce(kind),
       sequence: { groupOrder: place },
       // Loading the sources again for each file costs more than most files' tests.
       isolate: false,

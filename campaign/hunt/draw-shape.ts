@@ -90,7 +90,7 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   if (system.electsLeaders === true && loadFactor === 1 && fits(seven) && random.fork("halves").chance(0.07))
     return { ...shape, directed: "splits", size: seven, perNode: 4 };
   // Clients wait long on slow links. More of them keep writes under way during each handshake.
-  if (system.electsLeaders === true && loadFactor === 1 && random.fork("links").chance(0.09))
+  if (system.electsLeaders === true && loadFactor === 1 && random.fork("links").chance(0.13))
     return { ...shape, directed: "flaky-links", size: smallest(), loadFactor: 2, perNode: 12 };
   const usual = random.pick(fitting);
   const grows = usual.replication === 5 && fits(seven) && loadFactor === 1 && random.fork("seven").chance(0.25);
