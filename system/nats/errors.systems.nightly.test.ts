@@ -24,6 +24,19 @@ const writes: Writes = {
   },
 };
 
+/**
+ * Lets only the old leader's refusal through. If the two nodes stay in touch, the old leader starts elections.
+ * The client's next request then finds no leader, and times out.
+ */
+async function passRefusal(cluster: ErrorScene["cluster"], old: NodeName, follower: NodeName): Promise<void> {
+  const [links, back] = [partOf(cluster, "links"), [{ from: old, to: follower }]];
+  await elapse(1.7 * underWayMs);
+  await links.cut([{ from: follower, to: old }], "stall");
+  await links.heal(back);
+  await elapse(underWayMs / 2);
+  await links.cut(back, "stall");
+}
+
 /** Lets a replaced leader answer an update before the new one can. Returns the new leader too. */
 async function raceLeaders({ bench, cluster, write }: ErrorScene, old: NodeName) {
   const [one, other] = cluster.nodes.filter((node) => node !== old) as [NodeName, NodeName];
@@ -43,8 +56,8 @@ async function raceLeaders({ bench, cluster, write }: ErrorScene, old: NodeName)
   // The get is answered after one delay, and the update after three. The refusal comes between.
   await partOf(cluster, "links").shape([{ from: leader, to: follower }], { latencyMs: underWayMs });
   swaps = true;
-  const refusal = elapse(2 * underWayMs).then(() => partOf(cluster, "links").heal([{ from: old, to: follower }]));
-  const { error } = await write(follower);
+  const refusal = passRefusal(cluster, old, follower);
+  const { error } = await write(follower, 30_000);
   swaps = false;
   await refusal;
   await cluster.healEverything();
