@@ -7,16 +7,15 @@ interface Least {
   readonly least: number;
 }
 
-test("300 seeds of a minute: no violation, each with 5 faults confirmed, and all but two with 500 operations answered", async () => {
+test("300 seeds of a minute: no violation, each with 5 faults confirmed, and all but one with 500 operations answered", async () => {
   const words = ["hunt", "--seed", "1", "--runs", "300", "--time-limit", "60s", "--rate", "40", "--keep-going"];
   const floors = ["--least-completed", "500", "--least-faults", "5"];
   const hunted = await minos([...words, ...floors, "--search-time", "15m", "--json"], { cwd: temporaryFolder() });
   const document = documentOf(hunted) as {
     readonly hunt: { readonly per_run: Readonly<Record<"completed" | "faults" | "simulated_ms", Least>> };
   };
-  // Faults leave little time with a majority in two runs. In seed 51 the group shrinks to two members,
-  // which are apart from 13 s on. Seed 253 has 41 kills and 30 pauses among four nodes.
-  expect(document).toMatchObject({ valid: true, runs: 300, counts: { valid: 300 }, results: [], hunt: { void: 2 } });
+  // Seed 51 has little time with a majority: its group shrinks to two members, which are apart from 13 s on.
+  expect(document).toMatchObject({ valid: true, runs: 300, counts: { valid: 300 }, results: [], hunt: { void: 1 } });
   const { completed, faults, simulated_ms } = document.hunt.per_run;
   expect(completed.least).toBeGreaterThanOrEqual(300);
   expect(faults.least).toBeGreaterThanOrEqual(5);
