@@ -13,6 +13,7 @@ import {
   resultsOfSummary,
   runsAsked,
   runsOf,
+  starvedOnce,
   summarise,
   summaryOfFolders,
   takeStarved,
@@ -63,7 +64,8 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   const events = openEvents(session.eventsTo);
   const notice = "runs under way end cleanly, nothing more is started";
   const stopped = await interruptible(terminal, notice, async (signal) => {
-    const why = await performShown(session, signal, terminal, events);
+    const why =
+      (await performShown(session, signal, terminal, events)) ?? (await repeatAlone(session, signal, terminal));
     if (isWorker && why === null) await helpOthers(session, signal, terminal);
     return signal.aborted ? "interrupted" : why;
   }).finally(() => record.close());
@@ -133,6 +135,13 @@ async function performShown(session: Session, signal: AbortSignal, terminal: Ter
       drawing.refresh();
     },
   }).finally(() => drawing.stop());
+}
+
+/** If Minos chose how many runs share the machine, it may have starved some itself. Each gets one more try, alone. */
+async function repeatAlone(session: Session, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
+  if (session.record.isWorker || typeof session.workers === "number") return null;
+  const runs = starvedOnce(session.record);
+  return runs.length === 0 ? null : repeatRuns({ ...session, workers: 1 }, runs, signal, terminal);
 }
 
 /** Repeats the starved runs of other machines, unless this one is too busy as well. */

@@ -53,6 +53,20 @@ const starving = {
 };
 
 test.each([
+  ["once, if Minos chose how many run at a time", [], 2],
+  ["never, if the user chose that", ["--parallel", "2"], 1],
+])("a campaign on one machine repeats its starved runs %s", async (_, flags, attempts) => {
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: [{ plan: starving, seeds: "1..2" }] }));
+  const ended = await minos(["campaign", "c.json", "--json", ...flags], { cwd });
+  expect(documentOf(ended), ended.err).toMatchObject({
+    exit_code: 2,
+    starved: 2,
+    results: [{ attempts }, { attempts }],
+  });
+});
+
+test.each([
   ["another machine", "two"],
   ["the last step, if there is no other machine", "last"],
 ])("a starved run is repeated once by %s", async (_, repeater) => {

@@ -1,6 +1,6 @@
 // A starved run says nothing about the system, so a job repeats it once. Its worker leaves a note in
 // `starved/`. A worker on another machine takes the note when its own shard is done. The last step
-// repeats the runs that no worker took.
+// repeats the runs that no worker took. A campaign on one machine is its own last step.
 import { readFileSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../cluster/index.js";
