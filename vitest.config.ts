@@ -1,5 +1,6 @@
 // One project for each kind of test.
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { isNightly } from "./test/testing/cases.js";
 import { kinds, patternsOf, type Kind } from "./tools/tests/kinds.js";
 
@@ -32,4 +33,12 @@ function projectOf(kind: Kind, place: number) {
   };
 }
 
-export default defineConfig({ test: { projects: kinds.map(projectOf) } });
+/** Without the times of an earlier run, vitest begins with the largest files. The night's longest file is a small one. */
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (moduleId.includes("/check-system.systems.") ? 0 : 1);
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+  }
+}
+
+export default defineConfig({ test: { projects: kinds.map(projectOf), sequence: { sequencer: LongestFirst } } });
