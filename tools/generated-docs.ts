@@ -45,7 +45,9 @@ function scoreboardSection(): string {
 
 ${describeConditions(board)}
 
-${table(tableHead, board.rows.map(cellsOf))}`;
+${table(tableHead, board.rows.map(cellsOf))}
+
+This table is older than M92, M93 and two schedules of the hunt. With these schedules, 8 of 8 hunts found M31, and 8 of 8 found M91.`;
 }
 
 function realRatesSection(): string {
