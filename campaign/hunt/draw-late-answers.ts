@@ -2,7 +2,7 @@
 // must begin while an answer is under way, and end while a read waits.
 import { createRandom } from "../../history/index.js";
 import type { BuiltInFault } from "../../nemesis/index.js";
-import type { SwarmInput } from "./draw-swarm.js";
+import { startsOfTurnsMs, type SwarmInput } from "./draw-swarm.js";
 
 /** `leaseMs`: how long an old leader's lease can delay an election. */
 export function drawLateAnswers(
@@ -11,9 +11,8 @@ export function drawLateAnswers(
 ): readonly BuiltInFault[] {
   const random = createRandom(seed, "late answers");
   const everyMs = 3 * electionTimeoutMs + leaseMs;
-  const firstMs = Math.min(electionTimeoutMs, timeLimitMs / 4);
-  return Array.from({ length: Math.max(1, Math.floor((timeLimitMs - firstMs) / everyMs)) }, (_, at) => ({
-    at_ms: Math.round(firstMs + at * everyMs),
+  return startsOfTurnsMs(timeLimitMs, electionTimeoutMs, everyMs).map((atMs) => ({
+    at_ms: Math.round(atMs),
     for_ms: random.integer(1, Math.ceil(electionTimeoutMs / 4)),
     glitch: true,
     kind: "late-answers",

@@ -1,14 +1,13 @@
 // Draws two schedules that repeat one hard situation of the links. A random swarm seldom reaches either.
 import { createRandom } from "../../history/index.js";
 import { cutModes, type BuiltInFault } from "../../nemesis/index.js";
-import { timedUntil, type SwarmInput } from "./draw-swarm.js";
+import { startsOfTurnsMs, timedUntil, type SwarmInput } from "./draw-swarm.js";
 
 /** The times of faults that follow each other through the load; at least one. Lengths are in election timeouts. */
 function turnsOf({ timeLimitMs, electionTimeoutMs }: SwarmInput, lasts: number, rests: number) {
-  const firstMs = Math.min(electionTimeoutMs / 2, timeLimitMs / 4);
   const everyMs = (lasts + rests) * electionTimeoutMs;
-  return Array.from({ length: Math.max(1, Math.floor((timeLimitMs - firstMs) / everyMs)) }, (_, at) =>
-    timedUntil(timeLimitMs, firstMs + at * everyMs, lasts * electionTimeoutMs),
+  return startsOfTurnsMs(timeLimitMs, electionTimeoutMs / 2, everyMs).map((atMs) =>
+    timedUntil(timeLimitMs, atMs, lasts * electionTimeoutMs),
   );
 }
 

@@ -123,3 +123,10 @@ export function drawDamage(
     return hasFiles ? { ...timed, kind, target, how } : { ...timed, kind: "latent-error", target };
   });
 }
+
+/** The starts of turns that follow each other through the load; at least one. The first is in its first quarter. */
+export function startsOfTurnsMs(timeLimitMs: number, wantedFirstMs: number, everyMs: number): readonly number[] {
+  const firstMs = Math.min(wantedFirstMs, timeLimitMs / 4);
+  const length = Math.max(1, Math.floor((timeLimitMs - firstMs) / everyMs));
+  return Array.from({ length }, (_, at) => firstMs + at * everyMs);
+}
