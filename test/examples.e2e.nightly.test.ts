@@ -18,7 +18,12 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ["client-scaffold", `${init} go go && ${ask} go -C go/minos-client run .`, 0, /"functions"/],
   ["histories", "npx minos check examples/histories/write-skew.edn", 1, /write skew/],
   ["library", "node examples/library/seats.mjs", 0, /^Valid.*\n.*\nViolation.*sold twice/],
-  ["library", "node examples/library/own-fault.mjs", 0, /^Valid.* under \d+ fault.*\n.*\nValid.* under \d+ fault/],
+  [
+    "library",
+    "node examples/library/own-fault.mjs",
+    0,
+    /^Valid.* under (?:1 fault|\d+ faults) .*\n.*\nValid.* under (?:1 fault|\d+ faults) /,
+  ],
   ["maelstrom", "npx minos maelstrom -w echo --program examples/maelstrom/node.js", 0, /✓ valid/],
   [
     "maelstrom",

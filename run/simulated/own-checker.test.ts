@@ -94,7 +94,7 @@ test.each<[string, WorkloadDefinition]>([
 ])("%s finds a correct system valid under faults, and convicts a broken one", async (_, definition) => {
   const load = { timeLimitMs: 8_000, ratePerS: 20, keys: 2 };
   const { verdict } = await runOf(definition, { nemesis: faults("kill"), load });
-  expect(verdict.summary).toMatch(/^Valid: .* under \d+ fault/);
+  expect(verdict.summary).toMatch(/^Valid: .* under (?:1 fault|\d+ faults) /);
   const broken = await runOf(definition, { system: await counters(true) });
   expect(broken.verdict.violations.map(({ checker }) => checker)).toContain("linearizability");
 });
