@@ -39,15 +39,17 @@ function verdictDocument(): string {
   return filled("docs/verdict.md", { causes: table(["cause", "meaning", "what to do"], rows) });
 }
 
+/** The next `npm run mutants -- --write` makes this untrue. */
+const outdatedBoard =
+  "This table is older than M92, M93 and two schedules of the hunt. With these schedules, 8 of 8 hunts found M31, and 8 of 8 found M91.";
+
 function scoreboardSection(): string {
   const board = JSON.parse(readFileSync(scoreboardFile, "utf8")) as Scoreboard;
   return `\`npm run mutants -- --write\` measures this table:
 
 ${describeConditions(board)}
 
-${table(tableHead, board.rows.map(cellsOf))}
-
-This table is older than M92, M93 and two schedules of the hunt. With these schedules, 8 of 8 hunts found M31, and 8 of 8 found M91.`;
+${table(tableHead, board.rows.map(cellsOf))}${board.rows.some(({ id }) => id === "M92") ? "" : `\n\n${outdatedBoard}`}`;
 }
 
 function realRatesSection(): string {
