@@ -21,7 +21,7 @@ export { cellOf, cellTitle, isJob, isLie, runsOf } from "./record/header.js";
 export type { CampaignWork, Cell, HuntWork } from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
 export { demandSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";
-export { performRuns, performSession, type Session } from "./record/session.js";
+export { performRuns, performSession, type Session, type SessionObserver } from "./record/session.js";
 export { missingShardsSentence, parseShard } from "./record/shards.js";
 export { starvedOnce, takeStarved } from "./record/starved-runs.js";
 export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";

@@ -20,6 +20,7 @@ import {
   type BatchRecord,
   type RunSummary,
   type Session,
+  type SessionObserver,
   type Summary,
 } from "../campaign/index.js";
 import { plural } from "../history/index.js";
@@ -64,9 +65,10 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   const events = openEvents(session.eventsTo);
   const notice = "runs under way end cleanly, nothing more is started";
   const stopped = await interruptible(terminal, notice, async (signal) => {
+    const observer = { signal, ...runEvents(record, events) };
     const why =
-      (await performShown(session, signal, terminal, events)) ?? (await repeatAlone(session, signal, terminal));
-    if (isWorker && why === null) await helpOthers(session, signal, terminal);
+      (await performShown(session, observer, terminal, events)) ?? (await repeatAlone(session, observer, terminal));
+    if (isWorker && why === null) await helpOthers(session, observer, terminal);
     return signal.aborted ? "interrupted" : why;
   }).finally(() => record.close());
   // Workers may have recorded more since a person resumed their job.
@@ -94,8 +96,21 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   return exitCodes.valid;
 }
 
+/** Writes an event for the start and the end of each run. */
+function runEvents(record: BatchRecord, events: Events): Pick<SessionObserver, "onStart" | "onEnd"> {
+  const about = (run: number) => {
+    const { canary } = cellOf(record.header, run);
+    return { ...(canary === undefined ? { run: run + 1 } : { canary }), title: titleOf(record, run) };
+  };
+  return {
+    onStart: (run) => events({ type: "run-started", ...about(run) }),
+    onEnd: (run, { valid, exit_code, duration_ms, report }) =>
+      events({ type: "run-ended", ...about(run), valid, exit_code, duration_ms, report }),
+  };
+}
+
 /** Makes the open runs, and reports each. Returns why it stopped early, or null. */
-async function performShown(session: Session, signal: AbortSignal, terminal: Terminal, events: Events) {
+async function performShown(session: Session, observer: SessionObserver, terminal: Terminal, events: Events) {
   const { record, workers, untilMs } = session;
   const { folder, header, shard, tally } = record;
   const limit = (): number => (typeof workers === "number" ? workers : workers.limit);
@@ -111,23 +126,18 @@ async function performShown(session: Session, signal: AbortSignal, terminal: Ter
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: all, left });
   const live = new BatchLive(tally, limit, untilMs);
   const drawing = draw(live, terminal);
-  const about = (run: number) => {
-    const { canary } = cellOf(header, run);
-    return { ...(canary === undefined ? { run: run + 1 } : { canary }), title: titleOf(record, run) };
-  };
   return performSession(session, {
-    signal,
+    ...observer,
     onFrozen: (run, text) => terminal.err(`run ${run + 1} ${text}`),
     onStart(run) {
       live.started(titleOf(record, run));
-      events({ type: "run-started", ...about(run) });
+      observer.onStart?.(run);
     },
     onEnd(run, result) {
-      const { valid, exit_code, duration_ms, report } = result;
       live.ended(titleOf(record, run));
-      events({ type: "run-ended", ...about(run), valid, exit_code, duration_ms, report });
+      observer.onEnd?.(run, result);
       // An error ends a hunt, and its summary names it.
-      if (header.work.kind === "hunt" && exit_code !== exitCodes.violation) return;
+      if (header.work.kind === "hunt" && result.exit_code !== exitCodes.violation) return;
       const head = isLie(header, run)
         ? "canary   "
         : `${String(tally.runs).padStart(4)}${all === null ? "" : `/${all}`}`;
@@ -138,27 +148,29 @@ async function performShown(session: Session, signal: AbortSignal, terminal: Ter
 }
 
 /** If Minos chose how many runs share the machine, it may have starved some itself. Each gets one more try, alone. */
-async function repeatAlone(session: Session, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
+async function repeatAlone(session: Session, observer: SessionObserver, terminal: Terminal): Promise<string | null> {
   if (session.record.isWorker || typeof session.workers === "number") return null;
   const runs = starvedOnce(session.record);
-  return runs.length === 0 ? null : repeatRuns({ ...session, workers: 1 }, runs, signal, terminal);
+  return runs.length === 0 ? null : repeatRuns({ ...session, workers: 1 }, runs, observer, terminal);
 }
 
 /** Repeats the starved runs of other machines, unless this one is too busy as well. */
-async function helpOthers(session: Session, signal: AbortSignal, terminal: Terminal): Promise<void> {
+async function helpOthers(session: Session, observer: SessionObserver, terminal: Terminal): Promise<void> {
   const { record } = session;
   const starves = (run: number): boolean => isStarved(record.tally.state(run).last);
   for (const run of runsOf(record.header, record.shard)) if (starves(run)) return;
-  while (!signal.aborted) {
+  while (!observer.signal.aborted) {
     const run = takeStarved(record);
     if (run === null) return;
-    if ((await repeatRuns(session, [run], signal, terminal)) !== null || starves(run)) return;
+    if ((await repeatRuns(session, [run], observer, terminal)) !== null || starves(run)) return;
   }
 }
 
 /** Makes starved runs again. Returns why it stopped early, or null. */
-export function repeatRuns(session: Session, runs: readonly number[], signal: AbortSignal, terminal: Terminal) {
-  const onEnd = (run: number, result: RunSummary): void =>
+export function repeatRuns(session: Session, runs: readonly number[], observer: SessionObserver, terminal: Terminal) {
+  const onEnd = (run: number, result: RunSummary): void => {
+    observer.onEnd?.(run, result);
     terminal.err(`repeated  ${line(titleOf(session.record, run), result)}`);
-  return performRuns(session, runs, { signal, onEnd });
+  };
+  return performRuns(session, runs, { ...observer, onEnd });
 }

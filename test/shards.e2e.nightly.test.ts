@@ -58,12 +58,15 @@ test.each([
 ])("a campaign on one machine repeats its starved runs %s", async (_, flags, attempts) => {
   const cwd = temporaryFolder();
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: [{ plan: starving, seeds: "1..2" }] }));
-  const ended = await minos(["campaign", "c.json", "--json", ...flags], { cwd });
+  const ended = await minos(["campaign", "c.json", "--json", "--events", "events.ndjson", ...flags], { cwd });
   expect(documentOf(ended), ended.err).toMatchObject({
     exit_code: 2,
     starved: 2,
     results: [{ attempts }, { attempts }],
   });
+  const events = readFileSync(join(cwd, "events.ndjson"), "utf8");
+  for (const type of ["run-started", "run-ended"])
+    expect(events.match(new RegExp(`"type":"${type}","run":`, "g")), events).toHaveLength(2 * attempts);
 });
 
 test.each([

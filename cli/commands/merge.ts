@@ -118,7 +118,7 @@ async function repeatStarved(directory: string, signal: AbortSignal, terminal: T
   if (runs.length === 0) return null;
   const session = await resume({ store: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
-  return repeatRuns({ ...session, untilMs }, runs, signal, terminal).finally(() => session.record.close());
+  return repeatRuns({ ...session, untilMs }, runs, { signal }, terminal).finally(() => session.record.close());
 }
 
 /** An engine may need this long to notice a dead machine and to start its workers elsewhere. */
