@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { readReplayFile } from "../campaign/index.js";
 import { writeJson } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
-import { isNightly } from "./testing/cases.js";
+import { cases, isNightly } from "./testing/cases.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
 const replay = readReplayFile("system/store/regressions/m14/replay.json");
@@ -34,17 +34,22 @@ test.each([
   expect((await minos([...line.split(" "), "--allow-code"], { cwd })).err).toContain("the module ran");
 });
 
-test.each([
+const withCode = [
   ["--program", "examples/maelstrom/mistakes/g-set.mjs", "--workload g-set --time-limit 3s"],
   ["--system", "examples/primary-backup.mjs", "--nodes 3 --time-limit 5s"],
-])("the line `again` of minos triage shows the violation of a %s again", async (flag, path, more) => {
-  const cwd = temporaryFolder();
-  const first = await minos(["run", flag, resolve(path), ...`${more} --on simulation --seed 1`.split(" ")], { cwd });
-  expect(first.code, first.out + first.err).toBe(1);
-  const { out } = await minos(["triage"], { cwd });
-  const again = await minos(/^ +again .* (run --plan .+)$/m.exec(out)?.[1]?.split(" ") ?? [], { cwd });
-  expect(again.code, out + again.err).toBe(1);
-});
+] as const;
+
+test.each(withCode.slice(0, cases(withCode.length)))(
+  "the line `again` of minos triage shows the violation of a %s again",
+  async (flag, path, more) => {
+    const cwd = temporaryFolder();
+    const first = await minos(["run", flag, resolve(path), ...`${more} --on simulation --seed 1`.split(" ")], { cwd });
+    expect(first.code, first.out + first.err).toBe(1);
+    const { out } = await minos(["triage"], { cwd });
+    const again = await minos(/^ +again .* (run --plan .+)$/m.exec(out)?.[1]?.split(" ") ?? [], { cwd });
+    expect(again.code, out + again.err).toBe(1);
+  },
+);
 
 test("minos bisect refuses the file's module", async () => {
   expect(await minos(["bisect", "replay.json", "--good", "HEAD"], { cwd: foreignRun() })).toMatchObject(refused);

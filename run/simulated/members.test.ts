@@ -6,6 +6,7 @@ import { huntPlan, usualLoad } from "../../campaign/hunt/hunt-plan.js";
 import type { Plan } from "../plan.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 const system = await systemNamed("store");
 const base = { system, deterministic: await deterministicOf(system), ...usualLoad };
@@ -53,6 +54,8 @@ describe.each(["swarm", "schedule"])("the %s", (nemesis) => {
     },
   );
 
+  // The schedule waits long for the change, which costs seconds.
+  if (nemesis === "schedule" && !isNightly) return;
   test("does not confirm a change that is acknowledged and not made, so the run is unknown", async () => {
     const membership: Membership = {
       removedNode: "serves",

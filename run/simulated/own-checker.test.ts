@@ -7,6 +7,7 @@ import { formatEdn, readHistory, type HistoryEvent, type JsonValue } from "../..
 import { faults } from "../../nemesis/index.js";
 import { simulation } from "../../simulation/index.js";
 import { store } from "../../system/index.js";
+import { cases } from "../../test/testing/cases.js";
 import { defineWorkload, type WorkloadDefinition } from "../../workloads/index.js";
 import { judgeDocument } from "../../campaign/recorded/judge-document.js";
 import { prepare } from "../prepare.js";
@@ -88,16 +89,21 @@ function checked(events: readonly HistoryEvent[]) {
   return judgeDocument(document, { asked: {}, budget: {} }).verdict;
 }
 
-test.each<[string, WorkloadDefinition]>([
-  ["a built-in model", { ...mixOf("add", "get"), checker: linearizable("counter") }],
+const models: readonly (readonly [string, WorkloadDefinition])[] = [
   ["a model of the user's", { ...own, checker: linearizable(tally) }],
-])("%s finds a correct system valid under faults, and convicts a broken one", async (_, definition) => {
-  const load = { timeLimitMs: 8_000, ratePerS: 20, keys: 2 };
-  const { verdict } = await runOf(definition, { nemesis: faults("kill"), load });
-  expect(verdict.summary).toMatch(/^Valid: .* under (?:1 fault|\d+ faults) /);
-  const broken = await runOf(definition, { system: await counters(true) });
-  expect(broken.verdict.violations.map(({ checker }) => checker)).toContain("linearizability");
-});
+  ["a built-in model", { ...mixOf("add", "get"), checker: linearizable("counter") }],
+];
+
+test.each(models.slice(0, cases(models.length)))(
+  "%s finds a correct system valid under faults, and convicts a broken one",
+  async (_, definition) => {
+    const load = { timeLimitMs: 8_000, ratePerS: 20, keys: 2 };
+    const { verdict } = await runOf(definition, { nemesis: faults("kill"), load });
+    expect(verdict.summary).toMatch(/^Valid: .* under (?:1 fault|\d+ faults) /);
+    const broken = await runOf(definition, { system: await counters(true) });
+    expect(broken.verdict.violations.map(({ checker }) => checker)).toContain("linearizability");
+  },
+);
 
 test("each node answers the final reads, and the verdict quotes the checker's sentence", async () => {
   const { verdict, run } = await runOf({ ...own, finalReads: () => [{ function: "look", input: "all" }] });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { judge } from "../../checker/index.js";
 import { formatEdn, readHistory } from "../../history/index.js";
+import { isNightly } from "../../test/testing/cases.js";
 import { builtInWorkloads } from "../registry.js";
 import { nativeStore, type Mistake } from "../testing/native-store.js";
 import { testOptions } from "../testing/options.js";
@@ -36,9 +37,16 @@ test.each(Object.keys(options) as Name[])(
   },
 );
 
-test.each<readonly [Name, Mistake, RegExp]>([
+type Conviction = readonly [Name, Mistake, RegExp];
+
+/** Each of these spends seconds on its explanation. */
+const slow: readonly Conviction[] = [
   ["set", "drops a write", /lost write.*own set-add, set-get/],
   ["counter", "adds twice", /resurrected write.*own counter-add/],
+];
+
+test.each<Conviction>([
+  ...(isNightly ? slow : []),
   ["uniqueIds", "drops a write", /duplicate id.*given twice.*own generate/],
   ["mutex", "ends leases early", /Mutual exclusion broke/],
   ["mutex", "lets anybody release", /Mutual exclusion broke/],

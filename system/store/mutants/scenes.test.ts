@@ -39,7 +39,7 @@ const shown: readonly (readonly [string, SceneName])[] = [
 ];
 /** Shown elsewhere: at the disk, at the client, and in simulated runs (regressions/). */
 const elsewhere = "M22 M42 M48 M50 M51 M52 M53 M70 M71 M72 M73 M74".split(" ");
-/** Shown by hunts, in hunted.property.test.ts. */
+/** Shown by hunts, in hunted.property.nightly.test.ts. */
 const hunted =
   "M16 M18 M34 M38 M60 M61 M62 M63 M64 M65 M66 M80 M81 M82 M83 M84 M85 M86 M87 M88 M89 M90 M91 M92 M93".split(" ");
 const names = Object.keys(scenes) as SceneName[];

@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import { huntPlan, replayOf } from "../../../campaign/index.js";
 import { deterministicOf, simulateAndJudge, systemNamed } from "../../../plan/index.js";
-import { isNightly } from "../../../test/testing/cases.js";
 import { mutantNamed } from "./testing/build-all.js";
 import { withBug } from "../../index.js";
 
@@ -36,18 +35,14 @@ const bugs: readonly (readonly [id: string, settings: string, seed: number])[] =
   ["M92", "reads=index", 141],
   ["M93", "reads=index", 141],
 ];
-/** One bug each of leases, files and snapshots. By day, `minos ci` convicts all by their regressions. */
-const sample = new Set(["M18", "M60", "M82"]);
 
-test.each(bugs.filter(([id]) => isNightly || sample.has(id)))(
-  "a hunt convicts %s with %s, and the run can be repeated",
-  async (mutant, settings, seed) => {
-    const system = await systemNamed("store", { settings: withBug("", mutant) });
-    const deterministic = await deterministicOf(system);
-    const plan = huntPlan(seed, { system, deterministic, settings, timeLimitMs: 10_000, ratePerS: 50 });
-    const judged = await simulateAndJudge(plan, system, deterministic);
-    const renew = `find another seed: minos hunt --mutant ${mutant} --set ${settings} --seed 1 --time-limit 10s --rate 50`;
-    expect(mutantNamed(mutant).classes, renew).toContain(judged.verdict.violations[0]?.class);
-    expect(replayOf(await simulateAndJudge(plan, system, deterministic))).toEqual(replayOf(judged));
-  },
-);
+// By day, `minos ci` convicts them all by their regressions.
+test.each(bugs)("a hunt convicts %s with %s, and the run can be repeated", async (mutant, settings, seed) => {
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
+  const deterministic = await deterministicOf(system);
+  const plan = huntPlan(seed, { system, deterministic, settings, timeLimitMs: 10_000, ratePerS: 50 });
+  const judged = await simulateAndJudge(plan, system, deterministic);
+  const renew = `find another seed: minos hunt --mutant ${mutant} --set ${settings} --seed 1 --time-limit 10s --rate 50`;
+  expect(mutantNamed(mutant).classes, renew).toContain(judged.verdict.violations[0]?.class);
+  expect(replayOf(await simulateAndJudge(plan, system, deterministic))).toEqual(replayOf(judged));
+});

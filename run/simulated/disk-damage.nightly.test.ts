@@ -12,7 +12,6 @@ import { drawDamage } from "../../campaign/hunt/draw-swarm.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../system/index.js";
 import { jsonLines } from "../stored-runs/store.js";
-import { cases } from "../../test/testing/cases.js";
 
 const kinds = ["damage-file", "latent-error", "wipe-disk"] as const;
 type Kind = (typeof kinds)[number];
@@ -57,9 +56,7 @@ const refusedIn = ({ run }: JudgedSimulation): readonly string[] =>
   run.events.flatMap((event) => (event.type === "node" && event.what === "refused" ? [event.node] : []));
 
 describe.each(kinds)("%s", (kind) => {
-  // By day, the kinds take turns with the two nemeses.
-  const nemeses = kinds.indexOf(kind) % 2 === 0 ? (["swarm", "schedule"] as const) : (["schedule", "swarm"] as const);
-  test.each(nemeses.slice(0, cases(nemeses.length)))(
+  test.each(["swarm", "schedule"] as const)(
     "carried out by the %s, it is confirmed on and off; the node is refused for good, the others serve, and the run is valid",
     async (nemesis) => {
       const hunted = await runWith([faultOf(kind, "n2")], nemesis);
@@ -149,8 +146,8 @@ const careless = [
   },
   {
     title: "a log reader that takes a damaged end for a torn tail",
-    seed: 1803,
-    shows: "replica divergence",
+    seed: 336,
+    shows: "lost write",
     file: "runtime/wal.ts",
     find: "    refuseLostEnd(place, scan);\n",
     replace: "",
@@ -173,16 +170,13 @@ describe("stores that trust their disks", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test.each(careless.slice(0, cases(careless.length)))(
-    "$title: found by the swarm as it is",
-    async ({ title, seed, shows, file, find, replace }) => {
-      const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
-      writeFileSync(patch, JSON.stringify({ file, find, replace }));
-      const base = await store(patch);
-      const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
-      expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
-      const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
-      expect(verdict.violations[0]?.class).toBe(shows);
-    },
-  );
+  test.each(careless)("$title: found by the swarm as it is", async ({ title, seed, shows, file, find, replace }) => {
+    const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
+    writeFileSync(patch, JSON.stringify({ file, find, replace }));
+    const base = await store(patch);
+    const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
+    expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
+    const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
+    expect(verdict.violations[0]?.class).toBe(shows);
+  });
 });
