@@ -38,6 +38,7 @@ test.each<[string, string, Partial<RunSummary>, Partial<RunSummary>]>([
   ["undecided", "its runs were not judged", { valid: "unknown", unknown: [{ code: "budget", sentence: "" }] }, {}],
   ["undecided", "no run has an answer", { ...vacuous, sizes: { ...sizes, completed: 0 } }, vacuous],
   ["undecided", "its runs are valid, but a request never succeeds without faults", {}, vacuous],
+  ["violated", "its runs are valid, but a run without faults is not", {}, { valid: false }],
 ])("a case is %s if %s", async (kind, _, run, calmRun) => {
   const tryRun = async ({ nemesis }: Plan) => ({ ...valid, ...(nemesis === plan.nemesis ? run : calmRun) });
   expect(await retryCase({ plan }, tryRun)).toMatchObject({ kind });

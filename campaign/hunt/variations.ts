@@ -36,7 +36,8 @@ const withoutFaults = (plan: Plan): Plan => ({
 });
 
 export type Retried =
-  | { readonly kind: "violated"; readonly plan: Plan }
+  /** `isCalm`: the case itself held, and `plan` is another load, without faults. */
+  | { readonly kind: "violated"; readonly plan: Plan; readonly isCalm: boolean }
   | { readonly kind: "held" | "undecided"; readonly why: string };
 
 /** Runs a case and its variations up to the first violation. Throws SystemFailed if a run has no verdict. */
@@ -45,12 +46,14 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   for (let number = 0; number <= variations; number += 1) {
     const plan = { ...variationOf(file.plan, number), floors: noFloors };
     const run = demandVerdict(await tryRun(plan));
-    if (run.valid === false) return { kind: "violated", plan };
+    if (run.valid === false) return { kind: "violated", plan, isCalm: false };
     if (run.valid !== true && !isOnlySmall(run)) doubt ??= run.summary;
   }
   const tried = `the case and ${variations} variations of its timing`;
   // A correct program may refuse the few requests of a case. One that always refuses some type is not fixed.
-  const calm = demandVerdict(await tryRun(withoutFaults(file.plan)));
+  const plan = withoutFaults(file.plan);
+  const calm = demandVerdict(await tryRun(plan));
+  if (calm.valid === false) return { kind: "violated", plan, isCalm: true };
   if (calm.valid !== true) doubt ??= `no violation in ${tried}, but a run without faults is not valid. ${calm.summary}`;
   if (doubt !== null) return { kind: "undecided", why: doubt };
   const { shown = 0, runs = 0 } = file.variations ?? {};

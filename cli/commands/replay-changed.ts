@@ -26,8 +26,12 @@ export async function judgeChanged(
   if (verdict.valid === false) return failing(first, "still fails this case");
   terminal.err("the recorded timing shows no violation; trying variations of it");
   const retried = await withGuard((tryRun) => retryCase({ ...file, plan }, tryRun));
-  if (retried.kind === "violated")
-    return failing(await store(retried.plan), `fails this case with another timing: --seed ${retried.plan.seed}`);
+  if (retried.kind === "violated") {
+    const how = retried.isCalm
+      ? "passes this case, but fails a run without faults"
+      : `fails this case with another timing: --seed ${retried.plan.seed}`;
+    return failing(await store(retried.plan), how);
+  }
   if (retried.kind === "undecided")
     return { shown: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
   const words = file.hunt === undefined ? null : wordsOfLoad(file.hunt, "store").map((word) => quoted(word));
