@@ -23,7 +23,7 @@ export { BatchRecord } from "./record/record.js";
 export { demandSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";
 export { performRuns, performSession, type Session, type SessionObserver } from "./record/session.js";
 export { missingShardsSentence, parseShard } from "./record/shards.js";
-export { starvedOnce, takeStarved } from "./record/starved-runs.js";
+export { starvedOnce, starvedRuns, takeStarved } from "./record/starved-runs.js";
 export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";
 export { summaryPage } from "./record/summary-page.js";
 export { confidenceLines, figuresLine, sentenceOf } from "./record/summary-text.js";

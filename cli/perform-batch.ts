@@ -12,8 +12,7 @@ import {
   performSession,
   resultsOfSummary,
   runsAsked,
-  runsOf,
-  starvedOnce,
+  starvedRuns,
   summarise,
   summaryOfFolders,
   takeStarved,
@@ -96,6 +95,9 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   return exitCodes.valid;
 }
 
+/** A frozen run waits for its user, so it must say how to reach its nodes. */
+const frozenTo = (terminal: Terminal) => (run: number, text: string) => terminal.err(`run ${run + 1} ${text}`);
+
 /** Writes an event for the start and the end of each run. */
 function runEvents(record: BatchRecord, events: Events): Pick<SessionObserver, "onStart" | "onEnd"> {
   const about = (run: number) => {
@@ -128,7 +130,7 @@ async function performShown(session: Session, observer: SessionObserver, termina
   const drawing = draw(live, terminal);
   return performSession(session, {
     ...observer,
-    onFrozen: (run, text) => terminal.err(`run ${run + 1} ${text}`),
+    onFrozen: frozenTo(terminal),
     onStart(run) {
       live.started(titleOf(record, run));
       observer.onStart?.(run);
@@ -150,7 +152,7 @@ async function performShown(session: Session, observer: SessionObserver, termina
 /** If Minos chose how many runs share the machine, it may have starved some itself. Each gets one more try, alone. */
 async function repeatAlone(session: Session, observer: SessionObserver, terminal: Terminal): Promise<string | null> {
   if (session.record.isWorker || typeof session.workers === "number") return null;
-  const runs = starvedOnce(session.record);
+  const runs = starvedRuns(session.record);
   return runs.length === 0 ? null : repeatRuns({ ...session, workers: 1 }, runs, observer, terminal);
 }
 
@@ -158,7 +160,7 @@ async function repeatAlone(session: Session, observer: SessionObserver, terminal
 async function helpOthers(session: Session, observer: SessionObserver, terminal: Terminal): Promise<void> {
   const { record } = session;
   const starves = (run: number): boolean => isStarved(record.tally.state(run).last);
-  for (const run of runsOf(record.header, record.shard)) if (starves(run)) return;
+  if (starvedRuns(record).length > 0) return;
   while (!observer.signal.aborted) {
     const run = takeStarved(record);
     if (run === null) return;
@@ -172,5 +174,5 @@ export function repeatRuns(session: Session, runs: readonly number[], observer: 
     observer.onEnd?.(run, result);
     terminal.err(`repeated  ${line(titleOf(session.record, run), result)}`);
   };
-  return performRuns(session, runs, { ...observer, onEnd });
+  return performRuns(session, runs, { ...observer, onEnd, onFrozen: frozenTo(terminal) });
 }

@@ -81,10 +81,22 @@ test("a fixed number stays, whatever runs say", () => {
   expect([parallel.allows(1), parallel.allows(2), parallel.limit]).toEqual([true, false, 2]);
 });
 
+const starvedAnd = (code: "malformed" | "checker-threw" | "weak", more = {}) => ({
+  ...lagging(2001, "unknown"),
+  unknown: [
+    { code: "starved" as const, sentence: "s" },
+    { code, sentence: "s", ...more },
+  ],
+});
+
 test.each([
   ["over the limit of its lag", lagging(2001, "unknown"), true],
   ["by its own word", { valid: "unknown", unknown: [{ code: "starved", sentence: "s" }] }, true],
   ["weak for another reason", { valid: "unknown", unknown: [{ code: "weak", sentence: "s" }] }, false],
+  ["with a garbled answer, which stands", starvedAnd("malformed"), false],
+  ["with a checker that failed, which stands", starvedAnd("checker-threw"), false],
+  ["and therefore weak", starvedAnd("weak"), true],
+  ["with a client that did not answer", starvedAnd("malformed", { cause: "client-broke-contract" }), true],
   ["a violation, which stands", lagging(2001, false), false],
   ["no document", null, false],
 ] as const)("starved: %s", (_, document, starved) => {

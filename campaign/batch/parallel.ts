@@ -97,8 +97,14 @@ function strainOf(document: Partial<RunSummary>): number {
   return isStarved(document) ? Infinity : runnerStrain(strengthOf(document));
 }
 
-/** Whether the run is unknown because the machine was overloaded. */
+/** A busy machine explains a late client, but no garbled answer and no checker that fails. A repeat must not hide these. */
+const isNotOfMachine = ({ code, cause }: NonNullable<RunSummary["unknown"]>[number]): boolean =>
+  code === "checker-threw" || (code === "malformed" && cause !== "client-broke-contract");
+
+/** Whether the run is unknown because the machine was overloaded, and for no reason that a calm one would keep. */
 export function isStarved(document: Pick<RunSummary, "valid" | "unknown"> | null): boolean {
   if (document?.valid !== "unknown") return false;
-  return runnerStrain(strengthOf(document)) > 1 || (document.unknown ?? []).some(({ code }) => code === "starved");
+  const reasons = document.unknown ?? [];
+  if (reasons.some(isNotOfMachine)) return false;
+  return runnerStrain(strengthOf(document)) > 1 || reasons.some(({ code }) => code === "starved");
 }

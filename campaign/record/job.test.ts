@@ -8,7 +8,7 @@ import { campaignWork, newRecord, newStore, reopened, resultOf, unknownFor } fro
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
 import { isShardDone, openRuns } from "./session.js";
-import { offerStarved, starvedOnce, takeStarved } from "./starved-runs.js";
+import { offerStarved, starvedOnce, starvedRuns, takeStarved } from "./starved-runs.js";
 import { summaryPage } from "./summary-page.js";
 import { summaryOfFolders } from "./summary.js";
 
@@ -160,6 +160,7 @@ test("a run that starves twice stays unknown, and is not repeated again", () => 
   for (const index of [1, 2]) worker(store, index).ended(0, ...result(2, `m${index}`));
   const whole = reopened(worker(store, 1));
   expect([starvedOnce(whole), summaryOfFolder(whole.folder.directory).starved]).toEqual([[], 1]);
+  expect(starvedRuns(whole)).toEqual([0]);
 });
 
 test("the last step repeats a starved run whose repeat was interrupted", () => {

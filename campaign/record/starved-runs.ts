@@ -1,6 +1,6 @@
 // A starved run says nothing about the system, so a job repeats it once. Its worker leaves a note in
 // `starved/`. A worker on another machine takes the note when its own shard is done. The last step
-// repeats the runs that no worker took. A campaign on one machine is its own last step.
+// repeats the runs that no worker took. A campaign on one machine repeats its own.
 import { readFileSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../cluster/index.js";
@@ -34,6 +34,10 @@ export function takeStarved(record: BatchRecord): number | null {
   }
   return null;
 }
+
+/** The runs of the record whose last result is starved. */
+export const starvedRuns = (record: BatchRecord): readonly number[] =>
+  [...runsOf(record.header, record.shard)].filter((run) => isStarved(record.tally.state(run).last));
 
 /** The runs of the record that were starved and have no second result. An aborted repeat is none. */
 export function starvedOnce(record: BatchRecord): readonly number[] {
