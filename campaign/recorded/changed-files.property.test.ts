@@ -1,10 +1,10 @@
 // A field of a small history is renamed, moved, retyped or dropped, or two lines are swapped. A
 // verdict must be right for everything that the changed file can mean; brute force decides.
 import { expect, test } from "vitest";
-import { isNightly } from "../../test/testing/cases.js";
+import { longCases } from "../../test/testing/cases.js";
 import { judgeChangedFile, readers } from "./testing/changed-file.js";
 
-const count = isNightly ? 100_000 : 120;
+const count = longCases(2_000, 120);
 
 test.each(Object.keys(readers) as (keyof typeof readers)[])(
   `%s: ${count} changed histories get no wrong verdict, and a harmless field changes none`,

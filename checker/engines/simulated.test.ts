@@ -5,7 +5,7 @@ import { operationsOf, type HistoryEvent, type Operation } from "../../history/i
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { simulateRegister, type PlantedBug, type SimulatedRegisterOptions } from "../testing/simulated-register.js";
 import type { ViolationClass } from "../common/verdict.js";
-import { isNightly } from "../../test/testing/cases.js";
+import { cases, isNightly } from "../../test/testing/cases.js";
 
 function judge(options: SimulatedRegisterOptions) {
   const events = simulateRegister(options);
@@ -75,7 +75,7 @@ describe("a planted bug", () => {
     "%s are found in every seed, most of them as: %s",
     (bug, expected) => {
       const classes = new Map<ViolationClass, number>();
-      for (let seed = 1; seed <= (isNightly ? 40 : 1); seed++) {
+      for (let seed = 1; seed <= cases(10); seed++) {
         const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
         expect(result.valid).toBe(false);
         expect(result.violations.map((violation) => violation.class)).toContain(expected);

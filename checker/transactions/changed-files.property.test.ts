@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { isNightly } from "../../test/testing/cases.js";
+import { longCases } from "../../test/testing/cases.js";
 import { judgeChangedFile } from "../testing/transactions/changed-file.js";
 import { formats } from "../testing/transactions/formats.js";
 
-const count = isNightly ? 100_000 : 120;
+const count = longCases(2_000, 120);
 
 test.each(Object.keys(formats) as (keyof typeof formats)[])(
   `%s: ${count} changed histories get no wrong verdict, and a harmless field changes none`,

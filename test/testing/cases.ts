@@ -10,3 +10,7 @@ export const isNightly = process.env["MINOS_NIGHTLY"] === "1";
 export function cases(atNight: number, byDay = Math.ceil(atNight / 10)): number {
   return isNightly ? atNight : byDay;
 }
+
+/** Like `cases`, for a test whose long series does not fit into the night. `MINOS_CASES` asks for that series. */
+export const longCases = (atNight: number, byDay: number): number =>
+  Number(process.env["MINOS_CASES"] ?? cases(atNight, byDay));
