@@ -17,7 +17,7 @@ export { campaignRunner } from "./many-runs/campaign-runs.js";
 export { estimatedRunMs, placesOf, slowFirst } from "./many-runs/slow-first.js";
 export { BatchFolder, headerFile, parseJobId, refuseWorker } from "./record/folder.js";
 export { demandNoRefusal } from "./record/refusals.js";
-export { cellOf, cellTitle, isJob, isLie, runsOf } from "./record/header.js";
+export { cellOf, cellTitle, isJob, isLie } from "./record/header.js";
 export type { CampaignWork, Cell, HuntWork } from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
 export { demandSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";

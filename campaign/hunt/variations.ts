@@ -36,7 +36,7 @@ const withoutFaults = (plan: Plan): Plan => ({
 });
 
 export type Retried =
-  /** `isCalm`: the case itself held, and `plan` is another load, without faults. */
+  /** `isCalm`: the case showed no violation, and `plan` is another load, without faults. */
   | { readonly kind: "violated"; readonly plan: Plan; readonly isCalm: boolean }
   | { readonly kind: "held" | "undecided"; readonly why: string };
 
@@ -51,9 +51,9 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   }
   const tried = `the case and ${variations} variations of its timing`;
   // A correct program may refuse the few requests of a case. One that always refuses some type is not fixed.
-  const plan = withoutFaults(file.plan);
-  const calm = demandVerdict(await tryRun(plan));
-  if (calm.valid === false) return { kind: "violated", plan, isCalm: true };
+  const calmPlan = withoutFaults(file.plan);
+  const calm = demandVerdict(await tryRun(calmPlan));
+  if (calm.valid === false) return { kind: "violated", plan: calmPlan, isCalm: true };
   if (calm.valid !== true) doubt ??= `no violation in ${tried}, but a run without faults is not valid. ${calm.summary}`;
   if (doubt !== null) return { kind: "undecided", why: doubt };
   const { shown = 0, runs = 0 } = file.variations ?? {};

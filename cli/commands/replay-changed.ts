@@ -28,7 +28,7 @@ export async function judgeChanged(
   const retried = await withGuard((tryRun) => retryCase({ ...file, plan }, tryRun));
   if (retried.kind === "violated") {
     const how = retried.isCalm
-      ? "passes this case, but fails a run without faults"
+      ? "fails a run without faults"
       : `fails this case with another timing: --seed ${retried.plan.seed}`;
     return failing(await store(retried.plan), how);
   }

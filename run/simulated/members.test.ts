@@ -55,17 +55,17 @@ describe.each(["swarm", "schedule"])("the %s", (nemesis) => {
   );
 
   // The schedule waits long for the change, which costs seconds.
-  if (nemesis === "schedule" && !isNightly) return;
-  test("does not confirm a change that is acknowledged and not made, so the run is unknown", async () => {
-    const membership: Membership = {
-      removedNode: "serves",
-      spares: 1,
-      change: (_, { invoke }) => invoke({ function: "members", key: null, input: 0 }),
-    };
-    const { verdict, stages } = await runWith([changeOf("member-remove")], nemesis, { ...system, membership });
-    expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
-    expect(verdict.valid).toBe("unknown");
-  });
+  if (nemesis === "swarm" || isNightly)
+    test("does not confirm a change that is acknowledged and not made, so the run is unknown", async () => {
+      const membership: Membership = {
+        removedNode: "serves",
+        spares: 1,
+        change: (_, { invoke }) => invoke({ function: "members", key: null, input: 0 }),
+      };
+      const { verdict, stages } = await runWith([changeOf("member-remove")], nemesis, { ...system, membership });
+      expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
+      expect(verdict.valid).toBe("unknown");
+    });
 });
 
 test("a group serves with one member, and grows again", async () => {
