@@ -1,3 +1,4 @@
+// The night runs the files of `systems` side by side. This load needs the whole machine, or its runner is starved.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "../../test/testing/minos.js";
