@@ -23,7 +23,7 @@ export function hasContent(path: string): boolean {
 }
 
 /** A file that Minos writes and then renames. */
-export const isDraft = (path: string): boolean => /\.tmp$|\/\.latest-/.test(path);
+export const isDraft = (path: string): boolean => path.endsWith(".tmp");
 
 /** Damages one of the files. Each name has the same chance, however many files bear it. */
 export function damageOne(files: readonly string[], random: Random): { readonly path: string; readonly how: string } {
@@ -40,7 +40,14 @@ export function damageOne(files: readonly string[], random: Random): { readonly 
       removed: () => rmSync(path),
     }),
   );
-  damage();
+  try {
+    damage();
+  } catch (error) {
+    // Linux refuses to write a program while it runs. Removal is the only damage that it allows.
+    if ((error as NodeJS.ErrnoException).code !== "ETXTBSY") throw error;
+    rmSync(path);
+    return { path, how: "removed" };
+  }
   return { path, how };
 }
 
