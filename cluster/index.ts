@@ -59,6 +59,8 @@ export {
   messageOf,
   startWorker,
   transactionFunction,
+  draftOf,
+  writerOfDraft,
   writeWhole,
   type JsonValue,
   type MicroOperation,

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { writeWhole } from "./write-whole.js";
+import { writerOfDraft, writeWhole } from "./write-whole.js";
 
 function oldFile(onSync: (path: string) => void): string {
   const folder = fs.mkdtempSync(join(tmpdir(), "minos-write-whole-"));
@@ -27,6 +27,15 @@ test("one sync comes before the rename, and one after it", () => {
     "new",
   );
   expect(seen).toEqual(["old", "new"]);
+});
+
+test("the draft names its writer, so that a clean-up can find it", () => {
+  const names: string[][] = [];
+  writeWhole(
+    oldFile((path) => names.push(fs.readdirSync(join(path, "..")).sort())),
+    "new",
+  );
+  expect(names[0]?.map(writerOfDraft)).toEqual([null, process.pid]);
 });
 
 test("a failed sync keeps the old file and leaves no draft", () => {

@@ -2,6 +2,16 @@
 import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
+/** A new name for a draft of a file. It has a random part, because containers that share a folder have the same pids. */
+export const draftOf = (path: string, pid = process.pid): string =>
+  `${path}.${Math.random().toString(36).slice(2)}.minos-${pid}.tmp`;
+
+/** The pid in a name from `draftOf`; null for any other name. */
+export function writerOfDraft(name: string): number | null {
+  const pid = /\.minos-(\d+)\.tmp$/.exec(name)?.[1];
+  return pid === undefined ? null : Number(pid);
+}
+
 /**
  * Writes a draft, syncs it, renames it and syncs the folder. A failure removes the draft and throws.
  * A generator gives the content in pieces.
@@ -12,8 +22,7 @@ export function writeWhole(
   content: string | Uint8Array | Generator<string | Uint8Array>,
   { durable = true, mode = 0o666 } = {},
 ): void {
-  // Containers that share a folder have the same process ids.
-  const draft = `${path}.${Math.random().toString(36).slice(2)}.${process.pid}.tmp`;
+  const draft = draftOf(path);
   try {
     const isWhole = typeof content === "string" || ArrayBuffer.isView(content);
     writeFileSync(draft, isWhole ? content : "", { mode });

@@ -1,10 +1,7 @@
 // Minos writes a draft and renames it. A kill between the two steps leaves the draft behind.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, namesIn, startTimeOf, type CleanReport } from "../cluster/index.js";
-
-/** The drafts of `writeWhole`, of port claims and of the link `latest` name their writer's pid. */
-const draftName = /\.(?:jsonl?|edn|html|claim)\.(\d+)\.tmp$|^\.latest-(\d+)-\w+$/;
+import { messageOf, namesIn, startTimeOf, writerOfDraft, type CleanReport } from "../cluster/index.js";
 
 /** Removes the drafts of dead processes below a folder. It enters no link and no node's data. */
 export function removeDeadDrafts(folder: string): CleanReport {
@@ -13,11 +10,11 @@ export function removeDeadDrafts(folder: string): CleanReport {
   const look = (parent: string): void => {
     for (const name of namesIn(parent)) {
       const path = join(parent, name);
-      const match = draftName.exec(name);
+      const writer = writerOfDraft(name);
       try {
-        if (match === null) {
+        if (writer === null) {
           if (name !== "data" && lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) look(path);
-        } else if (startTimeOf(Number(match[1] ?? match[2])) === null) {
+        } else if (startTimeOf(writer) === null) {
           rmSync(path, { force: true });
           removed.push(`unfinished file ${path}`);
         }

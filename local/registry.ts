@@ -15,6 +15,7 @@ import {
   operatingSystem,
   ownerSchema,
   readText,
+  draftOf,
   writeWhole,
   type ProcessTable,
 } from "../cluster/index.js";
@@ -167,7 +168,7 @@ function parseRecord(text: string): RunRecord | null {
  */
 export function claimPortBlock(firstPort: number): boolean {
   const path = join(subdirectory("ports"), String(firstPort));
-  const draft = `${path}.${randomBytes(4).toString("hex")}.claim.${process.pid}.tmp`;
+  const draft = draftOf(path);
   try {
     writeFileSync(draft, formatOwner(currentOwner()), { mode: 0o600 });
     return linkExclusively(draft, path) || (removeDeadClaim(path) && linkExclusively(draft, path));

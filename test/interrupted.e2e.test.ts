@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { draftOf } from "../history/index.js";
 import { isolateCleaning, minos, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const long = "--nodes 3 --keys 1 --rate 10 --nemesis none --time-limit 3m".split(" ");
@@ -39,8 +40,8 @@ test("clean removes the drafts of dead processes from the store, and nothing els
   isolateCleaning();
   const cwd = temporaryFolder();
   const dead = 2 ** 22 + 1;
-  const kept = [`a/plan.json.${process.pid}.tmp`, `a/nodes/n1/data/node.json.${dead}.tmp`, `notes.${dead}.tmp`];
-  const all = [...kept, `a/verdict.json.${dead}.tmp`, `.latest-${dead}-x`];
+  const kept = [draftOf("a/plan.json"), draftOf("a/nodes/n1/data/node.json", dead), `notes.${dead}.tmp`];
+  const all = [...kept, draftOf("a/summary.html", dead), draftOf(".latest", dead)];
   const pathOf = (name: string): string => join(cwd, "store", name);
   for (const path of all.map(pathOf)) {
     mkdirSync(dirname(path), { recursive: true });

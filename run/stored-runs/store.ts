@@ -14,7 +14,7 @@ import {
 import { dirname, join, relative, resolve } from "node:path";
 import * as v from "valibot";
 import { isNodeName, type NodeName } from "../../cluster/index.js";
-import { maxBytesOf, messageOf, readBounded, writeWhole } from "../../history/index.js";
+import { draftOf, maxBytesOf, messageOf, readBounded, writeWhole } from "../../history/index.js";
 import { UsageError } from "../exit-code.js";
 import { DamagedFile, orDamage, readStoredText } from "./damage.js";
 
@@ -104,7 +104,7 @@ export function createRunDirectory(storeRoot: string, name: string, startedAt: D
 
 /** Replaces the link, atomically where possible, for concurrent campaigns. Does nothing without links. */
 function pointLatestAt(storeRoot: string, path: string): void {
-  const temporary = join(storeRoot, `.latest-${process.pid}-${Math.random().toString(36).slice(2)}`);
+  const temporary = draftOf(join(storeRoot, ".latest"));
   const link = join(storeRoot, "latest");
   try {
     if (process.platform === "win32") {
