@@ -1,6 +1,6 @@
 // Minos' side of one node's gate, across the node's restarts. program/gate.c has the protocol.
 import { once } from "node:events";
-import { chmodSync, chownSync, closeSync, copyFileSync, mkdirSync, openSync, rmSync } from "node:fs";
+import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { constants } from "node:os";
 import { join } from "node:path";
@@ -47,6 +47,7 @@ interface Session {
 export class NodeGate {
   /** Holds the program and its sockets. It is open to all users, and the folder above it is not. */
   readonly folder: string;
+  readonly #program = readFileSync(gateProgram());
   readonly #descriptor: number;
   readonly #servers: Server[] = [];
   #session: Session | null = null;
@@ -62,7 +63,7 @@ export class NodeGate {
   constructor(private readonly options: NodeGateOptions) {
     this.folder = join(options.directory, "shared");
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
-    copyFileSync(gateProgram(), join(this.folder, "minos-gate"));
+    writeFileSync(join(this.folder, "minos-gate"), this.#program);
     for (const name of [".", "minos-gate"]) chmodSync(join(this.folder, name), 0o755);
     this.#descriptor = openSync(this.folder, "r");
   }
@@ -140,6 +141,9 @@ export class NodeGate {
       const complaint = complaintIn(event.logTail);
       if (complaint !== null) this.#fail(complaint);
     }
+    // The node starts through this program, so it cannot start without it.
+    if (this.#excuse === null && event.type === "exited" && !event.expected && !this.#hasProgram())
+      this.#fail(`has lost its program: ${join(this.folder, "minos-gate")} was removed or changed`);
     if (this.#excuse === null && lastWordsOf(event).some((line) => interrupted.test(line)))
       this.#fail("may have ended its node: a signal has interrupted a call (EINTR)");
     if (this.#excuse === null) return event;
@@ -154,6 +158,14 @@ export class NodeGate {
     for (const server of this.#servers) server.close();
     closeSync(this.#descriptor);
     rmSync(this.options.directory, { recursive: true, force: true });
+  }
+
+  #hasProgram(): boolean {
+    try {
+      return readFileSync(join(this.folder, "minos-gate")).equals(this.#program);
+    } catch {
+      return false;
+    }
   }
 
   async #listen(name: string, accept: (socket: Socket) => void): Promise<void> {
