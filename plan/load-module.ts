@@ -30,6 +30,8 @@ async function load(path: string): Promise<Exports> {
   const { build } = await import("esbuild");
   try {
     await build({
+      // The default is the working folder of the time when esbuild was loaded, which may be gone.
+      absWorkingDir: process.cwd(),
       entryPoints: [path],
       outfile: built,
       bundle: true,

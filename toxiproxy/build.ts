@@ -13,6 +13,8 @@ export async function bundleProxyServer(): Promise<string> {
   // Loaded only here: a campaign with a compiled entry never needs the bundler.
   const { build } = await import("esbuild");
   const { outputFiles } = await build({
+    // The default is the working folder of the time when esbuild was loaded, which may be gone.
+    absWorkingDir: import.meta.dirname,
     entryPoints: [compiledEntry() ?? join(import.meta.dirname, "main.ts")],
     bundle: true,
     write: false,

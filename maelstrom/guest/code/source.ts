@@ -27,6 +27,8 @@ const isDeclaredModule = (file: string): boolean =>
 /** Translates TypeScript by the rules of its tsconfig.json. */
 function translate(file: string, format: "cjs" | "esm"): string {
   const { outputFiles } = esbuild().buildSync({
+    // The default is the working folder of the time when esbuild was loaded, which may be gone.
+    absWorkingDir: process.cwd(),
     entryPoints: [file],
     outfile: `${file}.js`,
     format,
