@@ -54,7 +54,10 @@ export interface ServerProxy {
   readonly toxics: readonly ServerToxic[];
 }
 
+/** Short, because a proxy whose change hangs is made again, and the fault waits for that. */
 const callTimeoutMs = 3000;
+/** Long, because a proxy that is missing at boot ends the run, and a busy machine may only be slow. */
+const bootTimeoutMs = 20_000;
 
 export class RemoteServer {
   readonly client: Toxiproxy;
@@ -63,12 +66,12 @@ export class RemoteServer {
     this.client = new Toxiproxy(api);
   }
 
-  async call<T>(what: string, act: () => Promise<T>): Promise<T> {
+  async call<T>(what: string, act: () => Promise<T>, timeoutMs = callTimeoutMs): Promise<T> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = setTimeout(
-        () => reject(new ProxyServerError(`${what}: no answer within ${callTimeoutMs} ms`, null, true)),
-        callTimeoutMs,
+        () => reject(new ProxyServerError(`${what}: no answer within ${timeoutMs} ms`, null, true)),
+        timeoutMs,
       );
     });
     const answer = act().catch((error: unknown) => {
@@ -84,11 +87,18 @@ export class RemoteServer {
     return new Map(Object.entries(data));
   }
 
-  create(name: string, listen: string, upstream: string, enabled: boolean, redialMs: number): Promise<Proxy> {
+  create(
+    name: string,
+    listen: string,
+    upstream: string,
+    enabled: boolean,
+    redialMs: number,
+    timeoutMs = callTimeoutMs,
+  ): Promise<Proxy> {
     if (!/^[A-Za-z0-9._-]+$/.test(name)) throw new ProxyServerError(`"${name}" cannot be a proxy's name in a URL`);
     // Toxiproxy ignores fields that it does not know.
     const body = { name, listen, upstream, enabled, redial_ms: redialMs };
-    return this.call(`create proxy ${name} on ${listen}`, () => this.client.createProxy(body));
+    return this.call(`create proxy ${name} on ${listen}`, () => this.client.createProxy(body), timeoutMs);
   }
 }
 
@@ -116,7 +126,7 @@ export class RemoteProxy {
     redialMs = 0,
   ): Promise<RemoteProxy> {
     const [from, to] = [formatAddress(listen.host, listen.port), formatAddress(upstream.host, upstream.port)];
-    return new RemoteProxy(server, await server.create(name, from, to, true, redialMs), redialMs);
+    return new RemoteProxy(server, await server.create(name, from, to, true, redialMs, bootTimeoutMs), redialMs);
   }
 
   get name(): string {
