@@ -1,7 +1,14 @@
 // Finds the causes of a failed boot that a node cannot log: a full disk, and the library that moves clocks.
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterError, leaveClocksOut, refuseClocks, type Backend, type ClusterOptions } from "../../cluster/index.js";
+import {
+  ClusterError,
+  leaveClocksOut,
+  refuseClocks,
+  SystemFailed,
+  type Backend,
+  type ClusterOptions,
+} from "../../cluster/index.js";
 
 /** Not zero, because the teardown after a failed boot frees a few blocks. */
 const fullBelowBytes = 1024 * 1024;
@@ -24,7 +31,8 @@ export async function refuseHarmfulClocks(
   error: unknown,
 ): Promise<void> {
   const { prepare = [], runId, directory } = options;
-  if (!prepare.includes("clock") || on.isVirtual === true || !(error instanceof ClusterError) || signal.aborted) return;
+  // Only nodes load the library, so it cannot be the cause when a proxy or the engine fails.
+  if (!prepare.includes("clock") || on.isVirtual === true || !(error instanceof SystemFailed) || signal.aborted) return;
   const control = await on.create({
     ...options,
     prepare: prepare.filter((name) => name !== "clock"),
