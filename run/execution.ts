@@ -20,6 +20,7 @@ import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
 import { servingIn } from "./prepare.js";
 import { noProgress, type RunObserver } from "./progress.js";
+import { lacksRoom } from "./real/disk-room.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { patientCount, runPatientClients } from "./real/patient-clients.js";
 import { realRuntime } from "./real/runtime.js";
@@ -72,8 +73,10 @@ export class Execution {
   ) {
     const { system, signal, observer, freezeForMs: waitMs = null } = input;
     const note = (text: string): void => observer.note(text);
-    const recording = (this.#recording = new Recording(note));
     const directory = folder?.directory.path;
+    // A simulated node has a simulated disk.
+    const isFullNow = (): boolean => !this.#isVirtual && directory !== undefined && lacksRoom(directory);
+    const recording = (this.#recording = new Recording(note, isFullNow));
     const runtime =
       cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
     if (runtime === null) throw new Error("a run on the real clock needs a folder");

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { nodeName, type ClusterEvent } from "../cluster/index.js";
 import { FileSink, Recorder } from "../history/index.js";
 import { Recording } from "./recording.js";
 
@@ -42,4 +43,46 @@ test.for(["in mid-run", "at the last write"])("a disk that is full %s ends the r
   expect([recording.brokenOff, recording.stopLoad.signal.aborted]).toEqual([recording.diskFull, true]);
   expect(recorder.history.others.map(({ type }) => type)).toEqual(["header"]);
   expect(text().split("\n").at(-1)).toBe('{"type":"o');
+});
+
+const node = nodeName("n2");
+const crashes: readonly ClusterEvent[] = [
+  { type: "exited", node, code: 1, signal: null, expected: false, logTail: [] },
+  { type: "panic", node, line: "FATAL" },
+];
+
+/** Shows a crash to a run once for each state of its disk, and counts the lines that accuse the node. */
+function afterCrash(crash: ClusterEvent, ...fullness: boolean[]) {
+  const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
+  let isFull = false;
+  const recording = new Recording(
+    () => undefined,
+    () => isFull,
+  );
+  recording.begin(recorder);
+  for (isFull of fullness) recording.see(crash);
+  const accusations = recorder.history.others.filter((event) => event.type === "node" && !event.expected).length;
+  return { accusations, brokenOff: recording.brokenOff, diskFull: recording.diskFull };
+}
+
+test.for(crashes)("a node is blamed if the disk has room ($type)", (crash) => {
+  expect(afterCrash(crash, false)).toEqual({ accusations: 1, brokenOff: null, diskFull: null });
+});
+
+test.for(crashes)("no node is blamed once the disk was full, and the run breaks off ($type)", (crash) => {
+  const reason = expect.stringContaining("had no room") as string;
+  expect(afterCrash(crash, true, false)).toEqual({ accusations: 0, brokenOff: reason, diskFull: reason });
+});
+
+test("a crash on a full disk breaks off a run that has a violation, ends its waits and keeps the last words", () => {
+  const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
+  const recording = new Recording(
+    () => undefined,
+    () => true,
+  );
+  recording.begin(recorder);
+  recording.cut({ reason: "a violation was seen", cause: "violation" });
+  recording.see({ type: "exited", node, code: 1, signal: null, expected: false, logTail: ["ENOSPC"], endsRun: true });
+  expect([recording.brokenOff, recording.decided.signal.aborted]).toEqual([recording.diskFull, true]);
+  expect(JSON.stringify(recorder.history.others.at(-1))).toContain("ENOSPC");
 });

@@ -7,6 +7,11 @@ import { recordOfClusterEvent } from "./cluster-records.js";
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
 export type CutShort = { readonly reason: string; readonly cause: "interrupted" | "infrastructure" | "violation" };
 
+type Crash = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
+
+const isCrash = (event: ClusterEvent): event is Crash =>
+  event.type === "panic" || (event.type === "exited" && !event.expected);
+
 export class Recording {
   /** Ends the faults. After a violation, clients continue until the system has settled. */
   readonly stop = new AbortController();
@@ -18,7 +23,11 @@ export class Recording {
   #cutShort: CutShort | null = null;
   #diskFull: string | null = null;
 
-  constructor(readonly note: (text: string) => void) {
+  constructor(
+    readonly note: (text: string) => void,
+    /** Whether the disk that the nodes share with the run is full. */
+    private readonly isFullNow: () => boolean = () => false,
+  ) {
     // All faults may wait on it at once.
     setMaxListeners(0, this.stop.signal);
   }
@@ -71,6 +80,7 @@ export class Recording {
   /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
+    if (this.isOn && isCrash(event) && (this.#diskFull !== null || this.isFullNow())) return this.#excuse(event);
     this.record(recordOfClusterEvent(event));
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
     if (event.type === "error" && event.endsRun === true) this.cut({ reason: event.detail, cause: "infrastructure" });
@@ -80,6 +90,19 @@ export class Recording {
       this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
     if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
     this.decide(`${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`);
+  }
+
+  /** The history may take this line and no later one, so the line itself must not accuse the node. */
+  #excuse(crash: Crash): void {
+    const reason = `${crash.node} ${crash.type === "exited" ? "ended" : "panicked"} while the run's disk had no room`;
+    this.#diskFull ??= reason;
+    // A run goes on after a violation, and would then blame the node for its absence.
+    if (this.endedByViolation) this.#cutShort = null;
+    this.cut({ reason, cause: "infrastructure" });
+    if (crash.type === "exited" && crash.endsRun === true) this.decided.abort();
+    if (crash.type === "exited") this.record(recordOfClusterEvent({ ...crash, expected: true }));
+    const lastWords = crash.type === "exited" ? crash.logTail.slice(-3) : [crash.line];
+    this.record(recordOfClusterEvent({ type: "error", detail: [reason, ...lastWords].join("\n") }));
   }
 
   /** Ends the run at once, because a node's mistake has decided its verdict. */

@@ -114,7 +114,7 @@ async function perform(input: RunInput): Promise<Run> {
   const cpuBefore = process.cpuUsage();
   const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
     if (!folder.hasBooted) await refuseHarmfulClocks(on, clusterOptions, input.signal, error);
-    throw await explainBootFailure(directory.path, error);
+    throw explainBootFailure(directory.path, error);
   });
   const inside = cluster.runtime?.inside;
   if (inside !== undefined) {

@@ -1,7 +1,7 @@
 // Tests the built command with a dead proxy, Ctrl-C, kill -9, a full disk, no engine, and two
 // concurrent campaigns. Each case ends with a clear result and leaves nothing running.
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, type TestContext } from "vitest";
 import {
@@ -127,6 +127,24 @@ if (isNightly)
     expect(ended.err).toContain("disk is full");
     expect(ended.code).toBe(2);
     expect(processesWith(store)).toEqual([]);
+  });
+
+if (isNightly)
+  test("a node that ends on a full disk is blamed neither by the run nor by a later check", async (context) => {
+    const cwd = temporaryFolder();
+    const store = smallDisk(cwd, "220m", context);
+    const slow = ["--nodes", "3", "--rate", "3", "--nemesis", "none", "--time-limit", "60s"];
+    const started = startMinos(["run", ...slow, "--seed", "5", "--store", store], { cwd });
+    const directory = await underLoad(started);
+    const nodes = processesWith(directory);
+    // The last block of the history must still have room for the node's end.
+    const usedBytes = () => statSync(join(directory, "history.jsonl")).size % 4096;
+    await expect.poll(usedBytes, { timeout: 30_000 }).toBeLessThan(1024);
+    execFileSync("sh", ["-c", `head -c 300m /dev/zero > ${store}/ballast 2>/dev/null; kill -9 ${nodes[0]}; true`]);
+    expect(await started.ended).toMatchObject({ code: 2, err: expect.stringContaining("disk is full") });
+    rmSync(join(store, "ballast"));
+    const checked = await minos(["check", directory, "--json"], { cwd });
+    expect(documentOf(checked)["results"]).toMatchObject([{ valid: "unknown", violations: [] }]);
   });
 
 if (isNightly)

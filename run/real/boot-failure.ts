@@ -1,5 +1,4 @@
 // Finds the causes of a failed boot that a node cannot log: a full disk, and the library that moves clocks.
-import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import {
   ClusterError,
@@ -9,16 +8,11 @@ import {
   type Backend,
   type ClusterOptions,
 } from "../../cluster/index.js";
-
-/** Not zero, because the teardown after a failed boot frees a few blocks. */
-const fullBelowBytes = 1024 * 1024;
+import { lacksRoom } from "./disk-room.js";
 
 /** Adds the cause to the error of a boot if the disk of the run's directory is full. */
-export async function explainBootFailure(directory: string, error: unknown): Promise<unknown> {
-  const disk = await statfs(directory).catch(() => null);
-  // A file system without a limit reports no blocks.
-  const isFull = disk !== null && disk.blocks > 0 && disk.bavail * disk.bsize < fullBelowBytes;
-  if (!isFull || !(error instanceof ClusterError)) return error;
+export function explainBootFailure(directory: string, error: unknown): unknown {
+  if (!(error instanceof ClusterError) || !lacksRoom(directory)) return error;
   const hint = "make room, or name another place with --store";
   return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
 }
