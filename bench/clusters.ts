@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { messageOf } from "../history/index.js";
 import type { Cluster, ClusterOptions } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { machine, quantile, writePart } from "./results.js";
 import { withStore } from "./store-cluster.js";
 

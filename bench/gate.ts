@@ -6,7 +6,7 @@
 import { randomUUID } from "node:crypto";
 import { parseArgs } from "node:util";
 import { connectTo, nodeName, partOf, scratchFolder, type CapabilityName, type Cluster } from "../cluster/index.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { systemNamed } from "../plan/index.js";
 import { machine, quantile, writePart } from "./results.js";
 

@@ -14,9 +14,9 @@ import { parseArgs } from "node:util";
 
 import { Toxiproxy } from "toxiproxy-node-client";
 import { messageOf } from "../history/index.js";
-import { leasePorts } from "../local/index.js";
-import { startProxyServer } from "../toxiproxy/index.js";
-import type { RunningProxyServer } from "../toxiproxy/index.js";
+import { leasePorts } from "../cluster/local/index.js";
+import { startProxyServer } from "../cluster/toxiproxy/index.js";
+import type { RunningProxyServer } from "../cluster/toxiproxy/index.js";
 import { machine, quantile, writePart, type Ratio } from "./results.js";
 
 const { values: flags } = parseArgs({

@@ -15,7 +15,7 @@ import { parseArgs } from "node:util";
 import { grouped } from "../checker/index.js";
 
 import type { NodeName } from "../cluster/index.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { readBuild, shippedBuild, storeSystem, type SystemBuild } from "../system/index.js";
 import { DirectCluster } from "./direct-cluster.js";
 import { EtcdCluster, etcdVersion } from "./etcd-cluster.js";

@@ -1,10 +1,10 @@
-// Everything that consists of many runs, and the judge of recorded histories.
+// Everything that consists of many runs.
 export { batch } from "./batch/batch.js";
 export { buildOf, loadBuild } from "./batch/build.js";
 export { demandEnd, withGuard, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./hunt/variations.js";
 export { classesOf, withLastWords, wordOf, type RunSummary } from "./batch/run-summary.js";
-export { addRegression, type AddInput } from "./regressions/add-regression.js";
+export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export {
   campaignOf,
   defineCampaign,
@@ -34,36 +34,36 @@ export { junitOf, sarifOf } from "./results/files.js";
 export { annotationsOf, jobSummaryOf } from "./results/github.js";
 export { fileOfSystem, resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results } from "./results/results.js";
-export { resultsOfCi } from "./regressions/ci-results.js";
-export { againOf, bisectOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
-export { allowedUnknown, commitHere } from "./regressions/continuous-integration.js";
-export type { Finding } from "./description/findings.js";
-export { trialOf } from "./description/trial.js";
-export { tryDescription } from "./description/try-description.js";
+export { resultsOfCi } from "./repro/regressions/ci-results.js";
+export {
+  againOf,
+  bisectOf,
+  ciLines,
+  doubtOfCi,
+  exitCodeOfCi,
+  whyOf,
+  type CiResult,
+} from "./repro/regressions/ci-report.js";
+export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { demandRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, wordsOfLoad } from "./hunt/hunt.js";
 export { distributionOf, type Tally } from "./record/tally.js";
-export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";
-export { judgeTransactionDocument } from "./recorded/judge-transaction-document.js";
-export { documentReport } from "./recorded/report-document.js";
-export { describeAssumed } from "./recorded/assumed.js";
-export { type Asked, checkCommand } from "./recorded/check-command.js";
 export { cellFlags, cellKnobs, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation, isStarved } from "./batch/parallel.js";
-export { rebuildReport } from "./rebuild-report.js";
+export { readStatuses, rebuildReport } from "./rebuild-report.js";
 export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.js";
-export { trialsOf } from "./regressions/regression-run.js";
-export { performTrials, type Part, type TrialResult } from "./regressions/trial.js";
-export { renewRegression, whyRenew } from "./regressions/renew-regression.js";
-export { fixedConfidence, usualRepeats } from "./regressions/repeats-regression.js";
-export { measureNames } from "./regressions/measures.js";
+export { trialsOf } from "./repro/regressions/regression-run.js";
+export { performTrials, type Part, type TrialResult } from "./repro/regressions/trial.js";
+export { renewRegression, whyRenew } from "./repro/regressions/renew-regression.js";
+export { fixedConfidence, usualRepeats } from "./repro/regressions/repeats-regression.js";
+export { measureNames } from "./repro/regressions/measures.js";
 export {
   chosenRegressions,
   commandOfRegression,
   usualRegressions,
   readRegressions,
   type RegressionFile,
-} from "./regressions/regressions.js";
+} from "./repro/regressions/regressions.js";
 export {
   withProgram,
   readReplayFile,
@@ -76,9 +76,9 @@ export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
 export type { ShrinkOptions } from "./hunt/shrink-search.js";
 export { shrink } from "./hunt/shrink.js";
-export type { Candidate } from "./shrink/candidate.js";
-export type { EndedRun } from "./shrink/search.js";
-export { readFailedRun, shrinkRun, type FailedRun, type ShrunkRun } from "./shrink/shrink-run.js";
+export type { Candidate } from "./repro/shrink/candidate.js";
+export type { EndedRun } from "./repro/shrink/search.js";
+export { readFailedRun, shrinkRun, type FailedRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export {
@@ -87,10 +87,10 @@ export {
   type BisectProgress,
   type BisectReport,
   type CommitEntry,
-} from "./bisect/bisect.js";
-export { lookAtCommits } from "./bisect/look-at-commit.js";
-export { wilson } from "./bisect/rates.js";
-export { readFailure } from "./bisect/failure.js";
-export { Repository, short, type Commit } from "./bisect/repository.js";
+} from "./repro/bisect/bisect.js";
+export { lookAtCommits } from "./repro/bisect/look-at-commit.js";
+export { wilson } from "./repro/bisect/rates.js";
+export { readFailure } from "./repro/bisect/failure.js";
+export { Repository, short, type Commit } from "./repro/bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
 export { timeIsUp } from "./record/session.js";

@@ -6,7 +6,7 @@ import { composeValidity, type Verdict } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
-import { judgeDocument } from "./recorded/judge-document.js";
+import { judgeDocument } from "../plan/index.js";
 import {
   DamagedFile,
   orDamage,

@@ -4,8 +4,8 @@ import { prepareRun } from "../plan/prepare.js";
 import { testOf } from "../plan/prepare.js";
 import { prepare } from "../run/prepare.js";
 import type { KnobValues } from "../plan/run-flags.js";
-import { readRegressions } from "./regressions/regressions.js";
-import { tryPlan } from "./regressions/schedule-regression.js";
+import { readRegressions } from "./repro/regressions/regressions.js";
+import { tryPlan } from "./repro/regressions/schedule-regression.js";
 
 const planOf = async (flags: KnobValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;

@@ -3,7 +3,8 @@
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { figuresLine, runsAsked, wordOf, type Tally } from "../campaign/index.js";
-import { exitCodes, formatDuration, makeFolder, UsageError, type ExitCode } from "../run/index.js";
+import { exitCodes, makeFolder, UsageError, type ExitCode } from "../run/index.js";
+import { formatDuration } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 

@@ -11,7 +11,8 @@ import {
   type Summary,
   type SummaryRow,
 } from "../campaign/index.js";
-import { exitCodes, formatDuration, makeFolder, writeJson, writeText } from "../run/index.js";
+import { exitCodes, makeFolder, writeJson, writeText } from "../run/index.js";
+import { formatDuration } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";
 
 /** A hunt can have thousands of violations. Its page lists more. */

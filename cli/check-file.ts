@@ -1,6 +1,6 @@
 // One recorded history, from its file to its verdict.
 import { statSync } from "node:fs";
-import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../campaign/index.js";
+import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../plan/index.js";
 import { exitCodeOf, exitCodes, type ExitCode } from "../run/index.js";
 import {
   InputTooLarge,

@@ -13,7 +13,7 @@ import {
   type Backend,
   type Test,
 } from "../library/index.js";
-import { lieNames, lying, whyNotApplicable } from "../lies/index.js";
+import { lieNames, lying, whyNotApplicable } from "../run/canary/index.js";
 import { isNightly } from "../test/testing/cases.js";
 import { workloads } from "../workloads/index.js";
 import { plantedBugs } from "../workloads/testing/planted-bugs.js";

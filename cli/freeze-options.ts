@@ -1,6 +1,7 @@
 // The option --freeze-for of `minos run` and `minos campaign`, for `on_violation: freeze`.
 import type { Command } from "commander";
-import { parseDuration, UsageError, type Plan } from "../run/index.js";
+import { UsageError, type Plan } from "../run/index.js";
+import { parseDuration } from "../cluster/index.js";
 
 export interface FreezeWords {
   readonly freezeFor?: string;

@@ -1,6 +1,5 @@
 // Options for reading and judging a recorded history, shared by all commands that take one.
 import { InvalidArgumentError, Option, type Command } from "commander";
-import type { Asked } from "../campaign/index.js";
 import {
   defaultIsolation,
   isolationLevelNamed,
@@ -19,7 +18,7 @@ import {
   sessionFormats,
   type JsonValue,
 } from "../history/index.js";
-import { modelChoices, modelOfChoice } from "../plan/index.js";
+import { modelChoices, modelOfChoice, type Asked } from "../plan/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
 export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "functions"> {

@@ -23,7 +23,8 @@ import {
   type Summary,
 } from "../campaign/index.js";
 import { plural } from "../history/index.js";
-import { exitCodes, formatDuration, quoted, type ExitCode } from "../run/index.js";
+import { exitCodes, quoted, type ExitCode } from "../run/index.js";
+import { formatDuration } from "../cluster/index.js";
 import { strengthOf } from "../checker/index.js";
 import { BatchLive, draw, loudWordOf, openEvents, type Events } from "./batch-live.js";
 import { printSummary } from "./batch-text.js";

@@ -4,7 +4,8 @@ import { plural } from "../history/index.js";
 import { grouped } from "../checker/index.js";
 import { isSwarm, wordsOf, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
-import { formatDuration, quoted } from "../run/index.js";
+import { quoted } from "../run/index.js";
+import { formatDuration } from "../cluster/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
 

@@ -1,7 +1,7 @@
 // Filters and prints a trace, for `minos trace` and `minos replay --trace`.
 import type { Command } from "commander";
-import { parseDuration, readTrace, UsageError, type RunDirectory } from "../run/index.js";
-import type { TraceEvent } from "../cluster/index.js";
+import { readTrace, UsageError, type RunDirectory } from "../run/index.js";
+import { type TraceEvent, parseDuration } from "../cluster/index.js";
 import { filterTrace, traceText, type TraceFilter } from "../reports/index.js";
 import type { Terminal } from "./terminal.js";
 

@@ -1,10 +1,10 @@
 // Formats a verdict for the terminal.
 import { asWritten } from "../history/index.js";
-import { canaryOf } from "../lies/index.js";
+import { canaryOf } from "../run/canary/index.js";
 import type { Run } from "../run/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf, meaningOf } from "../reports/index.js";
-import { syncedCopiesOf } from "../synced-copies/index.js";
+import { syncedCopiesOf } from "../run/synced-copies/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
 

@@ -3,7 +3,7 @@ import type { Checker } from "../checker/index.js";
 import type { Executor, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
-import type { Gates } from "./gate/contract.js";
+import type { Gates } from "./real/gate/contract.js";
 import type { Address, NodeName } from "./names.js";
 import type { Operations } from "./operations.js";
 import type * as parts from "./parts.js";

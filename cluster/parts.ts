@@ -4,7 +4,7 @@
 // observation confirms the effect. Every method waits at most ten seconds.
 import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
-import type { DiskContents } from "./disk-contents.js";
+import type { DiskContents } from "./common/disk-contents.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
 import type { DiskFile } from "./system.js";

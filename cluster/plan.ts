@@ -75,3 +75,7 @@ export interface Plan {
   readonly floors_not_asked?: { readonly [floor: string]: string };
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }
+
+/** The `settings` of a plan for these names and values; undefined if there are none. */
+export const settingsText = (pairs: readonly (readonly [string, string])[]): string | undefined =>
+  pairs.length === 0 ? undefined : pairs.map((pair) => pair.join("=")).join(",");

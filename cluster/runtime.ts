@@ -2,7 +2,7 @@
 // `run/real/runtime.ts` gives this to every cluster on the real clock. The simulation brings its own.
 import type { Driver } from "./driver.js";
 import type { NodeName } from "./names.js";
-import type { StatusSample } from "./status-sampler.js";
+import type { StatusSample } from "./real/status-sampler.js";
 import type { Decision, GroupLayout, NodeStatus } from "./system.js";
 
 export interface Runtime {

@@ -19,7 +19,7 @@ import {
   type Resources,
   type UpgradeStep,
 } from "../cluster/index.js";
-import { builtinCounters, kernelCounters, LinkMesh, type ProxyRole } from "../toxiproxy/index.js";
+import { builtinCounters, kernelCounters, LinkMesh, type ProxyRole } from "../cluster/toxiproxy/index.js";
 import { withFilesOfCompanions } from "./companions.js";
 import { dataDirectory } from "./host-files.js";
 import { connectEngine, messageOf, readEngine } from "./engine.js";

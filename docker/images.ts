@@ -8,7 +8,7 @@ import { resolve as absolute } from "node:path";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { findProgram, ClusterError, type Program } from "../cluster/index.js";
-import { bundleProxyServer } from "../toxiproxy/index.js";
+import { bundleProxyServer } from "../cluster/toxiproxy/index.js";
 import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive.js";
 import { ask, EngineError, engineTimeoutMs, messageOf, type EngineFacts } from "./engine.js";
 import { FileChanged, HostFiles } from "./host-files.js";

@@ -9,7 +9,7 @@ export type { DockerClusterOptions } from "./options.js";
 export { probePackets } from "./packet-probe.js";
 export { probeDocker, type DockerProbe, type Finding } from "./probe.js";
 
-// What `compose/` builds on.
+// What `docker/compose/` builds on.
 export { unpackArchive } from "./archive.js";
 export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
 export { ask, connectEngine, inspect, readEngine } from "./engine.js";

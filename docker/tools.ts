@@ -4,7 +4,7 @@ import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
-import type { SsReading } from "../toxiproxy/index.js";
+import type { SsReading } from "../cluster/toxiproxy/index.js";
 import { converse } from "./run-inside.js";
 
 const dialTimeoutMs = 2_000;

@@ -8,12 +8,12 @@ export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus, Sys
 export type { ChangeSite, Joined, MemberChange, Membership, MemberSite } from "../cluster/index.js";
 export type { OperationSite, SystemOperation, UpgradeStep } from "../cluster/index.js";
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";
-export { describeClient, runningSystem, withClient, type DescribedClient } from "../command-client/index.js";
-export { compose, type ComposeOptions } from "../compose/index.js";
+export { describeClient, runningSystem, withClient, type DescribedClient } from "../cluster/clients/command/index.js";
+export { compose, type ComposeOptions } from "../docker/compose/index.js";
 export { docker } from "../docker/backend.js";
-export { local } from "../local/backend.js";
+export { local } from "../cluster/local/backend.js";
 export { defineFault, faults, schedule, type Active, type Nemesis } from "../nemesis/index.js";
-export { simulatedSystem, simulation } from "../simulation/index.js";
+export { simulatedSystem, simulation } from "../cluster/simulation/index.js";
 export { store } from "../system/index.js";
 export { builtInWorkloads as workloads, defineWorkload } from "../workloads/index.js";
 export type { Workload, WorkloadDefinition } from "../workloads/index.js";

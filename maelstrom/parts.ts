@@ -21,7 +21,7 @@ const stdio = (program: Program): Backend => ({
   name: "stdio",
   nodeNames: namesFromZero,
   create: async (options) => new (await import("./cluster/stdio-cluster.js")).StdioCluster(options, program),
-  abandonedRuns: async () => (await import("../local/index.js")).abandonedRuns(),
+  abandonedRuns: async () => (await import("../cluster/local/index.js")).abandonedRuns(),
 });
 
 const simulation = (program: Program): Backend => ({

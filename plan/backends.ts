@@ -1,4 +1,4 @@
 // The backends that `--on` knows, one line for each.
-export { local } from "../local/backend.js";
+export { local } from "../cluster/local/backend.js";
 export { docker } from "../docker/backend.js";
-export { simulation } from "../simulation/index.js";
+export { simulation } from "../cluster/simulation/index.js";

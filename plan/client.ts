@@ -1,8 +1,8 @@
 // Turns `--client` into a system: one whose client it replaces, or one that already runs.
-import type { System } from "../cluster/index.js";
-import { describeClient, runningName, runningSystem, withClient } from "../command-client/index.js";
-import { composeName } from "../compose/index.js";
-import { settingsText, unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import { type System, settingsText } from "../cluster/index.js";
+import { describeClient, runningName, runningSystem, withClient } from "../cluster/clients/command/index.js";
+import { composeName } from "../docker/compose/index.js";
+import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
 import { password } from "../system/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import type { KnobValues } from "./run-flags.js";

@@ -1,7 +1,7 @@
 // Turns `--compose` into a system that brings its backend.
-import type { System } from "../cluster/index.js";
-import { compose, composeName } from "../compose/index.js";
-import { settingsText, UsageError, type SystemWithParts } from "../run/index.js";
+import { type System, settingsText } from "../cluster/index.js";
+import { compose, composeName } from "../docker/compose/index.js";
+import { UsageError, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import { pairsIn } from "./settings.js";
 

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { messageOf } from "../history/index.js";
 import { parseFaults, parseTriggers } from "../nemesis/index.js";
-import { parseScenes, parseSettings, settingsOption } from "../simulation/index.js";
+import { parseScenes, parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { listOption, parseOperations, planSchema, UsageError, type Plan } from "../run/index.js";
 import { planFileOf } from "./plan-file.js";

@@ -38,3 +38,8 @@ export { inRealTime, rerunLine, rerunOfStored, withRelativePaths } from "./rerun
 export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./run-flags.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { deterministicOf, entryNamed, isModule, isPath, isSimulated, systemNamed, systemOfProgram } from "./systems.js";
+export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";
+export { judgeTransactionDocument } from "./recorded/judge-transaction-document.js";
+export { documentReport } from "./recorded/report-document.js";
+export { describeAssumed } from "./recorded/assumed.js";
+export { type Asked, checkCommand } from "./recorded/check-command.js";

@@ -1,6 +1,7 @@
 // The types of knobs. A type gives the parser, the limits in the docs and the JSON Schema at once.
 import * as v from "valibot";
-import { durationPattern, either, formatDuration, parseDuration } from "../run/index.js";
+import { either } from "../run/index.js";
+import { durationPattern, formatDuration, parseDuration } from "../cluster/index.js";
 
 export interface KnobType<T> {
   /** Stands for the value in `--help`. */

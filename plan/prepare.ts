@@ -1,6 +1,6 @@
 // Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import type { System } from "../cluster/index.js";
-import { lying, onViolationOf, whyNotApplicable } from "../lies/index.js";
+import { lying, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
 import { faults, isSwarm, parseTriggers, schedule, swarmName, type Nemesis } from "../nemesis/index.js";
 import {
   serverCountOf,
@@ -13,7 +13,7 @@ import {
   type SystemWithParts,
   type Test,
 } from "../run/index.js";
-import { withSyncedCopies } from "../synced-copies/index.js";
+import { withSyncedCopies } from "../run/synced-copies/index.js";
 import { formOf, hasTransactions } from "../workloads/index.js";
 import { refuseFaultsOfRunning, systemWordOf } from "./client.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";

@@ -1,6 +1,6 @@
 // Where each value of a plan came from, and the command that repeats the plan.
 import { isAbsolute, relative, sep } from "node:path";
-import { composeName } from "../compose/index.js";
+import { composeName } from "../docker/compose/index.js";
 import { quoted, type Origin, type Plan, type PreparedTest, type Provenance } from "../run/index.js";
 import { allowingCode } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";

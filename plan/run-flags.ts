@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { defaultIsolation, isolationLevelNamed, isolationLevels, whyNoLevel } from "../checker/index.js";
 import { thresholdsPattern, versionsPattern } from "../cluster/index.js";
 import { ranges, UsageError } from "../run/index.js";
-import { lieNames } from "../lies/index.js";
+import { lieNames } from "../run/canary/index.js";
 import { backendNames } from "./names.js";
 import { choice, duration, number, orMax, orPerNode, text, whole, type KnobType, type Range } from "./knob-types.js";
 

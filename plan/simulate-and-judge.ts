@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import type { HistoryEvent } from "../history/index.js";
 import type { Verdict } from "../checker/index.js";
 import type { DeterministicSystem, System } from "../cluster/index.js";
-import type { Trace } from "../simulation/index.js";
+import type { Trace } from "../cluster/simulation/index.js";
 import { storedTest } from "./prepare.js";
 import { jsonLines, simulate, verdictOf, type Plan, type SimulatedRun } from "../run/index.js";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { local } from "../local/backend.js";
+import { local } from "../cluster/local/backend.js";
 import { faults } from "../nemesis/index.js";
 import { prepare, type Test } from "../run/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";

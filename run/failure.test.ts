@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { ClusterError, type DeterministicClient, type DeterministicSystem } from "../cluster/index.js";
 import { faults } from "../nemesis/index.js";
 import { deterministicOf } from "../plan/index.js";
-import { simulation } from "../simulation/index.js";
+import { simulation } from "../cluster/simulation/index.js";
 import { store } from "../system/index.js";
 import { workloads } from "../workloads/index.js";
 import { failureOf } from "./failure.js";

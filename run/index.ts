@@ -2,7 +2,6 @@
 export { historyHeader, ownChecker } from "./cluster-records.js";
 export { asTyped, isInstalledFor, minosCommand, quoted, quotedForPosix } from "./command-line.js";
 export { violationBound, type Coverage } from "./coverage.js";
-export { durationPattern, formatDuration, parseDuration } from "./duration.js";
 export { describeEnvironment, type Environment, type Origin, type Provenance } from "./environment.js";
 export {
   combineExitCodes,
@@ -30,7 +29,7 @@ export {
   workloadOf,
 } from "./module-errors.js";
 export { packageInfo } from "../cluster/index.js";
-export { floorNames, noFloors, settingsText, type Floors, type Plan } from "./plan.js";
+export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
 export {
   demandFunctions,
   isolationOf,

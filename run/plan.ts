@@ -24,7 +24,3 @@ export const noFloors: Floors = {
   max_info_share: 1,
   max_runner_lag_ms: 2000,
 };
-
-/** The `settings` of a plan for these names and values; undefined if there are none. */
-export const settingsText = (pairs: readonly (readonly [string, string])[]): string | undefined =>
-  pairs.length === 0 ? undefined : pairs.map((pair) => pair.join("=")).join(",");

@@ -19,7 +19,7 @@ import {
 import { BenchCluster } from "../cluster/testing/bench-cluster.js";
 import { elapse, until } from "../cluster/testing/until.js";
 import { describeAtNight } from "../docker/testing/require-docker.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { agreedLeader } from "../nemesis/index.js";
 import { isNightly } from "../test/testing/cases.js";
 import { minos, patientFloors, temporaryFolder } from "../test/testing/minos.js";

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { ClusterEvent, ClusterOptions } from "../cluster/index.js";
 import { BenchCluster } from "../cluster/testing/bench-cluster.js";
 import { until } from "../cluster/testing/until.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { defaultExecutorLimits, limitsOf } from "../nemesis/contract.js";
 import { delayWithTimer } from "../nemesis/delay.js";
 import { agreedLeader } from "../nemesis/index.js";

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { partOf, type System } from "../cluster/index.js";
 import { BenchCluster } from "../cluster/testing/bench-cluster.js";
 import { until } from "../cluster/testing/until.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { agreedLeader } from "../nemesis/index.js";
 import { systemNamed } from "../plan/index.js";
 import { catalogue } from "./catalogue.js";

@@ -11,7 +11,7 @@ import { Client } from "pg";
 import { expect, test } from "vitest";
 import { listPids, namesIn, readProcess, readText, textOf, type Address } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
-import { withDescendants } from "../local/index.js";
+import { withDescendants } from "../cluster/local/index.js";
 import type { RunAddresses } from "../run/index.js";
 import { patientPlan, runDirectoryOf, startMinos, temporaryFolder } from "../test/testing/minos.js";
 import { catalogue } from "./catalogue.js";

@@ -17,7 +17,7 @@ const { operations_per_node: _, ...floors } = patientFloors;
 
 function project() {
   const [cwd, data] = [temporaryFolder(), temporaryFolder()];
-  const client = `${process.execPath} ${resolve("command-client/testing/client.mjs")} ${data}`;
+  const client = `${process.execPath} ${resolve("cluster/clients/command/testing/client.mjs")} ${data}`;
   const size = ["--concurrency", "2", "--keys", "1", "--operation-timeout", "10s", "--nemesis", "none"];
   return { cwd, data, client, words: ["run", ...size, ...patientPlan({ floors })] };
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
-import { describeWithCompose } from "../compose/testing/tiny-project.js";
+import { describeWithCompose } from "../docker/compose/testing/tiny-project.js";
 import { minos, patientFloors, patientPlan } from "./testing/minos.js";
 import { usePackedProject } from "./testing/packed-project.js";
 import { runAction, type Workflow } from "./testing/run-action.js";

@@ -1,6 +1,6 @@
 // Paced strikes on real processes, from the plan to the verdict.
 import { expect, test } from "vitest";
-import { describeWithPowerCuts } from "../local/testing/require-power-cuts.js";
+import { describeWithPowerCuts } from "../cluster/local/testing/require-power-cuts.js";
 import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
 

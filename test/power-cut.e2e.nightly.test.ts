@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { loopFiles } from "../cluster/testing/power-cut-cases.js";
 import { until } from "../cluster/testing/until.js";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { describeWithPowerCuts } from "../local/testing/require-power-cuts.js";
+import { describeWithPowerCuts } from "../cluster/local/testing/require-power-cuts.js";
 import { documentOf, isolateCleaning, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const run = ["run", "--plan", "plan.yaml", "--seed", "1"];

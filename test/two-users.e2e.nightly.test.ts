@@ -4,7 +4,7 @@ import { chmodSync, chownSync, cpSync, existsSync, mkdirSync, readdirSync, readF
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startTimeOf } from "../cluster/index.js";
-import { readOwnerFile } from "../local/registry.js";
+import { readOwnerFile } from "../cluster/local/registry.js";
 import { minos, runDirectoryOf, startMinos, temporaryFolder, type StartOptions } from "./testing/minos.js";
 
 const isRoot = process.getuid?.() === 0;

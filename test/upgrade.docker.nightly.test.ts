@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
-import { describeWithCompose, nodeImage, writeProject } from "../compose/testing/tiny-project.js";
+import { describeWithCompose, nodeImage, writeProject } from "../docker/compose/testing/tiny-project.js";
 import { connectEngine } from "../docker/index.js";
 import { compose, docker, run, store, workloads, type System, type Test } from "../library/index.js";
 import { patientFloors, temporaryFolder } from "./testing/minos.js";

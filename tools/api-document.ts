@@ -133,7 +133,7 @@ ${fieldSection(checker, "CheckOptions")}
 
 An import of this entry also adds the matchers [\`toBeLinearizable\` and \`toSatisfy\`](library.md#in-vitest).
 
-${valueTable("vitest/index.ts")}
+${valueTable("library/vitest/index.ts")}
 
 This page is made from docstrings by \`tools/generated-docs.ts\`.
 `;

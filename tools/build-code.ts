@@ -33,7 +33,7 @@ const common: BuildOptions = {
 await build({
   ...common,
   entryPoints: [
-    ...[...entries, "cli/main", "toxiproxy/main"].map((entry) => ({ in: `${entry}.ts`, out: entry })),
+    ...[...entries, "cli/main", "cluster/toxiproxy/main"].map((entry) => ({ in: `${entry}.ts`, out: entry })),
     ...started.map((entry) => ({ in: `${entry}.ts`, out: join("chunks", entry.split("/").at(-1) ?? "") })),
   ],
   chunkNames: "chunks/[name]-[hash]",

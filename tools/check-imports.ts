@@ -1,4 +1,4 @@
-// Checks the import rules of ARCHITECTURE.md. A room is a top-level folder. It may import only the
+// Checks the import rules of ARCHITECTURE.md. A room is a folder with a row there. It may import only the
 // index.ts of the rooms in its row, and some only as types. A pure folder imports only itself.
 // No files import values from each other in a circle, and only some folders compare names.
 //   npx tsx tools/check-imports.ts [ROOT]
@@ -49,7 +49,8 @@ const targetOf = (path: string, { specifier }: ImportFound): string =>
 /** The viewer is a program of its own, which takes single files from other folders. */
 const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/");
 
-const roomOf = (path: string): string => path.split("/")[0] ?? "";
+const innermostFirst = Object.keys(rooms).toSorted((one, other) => other.length - one.length);
+const roomOf = (path: string): string => innermostFirst.find((room) => path.startsWith(`${room}/`)) ?? "";
 
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
 function problemWith(path: string, found: ImportFound): string | null {
@@ -131,8 +132,10 @@ interface Edge {
 function betweenFolders(edges: readonly Edge[]): readonly Edge[] {
   return edges.flatMap((edge) => {
     if (isOfViewer(edge.from)) return [];
-    const [from, to] = [edge.from, edge.to].map((path) => /^([^/]+)\/[^/]+(?=\/)/.exec(path));
-    return from && to && from[1] === to[1] && from[0] !== to[0] ? [{ ...edge, from: from[0], to: to[0] }] : [];
+    const room = roomOf(edge.from);
+    if (room !== roomOf(edge.to)) return [];
+    const [from, to] = [edge.from, edge.to].map((path) => new RegExp(`^${room}/[^/]+(?=/)`).exec(path)?.[0]);
+    return from && to && from !== to ? [{ ...edge, from, to }] : [];
   });
 }
 

@@ -2,9 +2,9 @@
 import type { Backend, Capabilities, ClusterOptions } from "../cluster/index.js";
 import { capabilitiesOf, nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
-import { createLocalCluster } from "../local/index.js";
+import { createLocalCluster } from "../cluster/local/index.js";
 import { builtInKinds } from "../nemesis/index.js";
-import { SimulatedCluster } from "../simulation/index.js";
+import { SimulatedCluster } from "../cluster/simulation/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { table } from "./table.js";
 

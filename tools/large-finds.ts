@@ -8,8 +8,8 @@
 import { parseArgs } from "node:util";
 import { huntPlan, shrink } from "../campaign/index.js";
 import { deterministicOf, simulateAndJudge, storedTest, systemNamed } from "../plan/index.js";
-import { parseDuration, simulate, type Plan } from "../run/index.js";
-import type { DeterministicSystem, System } from "../cluster/index.js";
+import { simulate, type Plan } from "../run/index.js";
+import { type DeterministicSystem, type System, parseDuration } from "../cluster/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { sizeOf, sizeText, type Size } from "./scoreboard.js";
 import { withBug } from "../system/index.js";

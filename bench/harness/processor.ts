@@ -34,7 +34,7 @@ function helperOf(pid: string, runner: number): Helper | null {
   // A node has a working directory of its own.
   if (Number(fields[1]) === runner)
     return readlinkSync(`/proc/${pid}/cwd`) === process.cwd()
-      ? { name: first.endsWith("toxiproxy/main.js") ? "proxy" : basename(program), seconds }
+      ? { name: first.endsWith("cluster/toxiproxy/main.js") ? "proxy" : basename(program), seconds }
       : null;
   if (program !== "node" || !/^NSpid:\s+\d+\s+\d/m.test(readFileSync(`/proc/${pid}/status`, "latin1"))) return null;
   if (first === "/proxy/server.mjs") return { name: "proxy", seconds };

@@ -3,7 +3,7 @@
 // newest run.
 import { basename } from "node:path";
 import type { Verdict } from "../../checker/index.js";
-import type { Shown } from "../bisect/rates.js";
+import type { Shown } from "../repro/bisect/rates.js";
 import type { Plan } from "../../run/index.js";
 import { isSimulated, subjectOf, withKnownBad } from "../../plan/index.js";
 

@@ -1,7 +1,7 @@
 // Shows that scenes are drawn from the seed alone, and how many a load has.
 import { expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
-import { isConnectivity, type Scene } from "../../simulation/index.js";
+import { isConnectivity, type Scene } from "../../cluster/simulation/index.js";
 import { drawScenes } from "./draw-scenes.js";
 
 const draw = (seed: number): readonly Scene[] =>

@@ -10,7 +10,7 @@ import {
   type HandOverScene,
   type HandOverStep,
   type Scene,
-} from "../../simulation/index.js";
+} from "../../cluster/simulation/index.js";
 
 export interface SceneInput {
   readonly groups: number;

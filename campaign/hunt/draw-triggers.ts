@@ -1,7 +1,7 @@
 // Draws the triggers of a seed: faults that wait for an event of the protocol.
 import type { Random } from "../../history/index.js";
 import { cutModes, type Trigger } from "../../nemesis/index.js";
-import { newFile } from "../../simulation/index.js";
+import { newFile } from "../../cluster/simulation/index.js";
 import { logUniform } from "./draw-swarm.js";
 
 /** Draws triggers; most seeds have none. `names`: the protocol's messages, rare ones first. */

@@ -4,7 +4,7 @@ import { createRandom } from "../../history/index.js";
 import { builtInKinds, parseFaults, swarmName } from "../../nemesis/index.js";
 import { demandFunctions, isolationOf, noFloors, UsageError, type Plan } from "../../run/index.js";
 import { workloadNamed } from "../../plan/index.js";
-import { isConnectivity, drawSettings } from "../../simulation/index.js";
+import { isConnectivity, drawSettings } from "../../cluster/simulation/index.js";
 import { drawRests, putRests, restMs } from "./calm.js";
 import { drawClocks, drawDuels } from "./draw-clocks.js";
 import { drawLateAnswers } from "./draw-late-answers.js";

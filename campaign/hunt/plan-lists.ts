@@ -3,7 +3,7 @@ import { nodeNames } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { parseTriggers, type Fault, type Trigger } from "../../nemesis/index.js";
 import { listOption, parseOperations, type ListedOperation, type Plan } from "../../run/index.js";
-import { isConnectivity, parseScenes, type HandOverStep, type Scene } from "../../simulation/index.js";
+import { isConnectivity, parseScenes, type HandOverStep, type Scene } from "../../cluster/simulation/index.js";
 
 export interface ListIn<T> {
   of(plan: Plan): readonly T[];

@@ -3,7 +3,8 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
-import { parseDuration, readText, UsageError } from "../../run/index.js";
+import { readText, UsageError } from "../../run/index.js";
+import { parseDuration } from "../../cluster/index.js";
 import {
   exportsOf,
   parseKnob,

@@ -1,7 +1,7 @@
 // Tests the plans of canary runs. An unfinished run makes the campaign unknown.
 import { expect, test } from "vitest";
-import type { CanaryOutcome } from "../../lies/canary.js";
-import { whyNotApplicable } from "../../lies/lies.js";
+import type { CanaryOutcome } from "../../run/canary/canary.js";
+import { whyNotApplicable } from "../../run/canary/lies.js";
 import { planCanary } from "./canary-campaign.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "../record/canary-summary.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";

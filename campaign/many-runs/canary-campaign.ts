@@ -1,6 +1,6 @@
 // The canary of a campaign: one run for each lie that applies.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
-import { lieNames, whyNotApplicable, type LieName } from "../../lies/index.js";
+import { lieNames, whyNotApplicable, type LieName } from "../../run/canary/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";
 import type { Cell } from "../record/header.js";
 import { formOf } from "../../workloads/index.js";

@@ -1,7 +1,7 @@
 // Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
 import { faults, presetNames } from "../../nemesis/index.js";
-import { parseDuration } from "../../run/index.js";
+import { parseDuration } from "../../cluster/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
 import { isVirtualBackend, knobByName } from "../../plan/index.js";
 import type { Campaign } from "./campaign-file.js";

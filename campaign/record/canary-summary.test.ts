@@ -1,6 +1,6 @@
 // Tests the summary of a campaign's canary.
 import { expect, test } from "vitest";
-import { lieKinds, type LieName } from "../../lies/lies.js";
+import { lieKinds, type LieName } from "../../run/canary/lies.js";
 import { canaryExitCode, canaryLines, summariseCanary } from "./canary-summary.js";
 
 test("a missed or never injected lie is reported and fails the canary", () => {

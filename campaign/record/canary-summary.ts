@@ -1,6 +1,6 @@
 // Summarises which lies a campaign caught, missed, or never injected.
 import type { CanaryRow } from "../../reports/index.js";
-import { lieKinds, type CanaryOutcome, type LieName } from "../../lies/index.js";
+import { lieKinds, type CanaryOutcome, type LieName } from "../../run/canary/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 

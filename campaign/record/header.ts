@@ -1,7 +1,7 @@
 // `batch.json`: which runs a campaign or a hunt has to make. Runs are numbered from 0.
 import { createHash } from "node:crypto";
 import * as v from "valibot";
-import { lieNames } from "../../lies/index.js";
+import { lieNames } from "../../run/canary/index.js";
 import { shardAt, shardsAtMost, type Shard } from "./shards.js";
 
 const [text, number] = [v.string(), v.number()];

@@ -1,7 +1,8 @@
 // The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { formatDuration, UsageError } from "../../run/index.js";
+import { UsageError } from "../../run/index.js";
+import { formatDuration } from "../../cluster/index.js";
 import { BatchFolder, headerFile } from "./folder.js";
 import { demandNoRefusal } from "./refusals.js";
 

@@ -1,5 +1,6 @@
 // The results of one run, and of a campaign or a hunt.
-import { exitCodes, formatDuration, type ExitCode, type Plan } from "../../run/index.js";
+import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
+import { formatDuration } from "../../cluster/index.js";
 import { isPath } from "../../plan/index.js";
 import { wordOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";

@@ -27,7 +27,8 @@ import {
   type CampaignWork,
   type Cell,
 } from "../../campaign/index.js";
-import { exitCodes, ModuleError, onModuleError, parseDuration, UsageError, type ExitCode } from "../../run/index.js";
+import { exitCodes, ModuleError, onModuleError, UsageError, type ExitCode } from "../../run/index.js";
+import { parseDuration } from "../../cluster/index.js";
 import {
   givenKnobs,
   leftoverNotes,

@@ -1,6 +1,8 @@
 // minos check-system: tests a description on the running system, and reports its flaws.
 import type { Command } from "commander";
-import { trialOf, tryDescription, type Finding } from "../../campaign/index.js";
+import { tryDescription } from "../check-system/try-description.js";
+import { trialOf } from "../check-system/trial.js";
+import type { Finding } from "../check-system/findings.js";
 import { exitCodeOf, UsageError } from "../../run/index.js";
 import { prepareRun, systemOfRequest } from "../../plan/index.js";
 import type { Session } from "../cli.js";

@@ -1,7 +1,7 @@
 // minos check: judges recorded histories of any format.
 import { setImmediate } from "node:timers/promises";
 import type { Command } from "commander";
-import { checkCommand, describeAssumed, type Asked, type JudgedDocument } from "../../campaign/index.js";
+import { checkCommand, describeAssumed, type Asked, type JudgedDocument } from "../../plan/index.js";
 import { combineExitCodes, exitCodes, type ExitCode } from "../../run/index.js";
 import { fieldOf } from "../../history/index.js";
 import { isolationOf } from "../../reports/index.js";

@@ -1,9 +1,9 @@
 // minos clean: removes what runs with dead owners left behind, or with --older, old stored runs.
 import type { Command } from "commander";
 import { oldRuns, removeDeadLinks, removeRun } from "../../campaign/index.js";
-import { exitCodes, parseDuration, UsageError, type ExitCode } from "../../run/index.js";
-import { privateFolders, type CleanReport } from "../../cluster/index.js";
-import { cleanLocal, removeDeadDrafts } from "../../local/index.js";
+import { exitCodes, UsageError, type ExitCode } from "../../run/index.js";
+import { privateFolders, type CleanReport, parseDuration } from "../../cluster/index.js";
+import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
 import type { Session } from "../cli.js";
 import { refuseFileAsStore } from "../options.js";
 import type { Terminal } from "../terminal.js";

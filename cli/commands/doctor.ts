@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { huntPlan } from "../../campaign/index.js";
 import { backendNamed, simulateAndJudge, systemNamed } from "../../plan/index.js";
-import { exitCodes, formatDuration, jsonLines } from "../../run/index.js";
+import { exitCodes, jsonLines } from "../../run/index.js";
 import { judge, linearizable } from "../../checker/index.js";
 import {
   capabilitiesOf,
@@ -13,8 +13,9 @@ import {
   nodeNames,
   within,
   type System,
+  formatDuration,
 } from "../../cluster/index.js";
-import { probeCompose } from "../../compose/index.js";
+import { probeCompose } from "../../docker/compose/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";

@@ -20,7 +20,8 @@ import {
   type TryRun,
 } from "../../campaign/index.js";
 import { givenKnobs, notSimulated, parseKnob } from "../../plan/index.js";
-import { parseDuration, quoted, UsageError, type ExitCode } from "../../run/index.js";
+import { quoted, UsageError, type ExitCode } from "../../run/index.js";
+import { parseDuration } from "../../cluster/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";

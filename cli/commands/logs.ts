@@ -5,7 +5,6 @@ import { messageOf } from "../../history/index.js";
 import {
   mergedLogs,
   operationTime,
-  parseDuration,
   readStoredPlan,
   readStoredVerdict,
   runWithHistoryAt,
@@ -15,6 +14,7 @@ import {
   type LogQuery,
   type RunDirectory,
 } from "../../run/index.js";
+import { parseDuration } from "../../cluster/index.js";
 import type { Session } from "../cli.js";
 import { logText } from "../log-text.js";
 import { durationOption } from "../options.js";

@@ -14,7 +14,8 @@ import {
   summaryOfFolders,
   waitForJob,
 } from "../../campaign/index.js";
-import { formatDuration, UsageError, type ExitCode } from "../../run/index.js";
+import { UsageError, type ExitCode } from "../../run/index.js";
+import { formatDuration } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
 import { printSummary } from "../batch-text.js";
 import type { Session } from "../cli.js";

@@ -2,7 +2,8 @@
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import type { Command } from "commander";
-import { documentReport, rebuildReport } from "../../campaign/index.js";
+import { rebuildReport } from "../../campaign/index.js";
+import { documentReport } from "../../plan/index.js";
 import {
   makeFolder,
   runDirectoryAt,

@@ -18,7 +18,7 @@ import {
   steadyUnixMs,
   type ProcessObservation,
 } from "../../cluster/index.js";
-import { markedCommand, markOf, type RunProcesses } from "../../local/index.js";
+import { markedCommand, markOf, type RunProcesses } from "../../cluster/local/index.js";
 import { isWindows, launchOf, type Command } from "./command.js";
 import { isNamedLikeLog } from "../guest/files/log-names.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "./node.js";

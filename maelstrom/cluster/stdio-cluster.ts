@@ -2,7 +2,7 @@
 import { join, resolve } from "node:path";
 import type { CapabilityName, ClusterOptions, Processes } from "../../cluster/index.js";
 import { writeWhole } from "../../history/index.js";
-import { RunProcesses } from "../../local/index.js";
+import { RunProcesses } from "../../cluster/local/index.js";
 import { RealClock } from "./clock.js";
 import { ProgramCluster, type Program } from "./cluster.js";
 import { isWindows } from "./command.js";

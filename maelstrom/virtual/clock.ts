@@ -1,6 +1,6 @@
 // Virtual time for programs. All promises continue after each event, before time moves on.
 import { splitMix, type Random } from "../../history/index.js";
-import { EventQueue } from "../../simulation/index.js";
+import { EventQueue } from "../../cluster/simulation/index.js";
 import type { Clock } from "../cluster/clock.js";
 import { drain } from "../guest/index.js";
 

@@ -15,7 +15,7 @@ import {
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { quoted } from "../../run/index.js";
-import { createSimulatedDriver, type DrivenClient } from "../../simulation/index.js";
+import { createSimulatedDriver, type DrivenClient } from "../../cluster/simulation/index.js";
 import { ProgramCluster, type Program } from "../cluster/cluster.js";
 import { commandText } from "../cluster/command.js";
 import type { NodeHooks } from "../cluster/node.js";

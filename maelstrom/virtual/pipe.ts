@@ -1,5 +1,5 @@
 // A pipe between Minos and a program. It takes a little time, or no two requests would ever overlap.
-import type { EventQueue } from "../../simulation/index.js";
+import type { EventQueue } from "../../cluster/simulation/index.js";
 
 const delayNs = { least: 50_000, spread: 200_000 };
 

@@ -1,4 +1,4 @@
-// Turns violated invariants (`simulation/invariants.ts`) into breaches, with the message or the
+// Turns violated invariants (`cluster/simulation/invariants.ts`) into breaches, with the message or the
 // election that led to each.
 import type { TraceEvent } from "../../cluster/index.js";
 import { electionStep, step, type Breach, type Of, type Step } from "./steps.js";

@@ -1,7 +1,7 @@
 // Tests client faults on real processes: crashes in mid-request, duplicate requests and retry
 // storms. A fault is confirmed only if the load's records show it.
 import { test } from "vitest";
-import { createLocalCluster } from "../../local/index.js";
+import { createLocalCluster } from "../../cluster/local/index.js";
 import { systemNamed } from "../../plan/systems.js";
 import { showClientFaults, showUnfaithfulClients } from "./testing/client-cases.js";
 

@@ -1,6 +1,6 @@
 // Tests disk damage on real processes. A damaged or wiped node stays out, and the others serve.
 import { test } from "vitest";
-import { createLocalCluster } from "../../local/index.js";
+import { createLocalCluster } from "../../cluster/local/index.js";
 import { systemNamed } from "../../plan/systems.js";
 import { showDiskDamage, showTruncation } from "./testing/disk-cases.js";
 

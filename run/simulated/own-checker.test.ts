@@ -5,11 +5,11 @@ import { all, defineModel, linearizable, type Checker, type Result } from "../..
 import type { DeterministicClient, System } from "../../cluster/index.js";
 import { formatEdn, readHistory, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faults } from "../../nemesis/index.js";
-import { simulation } from "../../simulation/index.js";
+import { simulation } from "../../cluster/simulation/index.js";
 import { store } from "../../system/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { defineWorkload, type WorkloadDefinition } from "../../workloads/index.js";
-import { judgeDocument } from "../../campaign/recorded/judge-document.js";
+import { judgeDocument } from "../../plan/recorded/judge-document.js";
 import { prepare } from "../prepare.js";
 import type { Test } from "../test.js";
 import { jsonLines } from "../stored-runs/store.js";

@@ -4,7 +4,7 @@ import { nodeName, type Driver, type System } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { faults, schedule } from "../../nemesis/index.js";
 import { deterministicOf } from "../../plan/systems.js";
-import { simulation } from "../../simulation/index.js";
+import { simulation } from "../../cluster/simulation/index.js";
 import { store } from "../../system/index.js";
 import { workloads } from "../../workloads/index.js";
 import { prepare } from "../prepare.js";

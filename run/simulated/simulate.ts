@@ -1,6 +1,6 @@
 // A run in virtual time that keeps nothing on disk, as a hunt needs thousands of them.
 import { nodesOn, type DeterministicSystem } from "../../cluster/index.js";
-import { WorldCluster, type WorldClusterOptions } from "../../simulation/index.js";
+import { WorldCluster, type WorldClusterOptions } from "../../cluster/simulation/index.js";
 import { Execution, type ExecutionInput } from "../execution.js";
 import type { PreparedTest } from "../test.js";
 

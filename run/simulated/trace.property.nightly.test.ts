@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
 import { drawTrace, findBreaches } from "../../reports/index.js";
-import { Trace } from "../../simulation/index.js";
+import { Trace } from "../../cluster/simulation/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";

@@ -5,7 +5,7 @@ import { systemNamed } from "../../plan/index.js";
 import { invokeClient, type Client, type ClientReply, type ClientRequest, type NodeName } from "../../cluster/index.js";
 import { BenchCluster } from "../../cluster/testing/bench-cluster.js";
 import { until } from "../../cluster/testing/until.js";
-import { createLocalCluster } from "../../local/index.js";
+import { createLocalCluster } from "../../cluster/local/index.js";
 import { asRegisters } from "../common/as-registers.js";
 import type { CatalogueEntry } from "../common/entry.js";
 import { describeInstalled } from "./installed.js";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { systemNamed } from "../../plan/index.js";
 import { allTcpSockets, nodeName, socketInodes } from "../../cluster/index.js";
 import { BenchCluster } from "../../cluster/testing/bench-cluster.js";
-import { createLocalCluster } from "../../local/index.js";
+import { createLocalCluster } from "../../cluster/local/index.js";
 import { installedReleases } from "../common/releases.js";
 import { describeInstalled } from "../testing/installed.js";
 import { entry } from "./index.js";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { UsageError } from "../../cluster/index.js";
 import { docker } from "../../docker/backend.js";
 import { describeWithDocker } from "../../docker/testing/require-docker.js";
-import { local } from "../../local/backend.js";
+import { local } from "../../cluster/local/backend.js";
 import { go, java, jumpClock, python, validAndConfirmed, wrapped } from "./clock-jump.js";
 
 async function expectRefusal(running: Promise<unknown>, reason: RegExp): Promise<void> {

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { onTestFinished, vi } from "vitest";
-import { useOwnRegistry } from "../../local/testing/own-registry.js";
+import { useOwnRegistry } from "../../cluster/local/testing/own-registry.js";
 
 const program = resolve("dist/cli/main.js");
 

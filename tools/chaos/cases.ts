@@ -80,7 +80,7 @@ export const composeWords = [
   "--compose",
   `../${composeFolder}/compose.json`,
   "--client",
-  `node ${inRepository("compose/testing/client.mjs")}`,
+  `node ${inRepository("docker/compose/testing/client.mjs")}`,
 ];
 
 /** Consecutive seeds go through all pairs of subject and interruption. */

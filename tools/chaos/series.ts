@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram, messageOf, nodeNames } from "../../cluster/index.js";
-import { writeProject } from "../../compose/testing/tiny-project.js";
+import { writeProject } from "../../docker/compose/testing/tiny-project.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { table } from "../table.js";
 import { composeFolder, composeWords, interruptions, subjects, type Case, type Subject } from "./cases.js";

@@ -8,7 +8,7 @@ import { systemNamed } from "../../plan/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { messageOf } from "../../history/index.js";
-import type { SyncedCopies } from "../../synced-copies/index.js";
+import type { SyncedCopies } from "../../run/synced-copies/index.js";
 import { catalogue, installedReleases, type CatalogueEntry, type Experiment } from "../../system/index.js";
 import { machineName } from "../real-rates.js";
 import { describedUsually } from "./faults.js";

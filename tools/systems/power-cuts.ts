@@ -20,7 +20,7 @@ import {
   type Capabilities,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { createLocalCluster } from "../../local/index.js";
+import { createLocalCluster } from "../../cluster/local/index.js";
 import {
   agreedLeader,
   builtInKinds,

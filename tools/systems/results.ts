@@ -1,7 +1,7 @@
 // The measurements behind docs/systems.md. `npm run systems` adds to them, one run at a time.
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Validity } from "../../checker/index.js";
-import type { SyncedCopies } from "../../synced-copies/index.js";
+import type { SyncedCopies } from "../../run/synced-copies/index.js";
 import type { PowerCutRow } from "./power-cuts.js";
 
 const file = "tools/systems/results.jsonl";

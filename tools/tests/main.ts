@@ -27,7 +27,7 @@ const command = new Command(`${suite.called} --`)
   .argument("[part...|path...]", `only these parts (${known.join(", ")}), or the tests in these files and folders`)
   .parse(words, { from: "user" });
 const named = known.filter((part) => command.args.includes(part));
-// `local` and `docker` are parts; `local/` and `docker/` are folders.
+// `local` and `docker` are parts; `cluster/local/` and `docker/` are folders.
 const paths = command.args.filter((word) => !known.some((part) => part === word));
 for (const path of paths)
   if (!existsSync(path))

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judgeDocument } from "../../campaign/index.js";
+import { judgeDocument } from "../../plan/index.js";
 import { growingRun, grouped } from "../../checker/index.js";
 import { fieldOf, formatEdn, History, readHistory } from "../../history/index.js";
 import { testOptions } from "../testing/options.js";

@@ -1,6 +1,6 @@
 // What a seed of a hunt leaves behind, as one hash: history, trace, decided logs and statuses.
 import { createHash } from "node:crypto";
-import { Trace } from "../../../simulation/index.js";
+import { Trace } from "../../../cluster/simulation/index.js";
 import { simulateAndJudge } from "../../../plan/simulate-and-judge.js";
 import { huntPlan } from "../../../campaign/hunt/hunt-plan.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";

@@ -1,0 +1,36 @@
+// Another seed keeps what the user specified, and redraws the rest.
+import { expect, test } from "vitest";
+import type { Plan } from "../../../run/plan.js";
+import { knownBadOf } from "../../../plan/planted-bugs.js";
+import { prepareRun } from "../../../plan/prepare.js";
+import { systemNamed } from "../../../plan/systems.js";
+import { readFailure } from "./failure.js";
+import { plansLike } from "./other-seeds.js";
+
+const around = () => systemNamed("store");
+
+test("a drawn schedule is redrawn, and the user's schedule stays", async () => {
+  const flags = { on: "simulation", seed: 5, nodes: 3, replication: 3 } as const;
+  const { plan } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
+  const here = await around();
+  expect(plan.nemesis.faults.length).toBeGreaterThan(0);
+  const drawn = (await plansLike(plan, here))(6);
+  const { plan: six } = await prepareRun(
+    { flags: { ...flags, seed: 6 }, file: null },
+    { toxiproxy: null, baseImage: null },
+  );
+  expect([drawn.seed, drawn.nemesis.faults]).toEqual([6, six.nemesis.faults]);
+  const own: Plan = { ...plan, nemesis: { ...plan.nemesis, faults: plan.nemesis.faults.slice(1) } };
+  expect((await plansLike(own, here))(6).nemesis.faults).toEqual(own.nemesis.faults);
+});
+
+test("the neighbours of a replay file are whole runs of a hunt, without the planted bug", async () => {
+  const { plan, failure } = readFailure("system/store/regressions/m15");
+  expect(failure).toEqual({ classes: ["stale read"], fingerprints: null });
+  const here = await around();
+  const planOf = await plansLike(plan, here);
+  const next = planOf(77);
+  expect(next).toMatchObject({ seed: 77, time_limit_ms: 10_000, build: here.buildHash });
+  expect(planOf(null)).toMatchObject({ seed: plan.seed, nemesis: plan.nemesis });
+  expect([plan, planOf(null), next].map(knownBadOf)).toEqual(["M15", null, null]);
+});

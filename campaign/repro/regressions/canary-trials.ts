@@ -1,0 +1,50 @@
+// The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
+import { simulateAndJudge, workloadNamed } from "../../../plan/index.js";
+import { canaryOf, lieKinds, lieNames, lying, whyNotApplicable, type LieName } from "../../../run/canary/index.js";
+import { swarmName } from "../../../nemesis/index.js";
+import type { Plan } from "../../../run/index.js";
+import { huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
+import type { Outcome, Trial } from "./trial.js";
+import { formOf } from "../../../workloads/index.js";
+
+/** Duration of one run, measured with the store. */
+const needMs = 400;
+const loadMs = 5_000;
+const ratePerS = 100;
+/** Several seeds, because a lie may be a legal answer by chance. */
+const seeds = [1, 2, 3] as const;
+
+/** One trial for each lie that the system's functions allow. */
+export function canaryTrials(base: HuntBase): readonly Trial[] {
+  const plan = planOf(base, 1);
+  const { functions } = formOf(workloadNamed(plan.workload.name, base.system), base.system, plan.workload.options);
+  return lieNames
+    .filter((lie) => whyNotApplicable(lie, functions) === null)
+    .map((lie) => ({
+      part: "canary",
+      name: `canary ${lie}`,
+      title: `a client lies: ${lieKinds[lie].meaning}`,
+      file: null,
+      needMs,
+      perform: () => injectLie(base, lie),
+    }));
+}
+
+/** A plan without faults, so that only the lie can cause a violation. */
+function planOf(base: HuntBase, seed: number): Plan {
+  const drawn = huntPlan(seed, { ...base, timeLimitMs: loadMs, ratePerS });
+  return { ...drawn, nemesis: { name: swarmName, options: {}, faults: [] } };
+}
+
+async function injectLie(base: HuntBase, lie: LieName): Promise<Outcome> {
+  let told = 0;
+  for (const seed of seeds) {
+    const system = lying(base.system, lie);
+    const { verdict } = await simulateAndJudge(planOf(base, seed), system, base.deterministic);
+    const outcome = canaryOf(verdict);
+    if (outcome?.caught === true) return { kind: "held", why: `found by ${outcome.caught_by}` };
+    told += outcome?.told ?? 0;
+  }
+  const why = told === 0 ? "there was no opportunity to tell it" : `it was told ${told} times and never found`;
+  return { kind: "ineffective", why: `${why}, in ${seeds.length} runs` };
+}

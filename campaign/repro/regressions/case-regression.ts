@@ -1,0 +1,40 @@
+// A regression that is a case of a program's hunt. It needs no known-bad build, so a user can add it
+// before or after the fix.
+import { sep } from "node:path";
+import { simulateAndJudge } from "../../../plan/index.js";
+import { UsageError } from "../../../run/index.js";
+import { buildOf, loadBuild } from "../../batch/build.js";
+import { withGuard } from "../../batch/guard.js";
+import { notRepeatable } from "../../hunt/hunt.js";
+import { withProgram, type ReplayFile } from "../../hunt/replay-file.js";
+import { retryCase } from "../../hunt/variations.js";
+import { processorMsSince, type MadeRegression } from "./regressions.js";
+import { reasonOf, type Outcome } from "./trial.js";
+
+export async function performCase(replay: ReplayFile): Promise<Outcome> {
+  const system = await loadBuild(buildOf(replay.plan), replay.plan.on);
+  const plan = { ...replay.plan, build: system.buildHash };
+  const retried = await withGuard((tryRun) => retryCase({ ...replay, plan }, tryRun));
+  if (retried.kind !== "violated") return retried;
+  const good = await simulateAndJudge(retried.plan, system);
+  const [violation] = good.verdict.violations;
+  if (violation === undefined) throw notRepeatable(retried.plan);
+  return { kind: "violated", violation, good };
+}
+
+/** Throws UsageError, or SystemFailed if the program cannot run. `notes` say what it does with the case now. */
+export async function makeCase(from: string, given: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
+  if (given.valid !== false) throw new UsageError(`${from} holds no violation`);
+  // An absolute path would work on one machine only.
+  const program = (given.plan.program ?? "").replaceAll(`${process.cwd()}${sep}`, "./");
+  const replay = withProgram(given, program);
+  const cpu = process.cpuUsage();
+  const outcome = await performCase(replay);
+  const about = { title: replay.summary, classes: [...replay.classes], took_ms: processorMsSince(cpu) };
+  const now = outcome.kind === "violated" ? "it still fails, so minos ci is red until you fix it" : reasonOf(outcome);
+  return {
+    file: { format: "minos-regression", version: 1, kind: "case", ...about },
+    run: replay,
+    notes: [`it runs ${program}`, now],
+  };
+}

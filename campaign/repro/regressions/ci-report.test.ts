@@ -1,0 +1,110 @@
+// Hostile text cannot escape any output format of `minos ci`. Also tests which fault is reported.
+import { expect, test } from "vitest";
+import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
+import { junitOf, sarifOf } from "../../results/files.js";
+import { annotationsOf, jobSummaryOf } from "../../results/github.js";
+import { ciLines, exitCodeOfCi, faultInForce, type CiResult } from "./ci-report.js";
+import { resultsOfCi } from "./ci-results.js";
+import type { Outcome, Trial } from "./trial.js";
+
+const hostile = 'a]]>\n::error::<b>"&\u0000\u001b[31m\ufffe\ud800`````\n## x %0A';
+
+function result(why: string, outcome: Outcome = { kind: "ineffective", why }, spare = false): CiResult {
+  const trial: Trial = {
+    part: "regressions",
+    name: "one",
+    title: why,
+    file: "regressions/one/regression.json",
+    needMs: 1,
+    spare,
+    perform: () => Promise.resolve(outcome),
+  };
+  return { trial, outcome, tookMs: 1, replayFile: null, reportFile: null };
+}
+
+test("hostile text stays on its line: it begins no command, no heading, no escape", () => {
+  const lines = ciLines([result(hostile)]);
+  expect(lines).toHaveLength(6);
+  for (const line of lines) expect(line).not.toMatch(/\p{Cc}|^::/u);
+  const summary = jobSummaryOf("ci", resultsOfCi([result(hostile)])).split("\n");
+  const fences = summary.flatMap((line, at) => (/^`{6,}(?:text)?$/.test(line) ? [at] : []));
+  expect(fences).toHaveLength(2);
+  expect(summary.slice((fences[1] ?? 0) + 1).filter((line) => line.startsWith("#"))).toEqual([]);
+});
+
+test("hostile text is one annotation on one line", () => {
+  const annotations = annotationsOf(resultsOfCi([result(hostile)]), (path) => path);
+  expect(annotations).toHaveLength(1);
+  expect(annotations[0]).not.toMatch(/[\n\r]/);
+  expect(annotations[0]).toContain("%0A::error::");
+  expect(annotations[0]).toContain("%250A");
+});
+
+test("hostile text is text in XML, without characters that XML has no place for", () => {
+  const xml = junitOf("ci", resultsOfCi([result(hostile)]));
+  expect(xml).not.toMatch(/[^\n\u0020-\u007e\u00a0-\ud7ff\ue000-\ufffd]/);
+  expect(xml).not.toContain("<b>");
+  expect(xml).toContain("a]]&gt;&#10;::error::&lt;b&gt;&quot;&amp;");
+  expect(xml.match(/<error /g)).toHaveLength(1);
+});
+
+test("SARIF names files as URIs", () => {
+  const sarif = JSON.stringify(sarifOf("ci", resultsOfCi([result(hostile)]), "0", () => "a b/ü.json"));
+  expect(sarif).toContain('"uri":"a%20b/%C3%BC.json"');
+});
+
+test("reports the active fault, or else the last one before the violation", () => {
+  const fault = (time: number, index: number, stage: FaultEvent["stage"], kind: string): HistoryEvent => ({
+    type: "fault",
+    time,
+    fault: index,
+    stage,
+    kind,
+    spec: null,
+    targets: ["n1"],
+    evidence: null,
+  });
+  const events = [
+    fault(1, 0, "confirmed-on", "kill"),
+    fault(3, 1, "confirmed-on", "cut"),
+    fault(5, 0, "confirmed-off", "kill"),
+    fault(9, 1, "confirmed-off", "cut"),
+  ];
+  expect(faultInForce(4, events)).toBe("in force kill of n1; cut of n1");
+  expect(faultInForce(6, events)).toBe("in force cut of n1");
+  expect(faultInForce(20, events)).toBe("none in force any more, last cut of n1");
+  expect(faultInForce(0, events)).toBeNull();
+});
+
+const held: Outcome = { kind: "held", why: "" };
+const some = (outcome: Outcome, count: number, spare = false): readonly CiResult[] =>
+  Array.from({ length: count }, () => result("", outcome, spare));
+
+test.each([
+  ["nothing may be unknown unless it is allowed", { kind: "undecided", why: "" }, 0, 2],
+  ["a share below what is allowed passes", { kind: "undecided", why: "" }, 0.1, 0],
+  ["a share above it does not", { kind: "starved", why: "" }, 0.09, 2],
+  ["some runs of many count as their share", { kind: "undecided", why: "", share: 0.5 }, 0.05, 0],
+  ["an ineffective regression is never let pass", { kind: "ineffective", why: "" }, 1, 2],
+  ["nor is a crash", { kind: "crashed", why: "" }, 1, 255],
+] as const)("of ten results one is bad: %s", (_, outcome, allowed, code) => {
+  const results = [...some(held, 9), ...some(outcome, 1)];
+  expect(exitCodeOfCi(results, allowed)).toBe(code);
+  const lines = ciLines(results, allowed);
+  expect(lines[0]).toMatch(code === 0 ? /^HELD/ : /^(?:UNKNOWN|CRASH)/);
+  expect(lines.join("\n")).toMatch(/^unknown {2}\d.* % of it without a verdict; .*--allow-unknown/m);
+});
+
+test("a skipped optional trial is reported and does not count as unknown", () => {
+  const results = [...some(held, 1), ...some({ kind: "skipped", why: "1.0 s of the budget are left" }, 1, true)];
+  expect(exitCodeOfCi(results)).toBe(0);
+  expect(ciLines(results).at(-1)).toBe("  one: skipped: 1.0 s of the budget are left");
+  expect(exitCodeOfCi(some({ kind: "skipped", why: "" }, 1))).toBe(2);
+  expect(exitCodeOfCi([])).toBe(2);
+});
+
+test("a skipped regression that makes the result unknown is an error in JUnit and SARIF", () => {
+  const results = resultsOfCi([...some(held, 1), ...some({ kind: "skipped", why: "no time" }, 1)]);
+  expect(junitOf("ci", results)).toContain('failures="0" errors="1" skipped="1"');
+  expect(JSON.stringify(sarifOf("ci", results, "0", String))).toMatch(/"executionSuccessful":false.*"level":"error"/);
+});

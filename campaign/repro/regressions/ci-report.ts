@@ -1,0 +1,206 @@
+// The terminal output and exit code of `minos ci`.
+import { dirname } from "node:path";
+import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
+import { allowingCode, type JudgedSimulation } from "../../../plan/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
+import { scenesIn, triggersIn } from "../../hunt/plan-lists.js";
+import { oneLine } from "../../results/results.js";
+import { commandOfRegression } from "./regressions.js";
+import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
+
+/** A trial's result, with the files that the caller wrote for a violation. */
+export interface CiResult extends TrialResult {
+  /** Null unless a simulated run had a violation. */
+  readonly replayFile: string | null;
+  /** The report of the violating run, if any. */
+  readonly reportFile: string | null;
+}
+
+/** The actual and the allowed share without a verdict. All trials have equal weight. */
+interface Doubt {
+  readonly share: number;
+  readonly allowed: number;
+}
+
+export function doubtOfCi(results: readonly TrialResult[], allowed: number): Doubt {
+  const asked = results.filter(({ trial, outcome }) => trial.spare !== true || outcome.kind !== "skipped");
+  const sum = asked.reduce((total, result) => total + doubtOf(result), 0);
+  return { share: asked.length === 0 ? 1 : sum / asked.length, allowed };
+}
+
+/** The exit code of other outcomes depends on all results together. */
+const codes: Partial<Record<Outcome["kind"], ExitCode>> = {
+  violated: exitCodes.violation,
+  crashed: exitCodes.crash,
+  ineffective: exitCodes.unknown,
+};
+
+const codeOf = (outcome: Outcome): ExitCode | undefined =>
+  (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? codes[outcome.kind];
+
+/** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */
+export function exitCodeOfCi(results: readonly TrialResult[], allowed = 0): ExitCode {
+  const isDoubtful = doubtOfCi(results, allowed).share > allowed;
+  const own = results.flatMap(({ outcome }) => codeOf(outcome) ?? []);
+  return combineExitCodes([...own, isDoubtful ? exitCodes.unknown : exitCodes.valid]);
+}
+
+export function whyOf(outcome: Outcome): string {
+  const reason = reasonOf(outcome);
+  if (outcome.kind === "violated") return reason;
+  if (outcome.kind === "held") return `held; ${reason}`;
+  const isOpen = outcome.kind !== "skipped" && outcome.kind !== "crashed";
+  return `${isOpen ? "unknown: " : ""}${outcome.kind}: ${reason}`;
+}
+
+/** The command that shows a violation again; null: there is none. */
+export function againOf({ trial, outcome, replayFile }: CiResult): string | null {
+  if (outcome.kind !== "violated") return null;
+  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.good?.plan ?? {});
+  return outcome.again ?? (trial.file === null ? null : commandOfRegression(dirname(trial.file)));
+}
+
+/** The command that finds the commit behind a violation; null: no run was kept, or it is that of a program. */
+export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string | null {
+  const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
+  if (outcome.kind !== "violated" || run === null || outcome.good?.plan.program !== undefined) return null;
+  return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? outcome.plan ?? {});
+}
+
+const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "held"] as const;
+
+/** Sorts the worst outcome first, and then the smallest run, which is easiest to understand. */
+export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
+  results.toSorted(
+    ({ outcome: one }, { outcome: other }) =>
+      worstFirst.indexOf(one.kind) - worstFirst.indexOf(other.kind) || operationsOf(one) - operationsOf(other),
+  );
+
+const operationsOf = (outcome: Outcome): number =>
+  outcome.kind === "violated" ? (outcome.good?.verdict.counts.operations ?? 0) : 0;
+
+/** A short summary, followed by each trial that did not hold. */
+export function ciLines(results: readonly CiResult[], allowed = 0): readonly string[] {
+  return linesOf(results, allowed).map(oneLineKeepingIndent);
+}
+
+const oneLineKeepingIndent = (line: string): string => (line.startsWith("  ") ? `  ${oneLine(line)}` : oneLine(line));
+
+function linesOf(results: readonly CiResult[], allowed: number): readonly string[] {
+  const [worst] = inOrder(results);
+  const count = `ran      ${countsOf(results)}`;
+  const doubt = doubtLine(doubtOfCi(results, allowed));
+  const more = inOrder(results).flatMap((result) => notHeld(result));
+  if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid)
+    return [...greenLines(results, count), doubt, ...more];
+  const { name, title, file } = worst.trial;
+  if (worst.outcome.kind !== "violated")
+    return [
+      `${codeOf(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN"}  ${name}: ${title}`,
+      whyOf(worst.outcome),
+      count,
+      "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
+      ...(file === null ? [] : [`again    ${commandOfRegression(dirname(file))}`]),
+      doubt,
+      ...more.slice(1),
+    ];
+  return [...redLines(worst, worst.outcome), count, doubt, ...more.slice(1)];
+}
+
+/** The detail line of a trial, unless it held completely. */
+function notHeld({ trial, outcome }: CiResult): readonly string[] {
+  if (outcome.kind !== "held") return [`  ${trial.name}: ${whyOf(outcome)}`];
+  return outcome.leftOut === undefined ? [] : [`  ${trial.name}: left out: ${outcome.leftOut}`];
+}
+
+/** `25 regressions: 24 held, 1 skipped; 7 lies of clients: 7 held; 50 fixed seeds`. */
+function countsOf(results: readonly CiResult[]): string {
+  return parts
+    .flatMap((part) => {
+      const own = results.filter(({ trial }) => trial.part === part);
+      if (own.length === 0) return [];
+      if (part !== "regressions" && part !== "canary")
+        return [`${own.reduce((sum, { outcome }) => sum + ("runs" in outcome ? (outcome.runs ?? 0) : 0), 0)} ${part}`];
+      const kinds = worstFirst.flatMap((kind) => {
+        const some = own.filter(({ outcome }) => outcome.kind === kind).length;
+        return some === 0 ? [] : [`${some} ${kind}`];
+      });
+      return [`${own.length} ${part === "canary" ? "lies of clients" : part}: ${kinds.join(", ")}`];
+    })
+    .join("; ");
+}
+
+const percent = (share: number): string => `${(share * 100).toFixed(share > 0 && share < 0.1 ? 1 : 0)} %`;
+
+function doubtLine({ share, allowed }: Doubt): string {
+  const rule = allowed === 0 ? "none may be (--allow-unknown)" : `up to ${percent(allowed)} may be (--allow-unknown)`;
+  return `unknown  ${percent(share)} of it without a verdict; ${rule}`;
+}
+
+function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
+  const { trial, reportFile } = result;
+  const { violation, good, remarks = [] } = outcome;
+  const bisect = bisectOf(result);
+  return [
+    `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${trial.name}: ${trial.title}`,
+    violation.sentence,
+    ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs ?? null, good)}`]),
+    `${result.replayFile === null ? "again   " : "replay  "} ${againOf(result) ?? ""}`,
+    ...(reportFile === null && good === null
+      ? []
+      : [`report   ${reportFile ?? "none could be written; the line above gives one"}`]),
+    ...(bisect === null ? [] : [`bisect   ${bisect}`]),
+    ...remarks.map((remark) => `seen     ${remark}`),
+  ];
+}
+
+function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulation): string {
+  const size = `${verdict.counts.operations} operations on ${plan.nodes} nodes, ${run.faults} faults`;
+  return `${faultInForce(timeNs, run.events) ?? directedFaults(plan)}; the schedule: ${size}`;
+}
+
+/** Describes the faults active at `timeNs`, else the last one before; null if there was none. */
+export function faultInForce(timeNs: number | null, events: readonly HistoryEvent[]): string | null {
+  const on = new Map<number, string>();
+  let last: string | null = null;
+  for (const event of events) {
+    if (event.type !== "fault" || (timeNs !== null && event.time > timeNs)) continue;
+    const words = `${event.kind} of ${event.targets.join(", ")}`;
+    if (event.stage === "confirmed-on") on.set(event.fault, (last = words));
+    else if (event.stage === "confirmed-off") on.delete(event.fault);
+  }
+  if (on.size > 0) return `in force ${[...on.values()].join("; ")}`;
+  return last === null ? null : `none in force any more, last ${last}`;
+}
+
+/** Describes triggers and scenes, which are not part of the schedule. */
+function directedFaults(plan: Plan): string {
+  const phrases = [
+    ...triggersIn
+      .of(plan)
+      .map(({ do: act, on, what }) => `${act} when ${typeof on === "string" ? on : "a rare message"} is ${what}`),
+    ...scenesIn.of(plan).map(({ scene }) => `the scene ${scene}`),
+  ];
+  return phrases.length === 0 ? "none is needed" : phrases.join("; ");
+}
+
+function greenLines(results: readonly CiResult[], count: string): readonly string[] {
+  const held = (part: Part): number =>
+    results.filter(({ trial, outcome }) => trial.part === part && outcome.kind === "held").length;
+  const seconds = (results.reduce((sum, { tookMs }) => sum + tookMs, 0) / 1000).toFixed(1);
+  const lies = held("canary") === 0 ? "" : `, and ${held("canary")} lies of clients were found`;
+  const repeated = results.filter(({ trial, outcome }) => trial.lacksKnownBad === true && outcome.kind === "held");
+  const convicting = held("regressions") - repeated.length;
+  const which =
+    repeated.length === 0
+      ? "each of these regressions still convicts its"
+      : `${convicting} regressions still convict their`;
+  return [
+    // We reserve "valid" for runs that meet all requirements of a verdict.
+    `HELD     ${held("regressions")} regressions in ${seconds} s, no violation`,
+    count,
+    ...(repeated.length > 0 && convicting === 0 ? [] : [`checked  ${which} known-bad build${lies}`]),
+    ...repeated.map(({ trial, outcome }) => `repeated ${trial.name}: ${reasonOf(outcome)}`),
+    `bound    these schedules and seeds only: ${convicting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look"} for what is not yet known`,
+  ];
+}

@@ -1,0 +1,125 @@
+// Tests the outcomes and refusals of campaign and performance regressions.
+// A fake `minos run` replaces the real cluster.
+import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { isNightly } from "../../../test/testing/cases.js";
+import { addRegression, type AddInput } from "./add-regression.js";
+import { changeOf, performPerformance } from "./performance-regression.js";
+import { performRegression } from "./regression-run.js";
+import { readRegressions, type Regression } from "./regressions.js";
+import { readReplayFile } from "../../hunt/replay-file.js";
+
+const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
+
+function adding(from: string, more: Partial<AddInput> = {}): AddInput {
+  const root = join(folder(), "regressions");
+  const common = { ...surroundings, root, from, name: "one" };
+  return { ...common, ...more };
+}
+
+function folder(): string {
+  const path = mkdtempSync(join(tmpdir(), "minos-kinds-"));
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+function only(root: string): Regression {
+  const [regression] = readRegressions(root);
+  if (regression === undefined) throw new Error("nothing was written");
+  return regression;
+}
+
+/** A run's folder, and a program that ends as `ends` says for a seed and a build. */
+function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | "starved"): {
+  readonly from: string;
+  readonly program: string;
+} {
+  const root = folder();
+  const from = join(root, "run");
+  mkdirSync(from);
+  const { plan } = readReplayFile("system/store/regressions/m14/replay.json");
+  writeFileSync(join(from, "plan.json"), JSON.stringify({ ...plan, on: "local", seed: 5, settings: "bug=M14" }));
+  const answers = Object.fromEntries(
+    [5, 6, 7].flatMap((seed) => [false, true].map((isBad) => [`${seed} ${isBad}`, ends(seed, isBad)])),
+  );
+  const program = join(root, "program.mjs");
+  writeFileSync(
+    program,
+    `const word = (flag) => process.argv[process.argv.indexOf(flag) + 1];
+    const end = ${JSON.stringify(answers)}[word("--seed") + " " + process.argv.includes("--mutant")];
+    const violation = { class: "stale read", fingerprint: "f", sentence: "It was stale.", timeNs: null };
+    console.log(JSON.stringify({
+      valid: end === "valid" ? true : end === "violated" ? false : "unknown",
+      violations: end === "violated" ? [violation] : [],
+      unknown: end === "starved" ? [{ code: "starved", sentence: "no time" }] : [],
+      report: "report.html",
+    }));
+    process.exitCode = { valid: 0, violated: 1, starved: 2 }[end];`,
+  );
+  return { from, program };
+}
+
+test("runs on a cluster hold while all of them are valid and one of the known-bad build's is convicted", async () => {
+  const { from, program } = cluster((seed, isBad) => (isBad && seed !== 5 ? "violated" : "valid"));
+  const add = adding(from, { program });
+  expect((await addRegression(add)).regression).toMatchObject({
+    kind: "campaign",
+    classes: ["stale read"],
+    seeds: [5, 6, 7],
+  });
+  const outcome = await performRegression(only(add.root), { ...surroundings, program });
+  expect(outcome).toEqual({ kind: "held", why: "M14 is still convicted, in run 2", runs: 3 });
+});
+
+test("one violating run on a cluster fails the regression; the others give its rate", async () => {
+  const good = cluster((_, isBad) => (isBad ? "violated" : "valid"));
+  const add = adding(good.from, { program: good.program });
+  await addRegression(add);
+  const perform = (program: string) => performRegression(only(add.root), { ...surroundings, program });
+  const once = await perform(cluster((seed) => (seed === 6 ? "violated" : "valid")).program);
+  expect(once).toMatchObject({
+    kind: "violated",
+    remarks: ["in 1 of 3 runs on a real cluster"],
+    report: "report.html",
+  });
+  expect(once).toMatchObject({ again: expect.stringMatching(/^minos run --plan .* --seed 6$/) as unknown });
+  expect(await perform(cluster(() => "valid").program)).toMatchObject({ kind: "ineffective" });
+  const starved = cluster((seed) => (seed === 7 ? "starved" : "valid"));
+  expect(await perform(starved.program)).toMatchObject({ kind: "starved", share: 1 / 3 });
+});
+
+test("refuses a cluster run if the system has the bug, or the known-bad build rarely shows it", async () => {
+  const refused = async (ends: Parameters<typeof cluster>[0]): Promise<void> => {
+    const { from, program } = cluster(ends);
+    await addRegression(adding(from, { program }));
+  };
+  await expect(refused(() => "violated")).rejects.toThrow(/the system does not pass .*: It was stale/);
+  await expect(refused((seed, isBad) => (isBad && seed === 5 ? "violated" : "valid"))).rejects.toThrow(
+    /in 1 of 3 runs .* too rarely/,
+  );
+});
+
+test.each([
+  [10.4, "inside"],
+  [5, "inside"],
+  [10.7, "between"],
+  [11, "slower"],
+] as const)("with a band of a twentieth a cost of %s that was 10 is %s", (figure, change) => {
+  expect(changeOf(figure, 10, 0.05)).toBe(change);
+});
+
+if (isNightly)
+  test("the baseline decides whether a cost holds, is slower, or is undecided", async () => {
+    const found = readRegressions("system/store/regressions").find(({ name }) => name === "accept-after-own-fsync");
+    if (found?.kind !== "performance") throw new Error("the regression is gone");
+    const regression = { ...found, seeds: found.seeds.slice(-1) };
+    const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);
+    const slower = await kindAt(0.1);
+    expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });
+    const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.sentence : "") ?? [];
+    expect(await kindAt(Number(now))).toMatchObject({ kind: "held" });
+    expect(await kindAt(Number(now) / 1.07)).toMatchObject({ kind: "undecided" });
+    expect(await kindAt(Number(now) * 3)).toMatchObject({ kind: "ineffective" });
+  });

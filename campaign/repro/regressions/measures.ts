@@ -1,0 +1,56 @@
+// The cost of operations. In simulation, a build gives the same figures on every machine.
+import type { Operation } from "../../../history/index.js";
+
+export interface MeasuredRun {
+  readonly operations: readonly Operation[];
+  /** Peer messages and disk writes; null on real clusters, which do not count them. */
+  readonly counts: { readonly messages: number; readonly writes: number } | null;
+}
+
+export const measureNames = ["messages", "disk-writes", "latency", "slow-latency"] as const;
+export type MeasureName = (typeof measureNames)[number];
+
+export interface Measure {
+  readonly unit: string;
+  /** The figure of one run; null without answers or counts. */
+  readonly of: (run: MeasuredRun) => number | null;
+}
+
+const answered = ({ operations }: MeasuredRun): readonly Operation[] =>
+  operations.filter(({ outcome }) => outcome === "ok");
+
+function perOperation(name: "messages" | "writes"): Measure["of"] {
+  return (run) => {
+    const done = answered(run).length;
+    return done === 0 || run.counts === null ? null : run.counts[name] / done;
+  };
+}
+
+/** By nearest rank, in milliseconds. */
+function latencyAt(share: number): Measure["of"] {
+  return (run) => {
+    const sorted = answered(run)
+      .map(({ callNs, returnNs }) => ((returnNs ?? callNs) - callNs) / 1e6)
+      .toSorted((one, other) => one - other);
+    return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? null;
+  };
+}
+
+export const measures: Readonly<Record<MeasureName, Measure>> = {
+  messages: { unit: "messages between nodes per operation", of: perOperation("messages") },
+  "disk-writes": { unit: "disk writes per operation", of: perOperation("writes") },
+  latency: { unit: "ms median latency", of: latencyAt(0.5) },
+  "slow-latency": { unit: "ms p99 latency", of: latencyAt(0.99) },
+};
+
+/** The geometric mean over runs, so that runs with fast and slow links weigh the same. */
+export function figureOf(name: MeasureName, runs: readonly MeasuredRun[]): number | null {
+  const figures = runs.map((run) => measures[name].of(run));
+  if (figures.length === 0) return null;
+  let logarithms = 0;
+  for (const figure of figures) {
+    if (figure === null || figure <= 0) return null;
+    logarithms += Math.log(figure);
+  }
+  return Math.exp(logarithms / figures.length);
+}

@@ -1,0 +1,163 @@
+// A regression of cost: messages, disk writes or time per operation. Simulated figures are compared
+// with the stored one. On real clusters only the ratio to a slow build counts; both run in turns,
+// so that other load on the machine affects both.
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { operationsOf, readHistory } from "../../../history/index.js";
+import { readJson, UsageError, type Plan } from "../../../run/index.js";
+import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
+import { outcomeOfCurrent } from "./campaign-regression.js";
+import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
+import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
+import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
+import { reasonOf, type Outcome } from "./trial.js";
+
+/** `inside`: within the noise band. `slower`: at least twice the band above the baseline. */
+export type Change = "inside" | "between" | "slower";
+
+export function changeOf(figure: number, baseline: number, band: number): Change {
+  const more = figure / baseline - 1;
+  if (more <= band) return "inside";
+  return more >= 2 * band ? "slower" : "between";
+}
+
+interface Figures {
+  /** The current build's figure, in the baseline's unit. */
+  readonly now: number;
+  /** The known-bad build's figure. */
+  readonly bad: number;
+}
+
+interface Comparison {
+  readonly measure: MeasureName;
+  readonly seeds: readonly number[];
+  readonly plan: Plan;
+  readonly planFile: string;
+  readonly knownBad: string;
+}
+
+/** Measures both builds. Returns an outcome instead if a run gives no figure. */
+async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Figures | Outcome> {
+  const { plan, planFile, measure, seeds, knownBad } = comparison;
+  const now: MeasuredRun[] = [];
+  const bad: MeasuredRun[] = [];
+  // Alternate the builds, so that other load affects both.
+  for (const seed of seeds)
+    for (const [runs, build] of [
+      [now, null],
+      [bad, knownBad],
+    ] as const) {
+      const run = isSimulated(plan)
+        ? await simulated(withKnownBad({ ...plan, seed }, build))
+        : await real({ planFile, seed, knownBad: build }, surroundings);
+      if ("kind" in run) return build === null ? run : ofKnownBad(run, build);
+      runs.push(run);
+    }
+  const [costNow, costBad] = [figureOf(measure, now), figureOf(measure, bad)];
+  if (costNow === null || costBad === null)
+    return { kind: "undecided", why: "no operation was answered that could be measured" };
+  // On a real cluster the slow build is the unit.
+  return isSimulated(plan) ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
+}
+
+/** A failure of the known-bad build says nothing about the current build. */
+function ofKnownBad(outcome: Outcome, knownBad: string): Outcome {
+  const kind = outcome.kind === "starved" ? "starved" : "ineffective";
+  return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
+}
+
+async function simulated(plan: Plan): Promise<MeasuredRun | Outcome> {
+  const system = await systemNamed(plan.system, plan);
+  const hunted = await simulateAndJudge({ ...plan, build: system.buildHash }, system, await deterministicOf(system));
+  const [violation] = hunted.verdict.violations;
+  if (violation !== undefined) return { kind: "violated", violation, good: hunted };
+  return { operations: operationsOf(hunted.run.events), counts: hunted.run.counts };
+}
+
+async function real(run: ClusterRun, surroundings: CiSurroundings): Promise<MeasuredRun | Outcome> {
+  const ended = await runOnCluster(run, surroundings);
+  const bad = outcomeOfCurrent([ended.outcome]);
+  if (bad !== null) return bad;
+  const { history } = ended.run;
+  const document = typeof history === "string" ? readHistory(readFileSync(history)) : null;
+  if (document === null || document instanceof Error)
+    return { kind: "crashed", why: "a run left no history that can be read" };
+  return { operations: document.operations, counts: null };
+}
+
+export async function performPerformance(
+  regression: PerformanceRegression,
+  surroundings: CiSurroundings,
+): Promise<Outcome> {
+  const { folder, measure, seeds, baseline, band } = regression;
+  const planFile = join(folder, "plan.json");
+  const plan = readJson(planFile) as Plan;
+  const compared = { measure, seeds, plan, planFile, knownBad: knownBadIn(regression) };
+  const figures = await figuresOf(compared, surroundings);
+  if ("kind" in figures) return figures;
+  const { now, bad } = figures;
+  const comparison = `${words(now, plan, measure)}, and was ${words(baseline, plan, measure)}: ${percent(now / baseline - 1)}`;
+  const change = changeOf(now, baseline, band);
+  if (change === "slower")
+    return {
+      kind: "violated",
+      violation: { class: "slower", fingerprint: `slower/${measure}`, sentence: `It is ${comparison}.` },
+      good: null,
+      remarks: [`the band is ${percent(band)}, and ${percent(2 * band)} or more is slower`],
+      runs: seeds.length,
+    };
+  if (change === "between")
+    return {
+      kind: "undecided",
+      why: `${comparison}; between ${percent(band)} and ${percent(2 * band)} the result is inconclusive`,
+    };
+  if (changeOf(bad, baseline, band) !== "slower")
+    return {
+      kind: "ineffective",
+      why: `its known-bad build ${regression.known_bad} is not slower any more: ${words(bad, plan, measure)}`,
+    };
+  return { kind: "held", why: comparison, runs: seeds.length };
+}
+
+const percent = (share: number): string => `${share > 0 ? "+" : ""}${(share * 100).toFixed(1)} %`;
+const words = (figure: number, plan: Plan, measure: MeasureName): string =>
+  isSimulated(plan)
+    ? `${figure.toFixed(2)} ${measures[measure].unit}`
+    : `${figure.toFixed(2)} times what the slow build takes`;
+
+/** Even in simulation, code changes shift elections. Several seeds average that out. */
+const bands = { simulated: 0.05, real: 0.25 } as const;
+const seedCount = 5;
+
+/** Creates a performance regression. Throws UsageError if it would not detect its bug. */
+export async function makePerformance(
+  from: string,
+  asked: Omit<Comparison, "seeds">,
+  surroundings: CiSurroundings,
+): Promise<RegressionFile> {
+  const { plan, knownBad, measure } = asked;
+  const band = isSimulated(plan) ? bands.simulated : bands.real;
+  const seeds = Array.from({ length: seedCount }, (_, place) => plan.seed + place);
+  const [cpu, beganMs] = [process.cpuUsage(), performance.now()];
+  const figures = await figuresOf({ ...asked, seeds }, surroundings);
+  const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
+  if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
+  const { now, bad } = figures;
+  if (changeOf(bad, now, band) !== "slower")
+    throw new UsageError(
+      `${knownBad} is not clearly slower: ${words(bad, plan, measure)}, and the system ${words(now, plan, measure)}`,
+      `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
+    );
+  return {
+    format: "minos-regression",
+    version: 1,
+    kind: "performance",
+    title: `An operation takes ${words(now, plan, measure)}, and with ${basename(knownBad)} ${words(bad, plan, measure)}.`,
+    took_ms: tookMs,
+    measure,
+    baseline: Number(now.toPrecision(5)),
+    band,
+    seeds,
+    known_bad: knownBad,
+  };
+}

@@ -1,0 +1,93 @@
+// The trials of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
+import { join } from "node:path";
+import { subjectOf, systemNamed } from "../../../plan/index.js";
+import { usualLoad } from "../../hunt/hunt-plan.js";
+import { huntIn, huntOf, wordsOfLoad, type Hunt } from "../../hunt/hunt.js";
+import { performCase } from "./case-regression.js";
+import { canaryTrials } from "./canary-trials.js";
+import { performCampaignRegression } from "./campaign-regression.js";
+import type { CiSurroundings } from "./cluster-runs.js";
+import { performPerformance } from "./performance-regression.js";
+import type { Regression } from "./regressions.js";
+import { performRepeats } from "./repeats-regression.js";
+import { performSchedule } from "./schedule-regression.js";
+import { commitSeedsTrial, fixedSeedsTrial } from "./seed-trials.js";
+import type { Outcome, Part, Trial } from "./trial.js";
+
+export function regressionTrial(regression: Regression, surroundings: CiSurroundings): Trial {
+  const { name, title, folder, took_ms: needMs } = regression;
+  return {
+    part: "regressions",
+    name,
+    title,
+    file: join(folder, "regression.json"),
+    needMs,
+    lacksKnownBad: !("known_bad" in regression),
+    perform: () => performRegression(regression, surroundings),
+  };
+}
+
+/** Performs a regression. A rejection means that Minos failed, not the system. */
+export function performRegression(regression: Regression, surroundings: CiSurroundings): Promise<Outcome> {
+  switch (regression.kind) {
+    case "schedule":
+      return performSchedule(regression);
+    case "case":
+      return performCase(regression.replay);
+    case "campaign":
+      return performCampaignRegression(regression, surroundings);
+    case "repeats":
+      return performRepeats(regression, surroundings);
+    case "performance":
+      return performPerformance(regression, surroundings);
+  }
+}
+
+export interface TrialChoice {
+  readonly regressions: readonly Regression[];
+  readonly parts: readonly Part[];
+  /** Decides the last seeds; null: the system's build does. */
+  readonly commit: string | null;
+}
+
+export async function trialsOf(choice: TrialChoice, surroundings: CiSurroundings): Promise<readonly Trial[]> {
+  const { regressions, commit } = choice;
+  const { signal } = surroundings;
+  const subjects = [...(await systemsOf(regressions)), ...(await programsOf(regressions))];
+  const simulated = subjects.flatMap(({ name, hunt, canary }, place) => {
+    const seedsOf = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
+    const last = commitSeedsTrial(hunt, seedsOf, 1 / (subjects.length - place), signal);
+    const suffix = subjects.length === 1 ? "" : ` of ${name}`;
+    return [...canary, fixedSeedsTrial(hunt, signal), last].map((one) => ({ ...one, name: one.name + suffix }));
+  });
+  const all = [...regressions.map((one) => regressionTrial(one, surroundings)), ...simulated];
+  return choice.parts.flatMap((wanted) => all.filter(({ part }) => part === wanted));
+}
+
+/** Something that has simulated regressions, and so also gets seeds. */
+interface Subject {
+  readonly name: string;
+  readonly hunt: Hunt;
+  readonly canary: readonly Trial[];
+}
+
+async function systemsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
+  const subjects: Subject[] = [];
+  for (const name of new Set(regressions.flatMap((one) => (one.kind === "schedule" ? [one.replay.plan.system] : [])))) {
+    const system = await systemNamed(name);
+    const deterministic = await system.deterministic?.();
+    if (deterministic === undefined) continue;
+    const base = { system, deterministic, ...usualLoad };
+    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntIn(base), canary: canaryTrials(base) });
+  }
+  return subjects;
+}
+
+/** A program gets the options of the hunts that found its cases. It may promise nothing under other faults. */
+function programsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
+  const loads = regressions.flatMap((one) => (one.kind === "case" ? (one.replay.hunt ?? []) : []));
+  const byWords = new Map(loads.map((load) => [wordsOfLoad(load, load.system).join(" "), load]));
+  return Promise.all(
+    [...byWords].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canary: [] })),
+  );
+}

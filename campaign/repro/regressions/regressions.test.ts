@@ -1,0 +1,148 @@
+// `minos ci` distinguishes a correct system, a broken one and an ineffective regression, in every
+// output format. These tests use the repository's regressions with real builds.
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { mutants } from "../../../system/store/mutants/index.js";
+import { addRegression } from "./add-regression.js";
+import { junitOf, sarifOf } from "../../results/files.js";
+import { annotationsOf } from "../../results/github.js";
+import { resultsOfCi } from "./ci-results.js";
+import { ciLines, exitCodeOfCi, type CiResult } from "./ci-report.js";
+import { regressionTrial } from "./regression-run.js";
+import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
+import { tryPlan } from "./schedule-regression.js";
+
+const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
+
+function folder(): string {
+  const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+function m13(): ScheduleRegression {
+  const found = readRegressions("system/store/regressions").find(({ name }) => name === "m13");
+  if (found?.kind !== "schedule") throw new Error("system/store/regressions/m13 is gone");
+  return found;
+}
+
+/**
+ * What minos ci would see if the system had the bug: the known-bad build's run in the place of the
+ * good one's.
+ */
+async function violated(regression: ScheduleRegression): Promise<CiResult> {
+  const mutant = knownBadIn(regression);
+  const { hunted } = await tryPlan(regression.replay.plan, mutant);
+  const [violation] = hunted.verdict.violations;
+  if (violation === undefined) throw new Error("no violation");
+  return {
+    trial: regressionTrial(regression, surroundings),
+    outcome: { kind: "violated", violation, good: hunted },
+    tookMs: 1,
+    replayFile: "store/ci/m13.replay.json",
+    reportFile: "store/hunt/1/report.html",
+  };
+}
+
+async function performed(regression: Regression): Promise<CiResult> {
+  const trial = regressionTrial(regression, surroundings);
+  return { trial, outcome: await trial.perform(Infinity), tookMs: 1, replayFile: null, reportFile: null };
+}
+const same = (path: string): string => path;
+
+test("there is a regression for each planted bug", () => {
+  const bugs = [...mutants.values()].filter(({ kind }) => kind !== "control").map(({ id }) => id);
+  const guarded = readRegressions("system/store/regressions").map((one) => ("known_bad" in one ? one.known_bad : null));
+  expect(bugs.length).toBeGreaterThanOrEqual(23);
+  expect(guarded).toEqual(expect.arrayContaining(bugs));
+});
+
+test("a regression holds while the system passes and its known-bad build fails", async () => {
+  const result = await performed(m13());
+  expect(result.outcome).toEqual({ kind: "held", why: "M13 is still convicted" });
+  expect(exitCodeOfCi([result])).toBe(0);
+  expect(ciLines([result])).toHaveLength(5);
+  expect(annotationsOf(resultsOfCi([result]), same)).toEqual([]);
+});
+
+test("a known-bad build that is not convicted, one of another class, and an event that is not reached each make a regression ineffective", async () => {
+  const weak: readonly (readonly [Partial<ScheduleRegression>, RegExp])[] = [
+    [{ known_bad: "C1" }, /its known-bad build C1 is not convicted any more/],
+    [{ classes: ["forked CAS"] }, /shows replica divergence, and not forked CAS/],
+    [{ events: { "receive Prepare": 1, "crash, batch torn": 1 } }, /"crash, batch torn" 0 of 1 times/],
+    [{ known_bad: "gone.json" }, /its known-bad build gone.json cannot be made or run/],
+  ];
+  for (const [change, why] of weak) {
+    const result = await performed({ ...m13(), ...change });
+    expect(result.outcome).toMatchObject({ kind: "ineffective", why: expect.stringMatching(why) as unknown });
+    expect(exitCodeOfCi([result], 1)).toBe(2);
+    expect(ciLines([result])[1]).toMatch(/^unknown: ineffective/);
+    expect(ciLines([result])).toContain("again    minos ci --regressions system/store/regressions --only m13");
+  }
+});
+
+test("every format shows a violation's class, sentence, faults and replay line, ahead of unknown results", async () => {
+  const red = await violated(m13());
+  const asleep: CiResult = { ...red, outcome: { kind: "ineffective", why: "a <reason>" }, replayFile: null };
+  const results = [asleep, red];
+  expect(exitCodeOfCi(results)).toBe(1);
+  const lines = ciLines(results);
+  expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
+  expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations on \d nodes, \d+ faults$/);
+  expect(lines.slice(3, 6)).toEqual([
+    "replay   minos replay store/ci/m13.replay.json",
+    "report   store/hunt/1/report.html",
+    "bisect   minos bisect store/ci/m13.replay.json --good LAST_GOOD_COMMIT",
+  ]);
+  expect(junitOf("ci", resultsOfCi(results))).toMatch(/failures="1" errors="1" skipped="0"/);
+  expect(junitOf("ci", resultsOfCi(results))).toContain("a &lt;reason&gt;");
+  const [first] = annotationsOf(resultsOfCi(results), same);
+  expect(first).toMatch(
+    /^::error file=.*m13\/regression.json,title=m13%3A replica divergence::.*%0Aminos replay store/,
+  );
+  expect(sarifOf("ci", resultsOfCi(results), "0.1.0", same)).toMatchObject({
+    version: "2.1.0",
+    runs: [
+      {
+        results: [
+          { ruleId: "replica divergence", level: "error" },
+          { ruleId: "ineffective", level: "error" },
+        ],
+      },
+    ],
+  });
+});
+
+test("a replay file becomes a regression, unless its known-bad build passes or the system fails", async () => {
+  const root = folder();
+  const add = { ...surroundings, root, from: "system/store/regressions/m13/replay.json", name: "again" };
+  const made = await addRegression(add);
+  expect(made.regression).toMatchObject({
+    kind: "schedule",
+    title: "The leader applies and answers a command as soon as its own log holds it.",
+    known_bad: "M13",
+    classes: ["replica divergence"],
+    events: { "receive Accept": 1 },
+  });
+  const [regression] = readRegressions(root);
+  if (regression === undefined) throw new Error("nothing was written");
+  expect((await performed(regression)).outcome.kind).toBe("held");
+  await expect(addRegression(add)).rejects.toThrow(/exists already/);
+  await expect(addRegression({ ...add, name: "none", knownBad: "C1" })).rejects.toThrow(/C1 is not convicted/);
+  expect(readRegressions(root)).toHaveLength(1);
+});
+
+test("a regression that asks for no event, or is of no known kind, is refused as damaged: it would pass by doing nothing", () => {
+  for (const change of [{ events: {} }, { kind: "prayer" }, { known_bad: "" }]) {
+    const root = folder();
+    cpSync("system/store/regressions/m13", join(root, "m13"), { recursive: true });
+    const path = join(root, "m13", "regression.json");
+    const file = JSON.parse(readFileSync(path, "utf8")) as object;
+    writeFileSync(path, JSON.stringify({ ...file, ...change }));
+    expect(() => readRegressions(root), JSON.stringify(change)).toThrow(
+      /is not a valid regression: (?:events|kind|known_bad): /,
+    );
+  }
+});

@@ -1,0 +1,199 @@
+// Regressions: a folder for each bug. `regression.json` says what to expect of the replay file
+// or plan beside it. A known-bad build, if it has one, shows that it can still detect the bug.
+import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import * as v from "valibot";
+import { quoted, readJson, unknownWord, UsageError, writeJson } from "../../../run/index.js";
+import { readReplayFile, type ReplayFile } from "../../hunt/replay-file.js";
+import { isPath } from "../../../plan/index.js";
+import { measureNames } from "./measures.js";
+
+const text = v.pipe(v.string(), v.nonEmpty());
+const strings = v.pipe(v.array(text), v.minLength(1));
+const whole = (least: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(least));
+const seeds = v.pipe(v.array(whole(0)), v.minLength(1));
+const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
+
+const common = {
+  format: v.literal("minos-regression"),
+  version: v.literal(1),
+  /** What went wrong, in a sentence. */
+  title: text,
+  /** Processor time measured at creation, for the budget. */
+  took_ms: v.pipe(v.number(), v.minValue(0)),
+};
+
+const withKnownBad = {
+  ...common,
+  /** A build that must fail: a planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
+  known_bad: text,
+};
+
+/** A simulated schedule, in `replay.json`. */
+const schedule = v.object({
+  ...withKnownBad,
+  kind: v.literal("schedule"),
+  /** The known-bad build must show a violation of one of these. */
+  classes: strings,
+  /**
+   * The verdict that the current build must get. A shrunk schedule is often vacuous, for example
+   * without final reads. Then the known-bad build and the events show that it can detect the bug.
+   */
+  expect: v.picklist(["valid", "no violation"]),
+  /** Minimum count of each event in both builds, so that a run cannot pass by doing nothing. */
+  events: v.pipe(v.record(v.string(), whole(1)), v.minEntries(1)),
+});
+
+/** Runs of `plan.json` on a real cluster. */
+const campaign = v.object({
+  ...withKnownBad,
+  kind: v.literal("campaign"),
+  classes: strings,
+  /** The current build must pass all seeds. The known-bad build must fail at least one. */
+  seeds,
+});
+
+/** The cost of operations under `plan.json`. */
+const performance = v.object({
+  ...withKnownBad,
+  kind: v.literal("performance"),
+  measure: v.picklist(measureNames),
+  /**
+   * The figure at creation. In simulation it has the measure's unit. On real clusters it is the
+   * ratio to the known-bad build, because machines differ in speed.
+   */
+  baseline: positive,
+  /** The relative increase that counts as noise. Twice as much counts as slower. */
+  band: positive,
+  seeds,
+});
+
+/** Repeats of `plan.json`, which failed on a real cluster. It has no known-bad build. */
+const repeats = v.object({
+  ...common,
+  kind: v.literal("repeats"),
+  classes: strings,
+  seed: whole(0),
+  /** How many repeats showed one of `classes` while the system had the bug. */
+  measured: v.object({ shown: whole(1), runs: whole(1) }),
+  /** The system must be valid in this many repeats. */
+  clean_repeats: whole(1),
+});
+
+/** A case of a program's hunt, in `replay.json`. It has no known-bad build. */
+const huntedCase = v.object({ ...common, kind: v.literal("case"), classes: strings });
+
+const regression = v.variant("kind", [schedule, huntedCase, campaign, performance, repeats]);
+
+export type RegressionFile = v.InferOutput<typeof regression>;
+
+interface Place {
+  readonly name: string;
+  readonly folder: string;
+}
+export type ScheduleRegression = v.InferOutput<typeof schedule> & Place & { readonly replay: ReplayFile };
+export type CampaignRegression = v.InferOutput<typeof campaign> & Place;
+export type PerformanceRegression = v.InferOutput<typeof performance> & Place;
+export type RepeatsRegression = v.InferOutput<typeof repeats> & Place;
+type CaseRegression = v.InferOutput<typeof huntedCase> & Place & { readonly replay: ReplayFile };
+export type Regression =
+  | CaseRegression
+  | ScheduleRegression
+  | CampaignRegression
+  | PerformanceRegression
+  | RepeatsRegression;
+
+const hasReplay = (file: RegressionFile) => file.kind === "schedule" || file.kind === "case";
+
+const regressionsMax = 1_000;
+const nameForm = /^[a-z0-9][a-z0-9-]{0,79}$/;
+
+/** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
+export function readRegressions(root: string): readonly Regression[] {
+  const entries = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
+  const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).toSorted();
+  if (names.length > regressionsMax) throw new UsageError(`${root} holds more than ${regressionsMax} regressions`);
+  if (names.length === 0)
+    throw new UsageError(
+      `there are no regressions in ${root}`,
+      "minos ci add RUN keeps a failing run as the first one; minos run and minos campaign look for one (docs/ci.md)",
+    );
+  return names.map((name) => readRegression(root, name));
+}
+
+/** Selects the named regression, or all. Throws UsageError for an unknown name. */
+export function chosenRegressions(regressions: readonly Regression[], only: string | undefined): readonly Regression[] {
+  if (only === undefined) return regressions;
+  const found = regressions.filter(({ name }) => name === only);
+  if (found.length === 0)
+    throw unknownWord(
+      "regression",
+      only,
+      regressions.map(({ name }) => name),
+    );
+  return found;
+}
+
+function readRegression(root: string, name: string): Regression {
+  const folder = join(root, name);
+  const path = join(folder, "regression.json");
+  const read = v.safeParse(regression, readJson(path));
+  if (!read.success) {
+    const [issue] = read.issues;
+    throw new UsageError(
+      `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
+      "docs/ci.md shows one of each kind",
+    );
+  }
+  const file = read.output;
+  if (!hasReplay(file)) return { ...file, name, folder };
+  return { ...file, name, folder, replay: readReplayFile(join(folder, "replay.json")) };
+}
+
+/** The folder of regressions, unless `--regressions` names another one. */
+export const usualRegressions = "regressions";
+
+/** The command that runs only the regression in this folder. */
+export function commandOfRegression(folder: string): string {
+  const root = dirname(folder) === usualRegressions ? "" : ` --regressions ${quoted(dirname(folder))}`;
+  return `minos ci${root} --only ${quoted(basename(folder))}`;
+}
+
+/** The id of the known-bad build, or its path from the working directory. */
+export function knownBadIn({ known_bad: bad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
+  return isPath(bad) ? join(folder, bad) : bad;
+}
+
+export interface MadeRegression {
+  readonly file: RegressionFile;
+  /** The replay file of a schedule or a case, or else the plan. */
+  readonly run: unknown;
+}
+
+/** Writes a regression's folder, with a copy of the `patch` if there is one. Removes a new folder on failure. */
+export function writeRegression(folder: string, { file, run }: MadeRegression, patch?: string): void {
+  const isNew = mkdirSync(folder, { recursive: true }) !== undefined;
+  try {
+    if (patch !== undefined) copyFileSync(patch, join(folder, basename(patch)));
+    writeJson(join(folder, hasReplay(file) ? "replay.json" : "plan.json"), run);
+    // Written last, because this file makes the folder a regression.
+    writeJson(join(folder, "regression.json"), file);
+  } catch (error) {
+    if (isNew) rmSync(folder, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+/** Throws UsageError for a name that is taken or not fit for a folder. */
+export function regressionFolder(root: string, name: string): string {
+  if (!nameForm.test(name)) throw new UsageError(`"${name}": small letters, digits and - only, at most 80`);
+  const folder = join(root, name);
+  if (existsSync(folder)) throw new UsageError(`${folder} exists already`, "--name gives it another name");
+  return folder;
+}
+
+/** Processor time since `before`. Other load affects it much less than wall time. */
+export function processorMsSince(before: NodeJS.CpuUsage): number {
+  const { user, system } = process.cpuUsage(before);
+  return Math.ceil((user + system) / 1000);
+}

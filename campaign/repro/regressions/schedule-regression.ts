@@ -1,0 +1,171 @@
+// A regression that is a simulated schedule: your system must pass, the known-bad build must fail,
+// and both must reach the same events.
+import { relative } from "node:path";
+import { messageOf } from "../../../history/index.js";
+import type { TraceEvent } from "../../../cluster/index.js";
+import { Trace } from "../../../cluster/simulation/index.js";
+import { finalReadsOption, listOption, UsageError, type Plan } from "../../../run/index.js";
+import { deterministicOf, isPath, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
+import { classesOf, isOnlySmall } from "../../batch/run-summary.js";
+import { scenesIn, triggersIn, withWorkload } from "../../hunt/plan-lists.js";
+import { replayOf } from "../../hunt/replay-file.js";
+import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
+import type { Outcome } from "./trial.js";
+
+/** A run's node events by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
+type Events = ReadonlyMap<string, CountedEvent>;
+
+interface CountedEvent {
+  readonly count: number;
+  /** The kind of message, if the event concerns one. */
+  readonly message?: string;
+  readonly isLoss?: boolean;
+}
+
+/** Runs a plan on a known-bad build, or on the current one for null, and counts the trace events. */
+export async function tryPlan(given: Plan, knownBad: string | null) {
+  const plan = withKnownBad(given, knownBad);
+  const system = await systemNamed(plan.system, plan);
+  const deterministic = await deterministicOf(system);
+  const trace = new Trace(deterministic);
+  const built: Plan = { ...plan, build: system.buildHash };
+  const hunted = await simulateAndJudge(built, system, deterministic, trace);
+  const events = new Map<string, CountedEvent>();
+  for (const event of trace.events()) {
+    const { name, ...about } = describe(event);
+    if (name !== null) events.set(name, { ...about, count: countIn(events, name) + 1 });
+  }
+  return { hunted, events };
+}
+
+const countIn = (events: Events, name: string): number => events.get(name)?.count ?? 0;
+
+function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly name: string | null } {
+  switch (event.what) {
+    case "send": {
+      const { kind } = event.message;
+      return { name: event.fate === "sent" ? null : `send ${kind}: ${event.fate}`, message: kind, isLoss: true };
+    }
+    case "receive":
+      return { name: `receive ${event.message.kind}`, message: event.message.kind };
+    case "state":
+      return { name: `become ${event.state.role}, ${event.state.phase}` };
+    case "crash":
+      return { name: event.batch === undefined ? "crash" : `crash, batch ${event.batch}` };
+    case "start":
+    case "pause":
+    case "resume":
+    case "cut":
+    case "heal":
+    case "shape":
+    case "disk":
+      return { name: event.what };
+    default:
+      return { name: null };
+  }
+}
+
+export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
+  const { plan } = regression.replay;
+  const good = await tryPlan(plan, null);
+  const { verdict } = good.hunted;
+  const [violation] = verdict.violations;
+  if (verdict.valid === false) {
+    if (violation === undefined) throw new Error("an invalid verdict without a violation");
+    return { kind: "violated", violation, good: good.hunted };
+  }
+  if (verdict.valid === "unknown" && !(regression.expect === "no violation" && isOnlySmall(verdict)))
+    return { kind: "undecided", why: verdict.summary };
+  const why = missing("the current build", good.events, regression.events) ?? (await whyNotRed(regression));
+  return why === null
+    ? { kind: "held", why: `${regression.known_bad} is still convicted` }
+    : { kind: "ineffective", why };
+}
+
+async function whyNotRed(regression: ScheduleRegression): Promise<string | null> {
+  const { known_bad: name, replay, classes, events } = regression;
+  const bad = await tryPlan(replay.plan, knownBadIn(regression)).catch(messageOf);
+  if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
+  const { valid, violations, summary } = bad.hunted.verdict;
+  if (valid !== false) return `its known-bad build ${name} is not convicted any more: ${summary}`;
+  if (!violations.some((violation) => classes.includes(violation.class)))
+    return `its known-bad build ${name} shows ${violations[0]?.class ?? "nothing"}, and not ${classes.join(" or ")}`;
+  return missing(`its known-bad build ${name}`, bad.events, events);
+}
+
+function missing(who: string, reached: Events, wanted: ScheduleRegression["events"]): string | null {
+  const lacking = Object.entries(wanted).filter(([name, least]) => countIn(reached, name) < least);
+  if (lacking.length === 0) return null;
+  const words = lacking.map(([name, least]) => `"${name}" ${countIn(reached, name)} of ${least} times`);
+  return `${who} does not reach the required events: ${words.join(", ")}`;
+}
+
+/** Messages above this share of the most frequent one are background traffic. */
+const chatterShare = 0.1;
+
+/** Events that both builds reach only with the faults, or else more often with them. */
+function eventsToReach(good: Events, bad: Events, calm: Events): ScheduleRegression["events"] {
+  const received = new Map<string, number>();
+  for (const { message, isLoss, count } of good.values())
+    if (message !== undefined && isLoss !== true) received.set(message, count);
+  const chatter = chatterShare * Math.max(0, ...received.values());
+  const least = (name: string): number => Math.min(countIn(good, name), countIn(bad, name));
+  const relevant = [...bad.keys()].filter(
+    (name) => least(name) > 0 && (received.get(bad.get(name)?.message ?? "") ?? 0) <= chatter,
+  );
+  const required = (names: readonly string[], leastOf: (name: string) => number): ScheduleRegression["events"] =>
+    Object.fromEntries(names.toSorted().map((name) => [name, leastOf(name)]));
+  const own = relevant.filter((name) => !calm.has(name));
+  // Use lost messages only as a last resort: any change of timing loses different ones.
+  const lasting = own.filter((name) => bad.get(name)?.isLoss !== true);
+  if (own.length > 0) return required(lasting.length > 0 ? lasting : own, () => 1);
+  const more = relevant.filter((name) => least(name) > countIn(calm, name));
+  return more.length > 0 ? required(more, (name) => countIn(calm, name) + 1) : required(relevant, () => 1);
+}
+
+/** The plan without faults, or without load if it has no faults. */
+function calmed(plan: Plan): Plan {
+  const { triggers: _triggers, scenes: _scenes, ...options } = plan.nemesis.options;
+  const needsFaults = [plan.nemesis.faults, triggersIn.of(plan), scenesIn.of(plan)].some((list) => list.length > 0);
+  const calm = { ...plan, nemesis: { ...plan.nemesis, options, faults: [] } };
+  return needsFaults ? calm : withWorkload(calm, { [listOption]: [], [finalReadsOption]: false });
+}
+
+/** Creates a schedule regression, or throws UsageError. */
+export async function makeSchedule(from: string, plan: Plan, knownBad: string): Promise<MadeRegression> {
+  const cpu = process.cpuUsage();
+  const good = await tryPlan(plan, null);
+  const { verdict } = good.hunted;
+  if (verdict.valid !== true && !isOnlySmall(verdict))
+    throw new UsageError(
+      `the system does not pass ${from}: ${verdict.summary}`,
+      verdict.valid === false
+        ? "fix it first: a regression shows that a bug has not come back"
+        : "a schedule that leaves the system without a verdict shows nothing; take another seed",
+    );
+  const bad = await tryPlan(plan, knownBad);
+  const { valid, violations, summary } = bad.hunted.verdict;
+  if (valid !== false) throw new UsageError(`${knownBad} is not convicted by ${from}: ${summary}`);
+  const tookMs = processorMsSince(cpu);
+  const calm = await tryPlan(calmed(plan), null);
+  const events = eventsToReach(good.events, bad.events, calm.events);
+  if (Object.keys(events).length === 0)
+    throw new UsageError(`${from} reaches no event that both builds have in common`);
+  const replay = replayOf(bad.hunted);
+  // An absolute path would work on one machine only.
+  const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
+  return {
+    file: {
+      format: "minos-regression",
+      version: 1,
+      kind: "schedule",
+      title: summary,
+      known_bad: knownBad,
+      classes: [...classesOf({ violations })],
+      expect: verdict.valid === true ? "valid" : "no violation",
+      events,
+      took_ms: tookMs,
+    },
+    run: { ...replay, plan: { ...replay.plan, system } },
+  };
+}

@@ -1,0 +1,134 @@
+// Simulated runs of `minos ci`: fixed seeds, and new but repeatable seeds for each commit.
+import { createHash } from "node:crypto";
+import { availableParallelism } from "node:os";
+import { simulateAndJudge } from "../../../plan/index.js";
+import { noFloors } from "../../../run/index.js";
+import { batch } from "../../batch/batch.js";
+import { classesOf, smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
+import type { Hunt } from "../../hunt/hunt.js";
+import type { ShrinkOptions } from "../../hunt/shrink-search.js";
+import { shrink } from "../../hunt/shrink.js";
+import { processorMsSince } from "./regressions.js";
+import { seconds, type Outcome, type Trial } from "./trial.js";
+
+interface Seeds {
+  readonly first: number;
+  readonly count: number;
+}
+
+const fixedSeeds: Seeds = { first: 1, count: 50 };
+/** Upper limit of a commit's seeds. Usually the budget ends first. */
+export const mostSeeds = 1_000_000;
+export const shrinkMs = 30_000;
+/** Starting threads does not pay off for less time. */
+const shortestMs = 3_000;
+/** A run takes hundredths of a second; one that takes this long hangs. */
+const hangMs = 180_000;
+/** Threads that got less than this share of their processors were starved. */
+const starvedShare = 0.5;
+
+const spareTrial = { file: null, needMs: 0, spare: true } as const;
+
+export const fixedSeedsTrial = (hunt: Hunt, signal: AbortSignal): Trial => ({
+  ...spareTrial,
+  part: "fixed seeds",
+  name: "fixed seeds",
+  title: `simulated runs of the seeds ${fixedSeeds.first} to ${fixedSeeds.count}`,
+  perform: (leftMs) => runSeeds(hunt, fixedSeeds, leftMs, signal),
+});
+
+/** The trial of a commit's seeds. It may use `share` of the remaining budget. */
+export function commitSeedsTrial(hunt: Hunt, commit: string, share: number, signal: AbortSignal): Trial {
+  // These seeds are far from the fixed ones.
+  const first = mostSeeds + (createHash("sha256").update(commit).digest().readUInt32BE() % 2 ** 31);
+  return {
+    ...spareTrial,
+    part: "seeds of this commit",
+    name: "seeds of this commit",
+    title: `simulated runs of the seeds from ${first} on, which ${commit} decides`,
+    perform: (leftMs) => runSeeds(hunt, { first, count: mostSeeds }, leftMs * share, signal),
+  };
+}
+
+/**
+ * Simulates a hunt's seeds on all processors, up to the first violation. Returns its plan and classes, or null.
+ * It starts no run that is unlikely to end within `leftMs`.
+ */
+export async function findViolation(
+  hunt: Hunt,
+  { first, count }: Seeds,
+  leftMs: number,
+  signal: AbortSignal,
+  onRun: (run: RunSummary) => void,
+) {
+  const { system, build } = hunt;
+  const untilMs = performance.now() + leftMs;
+  let [ended, spentMs] = [0, 0];
+  const orders = function* () {
+    for (let at = 0; at < count && performance.now() + (2 * spentMs) / Math.max(1, ended) < untilMs; at += 1)
+      yield { plan: { ...hunt.planOf(first + at), floors: noFloors }, build };
+  };
+  for await (const [{ plan }, run] of batch(orders(), { workers: availableParallelism(), signal, hangMs })) {
+    ended += 1;
+    spentMs += run.duration_ms;
+    onRun(run);
+    if (run.valid === false) return { system, plan, classes: classesOf(run) };
+    // Each further seed could take as long.
+    if (run.error?.code === "hung") break;
+  }
+  return null;
+}
+
+async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortSignal): Promise<Outcome> {
+  if (leftMs < shortestMs) return { kind: "skipped", why: `${seconds(leftMs)} of the budget are left` };
+  const [beganMs, cpu] = [performance.now(), process.cpuUsage()];
+  const open: RunSummary[] = [];
+  let runs = 0;
+  const found = await findViolation(hunt, seeds, leftMs, signal, (run) => {
+    runs += 1;
+    // Ignore runs that are too small to show anything.
+    if (run.valid === undefined || run.unknown?.some(({ code }) => !smallRunCodes.has(code)) === true) open.push(run);
+  });
+  const tookMs = performance.now() - beganMs;
+  if (found !== null) return violatedBy({ ...found, limitMs: Math.min(shrinkMs, leftMs - tookMs) }, runs);
+  if (signal.aborted) return { kind: "undecided", why: "interrupted", runs };
+  const threw = open.find(({ valid }) => valid === undefined);
+  if (threw !== undefined)
+    return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}`, exitCode: threw.exit_code };
+  const [first] = open;
+  if (first !== undefined) {
+    const why = `${open.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;
+    const starved = open.every(ranOutOfTime) && processorMsSince(cpu) < tookMs * availableParallelism() * starvedShare;
+    return { kind: starved ? "starved" : "undecided", why, share: open.length / runs, runs };
+  }
+  if (runs === 0) return { kind: "skipped", why: "no run ended within the budget" };
+  const missing = seeds.count === mostSeeds ? 0 : seeds.count - runs;
+  return {
+    kind: "held",
+    why: `${runs} runs, seeds ${seeds.first} to ${seeds.first + runs - 1}, no violation`,
+    runs,
+    ...(missing <= 0 ? {} : { leftOut: `the budget ended before ${missing} of ${seeds.count} seeds` }),
+  };
+}
+
+const ranOutOfTime = ({ unknown = [] }: RunSummary): boolean =>
+  unknown.every(({ code }) => code === "starved" || code === "budget" || smallRunCodes.has(code));
+
+async function violatedBy(found: Omit<ShrinkOptions, "onProgress">, runs: number): Promise<Outcome> {
+  const { plan, system, limitMs } = found;
+  const whole = await simulateAndJudge(plan, system);
+  const shrunk =
+    limitMs < shortestMs ? null : await shrink({ ...found, keepsNodes: true, onProgress: () => undefined });
+  const good = shrunk?.hunted ?? whole;
+  const [violation] = good.verdict.violations;
+  if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);
+  const size = `${whole.run.faults} faults and ${whole.verdict.counts.operations} operations`;
+  const smaller = shrunk === null ? "not made smaller: no time was left" : `made smaller from ${size}`;
+  return {
+    kind: "violated",
+    violation,
+    good,
+    runs,
+    remarks: [`found at seed ${plan.seed} in ${runs} runs; ${smaller}`],
+  };
+}

@@ -1,0 +1,137 @@
+// Runs the trials of `minos ci` within a budget. A trial is a regression, a lie or a seed batch.
+import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../../run/index.js";
+import type { Violation } from "../../../checker/index.js";
+import type { JudgedSimulation } from "../../../plan/index.js";
+
+export const parts = ["regressions", "canary", "fixed seeds", "seeds of this commit"] as const;
+export type Part = (typeof parts)[number];
+
+export interface Trial {
+  readonly part: Part;
+  readonly name: string;
+  /** One sentence about what it tests. */
+  readonly title: string;
+  /** The file that an annotation belongs to. */
+  readonly file: string | null;
+  /** Expected processor time; 0: it uses the remaining budget. */
+  readonly needMs: number;
+  /** No known-bad build shows that it can still detect its bug. */
+  readonly lacksKnownBad?: boolean;
+  /** An optional trial. Skipping it is reported, but does not make the result unknown. */
+  readonly spare?: boolean;
+  /** `leftMs`: the remaining budget, or Infinity. */
+  perform(leftMs: number): Promise<Outcome>;
+}
+
+/** A reported violation. `minos ci` adds its own classes, such as "slower". */
+export type FoundViolation = Pick<Violation, "sentence" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
+
+export type Outcome =
+  /** `leftOut`: what there was no time for. */
+  | { readonly kind: "held"; readonly why: string; readonly runs?: number; readonly leftOut?: string }
+  /** `good`: the violating run of the current build, if it was simulated. */
+  | {
+      readonly kind: "violated";
+      readonly violation: FoundViolation;
+      readonly good: JudgedSimulation | null;
+      /** The command that shows it again, where no replay file can. */
+      readonly again?: string;
+      /** The plan of a real run. */
+      readonly plan?: Partial<Plan>;
+      /** The report of the run, where there is one already. */
+      readonly report?: string;
+      /** What else is known, such as how many of the runs showed it. */
+      readonly remarks?: readonly string[];
+      readonly runs?: number;
+    }
+  /** It would not have seen the bug. */
+  | { readonly kind: "ineffective"; readonly why: string }
+  /** The current build got no verdict, in all runs or in `share` of them. */
+  | { readonly kind: "undecided"; readonly why: string; readonly share?: number; readonly runs?: number }
+  /** The machine had too little time for it. */
+  | { readonly kind: "starved"; readonly why: string; readonly share?: number; readonly runs?: number }
+  | { readonly kind: "skipped"; readonly why: string }
+  /** It could not be performed. `exitCode` says who is to blame; default: Minos. */
+  | { readonly kind: "crashed"; readonly why: string; readonly exitCode?: ExitCode };
+
+/** The violation's sentence, or the reason for another outcome. */
+export const reasonOf = (outcome: Outcome): string =>
+  outcome.kind === "violated" ? outcome.violation.sentence : outcome.why;
+
+export interface TrialResult {
+  readonly trial: Trial;
+  readonly outcome: Outcome;
+  readonly tookMs: number;
+}
+
+interface TrialsInput {
+  readonly trials: readonly Trial[];
+  /** Null: no limit. */
+  readonly budgetMs: number | null;
+  readonly onBegin?: (trial: Trial) => void;
+  readonly onResult: (result: TrialResult) => void;
+  readonly signal?: AbortSignal;
+  /** Milliseconds by the clock, for tests. */
+  readonly nowMs?: () => number;
+}
+
+/** Room for a machine that is busier than a moment ago. */
+const reserve = 1.5;
+/** A machine that is slower by this factor counts as starved. */
+const starvedFrom = 2;
+
+/** Performs trials in order. A trial that would exceed the budget is reported but not started. */
+export async function performTrials(input: TrialsInput): Promise<readonly TrialResult[]> {
+  const { trials, budgetMs, onBegin, onResult, signal, nowMs = () => performance.now() } = input;
+  const beganMs = nowMs();
+  const results: TrialResult[] = [];
+  let neededMs = 0;
+  let spentOnKnownMs = 0;
+  for (const trial of trials) {
+    const trialBeganMs = nowMs();
+    const leftMs = budgetMs === null ? Infinity : budgetMs - (trialBeganMs - beganMs);
+    // How much slower this machine is than the one that made the regressions, as seen so far.
+    const slowness = neededMs === 0 ? 1 : Math.max(1, spentOnKnownMs / neededMs);
+    const calmMs = neededMs + trial.needMs * reserve;
+    const outcome: Outcome =
+      signal?.aborted === true
+        ? { kind: "skipped", why: "interrupted" }
+        : leftMs > 0 && trial.needMs * slowness * reserve <= leftMs
+          ? await performed(trial, leftMs, onBegin)
+          : notBegun(trial, slowness, leftMs, calmMs <= (budgetMs ?? Infinity));
+    const tookMs = nowMs() - trialBeganMs;
+    if (trial.needMs > 0 && outcome.kind !== "skipped" && outcome.kind !== "starved") {
+      neededMs += trial.needMs;
+      spentOnKnownMs += tookMs;
+    }
+    const result = { trial, outcome, tookMs };
+    results.push(result);
+    onResult(result);
+  }
+  return results;
+}
+
+async function performed(trial: Trial, leftMs: number, onBegin: TrialsInput["onBegin"]): Promise<Outcome> {
+  onBegin?.(trial);
+  try {
+    return await trial.perform(leftMs);
+  } catch (error) {
+    const { message, exitCode } = failureOf(moduleErrorOf(error) ?? error);
+    return { kind: "crashed", why: message, exitCode };
+  }
+}
+
+export const seconds = (ms: number): string => `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
+
+function notBegun({ needMs, spare }: Trial, slowness: number, leftMs: number, fitsWhenCalm: boolean): Outcome {
+  const room = `it may need ${seconds(needMs * slowness * reserve)}, and ${seconds(leftMs)} of the budget are left`;
+  if (spare !== true && fitsWhenCalm && slowness >= starvedFrom)
+    return { kind: "starved", why: `this machine takes ${slowness.toFixed(1)} times as long as expected; ${room}` };
+  return { kind: "skipped", why: room };
+}
+
+/** The share of a trial without a verdict. Ineffective trials fail regardless of this share. */
+export function doubtOf({ trial, outcome }: Pick<TrialResult, "trial" | "outcome">): number {
+  if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;
+  return outcome.kind === "skipped" && trial.spare !== true ? 1 : 0;
+}

@@ -1,0 +1,118 @@
+// Asks a node for its status. A system's description is user code, so this catches its errors,
+// validates its answer and limits the wait.
+import { ReasonTally } from "../../history/index.js";
+import { DescriptionError, SystemFailed } from "../cluster.js";
+import { unlessAborted } from "../common/limit.js";
+import type { Address, NodeName } from "../names.js";
+import type { NodeStatus, System } from "../system.js";
+
+export interface StatusQuestion {
+  readonly system: Pick<System, "status">;
+  /** The node to ask. */
+  readonly node: NodeName;
+  readonly nodes: readonly NodeName[];
+  readonly admin: Address;
+  /** Ends the wait, even if the description ignores the signal. */
+  readonly signal: AbortSignal;
+}
+
+/** What `status()` threw or returned by mistake. */
+export class StatusError extends Error {
+  override readonly name = "StatusError";
+  constructor(
+    message: string,
+    /** The mistake is in the description, not in the node or the network. */
+    readonly blamesDescription: boolean,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
+}
+
+/** Calls `status()`. Rejects with a StatusError if it throws, answers wrongly or times out. */
+export async function askStatus({ system, node, nodes, admin, signal }: StatusQuestion): Promise<NodeStatus> {
+  let answer: NodeStatus;
+  try {
+    answer = await unlessAborted(signal, system.status(admin, signal, { node, nodes }));
+  } catch (error) {
+    if (signal.aborted) throw new StatusError(`status() gave no answer: ${errorText(signal.reason)}`, false);
+    throw new StatusError(`status() threw \`${errorText(error)}\``, !isNetworkError(error), { cause: error });
+  }
+  const problem = problemOf(answer, node, nodes);
+  if (problem !== null) throw new StatusError(`status() returned ${problem}`, true);
+  return answer;
+}
+
+/** Returns why a node is not ready, or null if it is. */
+export function whyNotReady(asked: Promise<NodeStatus>): Promise<string | null> {
+  return asked.then(({ ready }) => (ready ? null : "status() returned `ready: false`"), errorText);
+}
+
+/** Collects the reasons why a node was not ready while Minos waited for it. */
+export class Readiness {
+  readonly #reasons = new ReasonTally();
+  #blamesDescription = false;
+
+  /** Records why the node is not ready. An abort by `until` counts only as the first reason. */
+  async isReady(asked: Promise<NodeStatus>, until?: AbortSignal): Promise<boolean> {
+    const why = await whyNotReady(asked);
+    if (why !== null && (until?.aborted !== true || this.#reasons.rows.length === 0)) {
+      this.#reasons.add(why);
+      this.#blamesDescription = await asked.then(
+        () => false,
+        (error: unknown) => error instanceof StatusError && error.blamesDescription,
+      );
+    }
+    return why === null;
+  }
+
+  /** The error for a boot that timed out. */
+  error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): SystemFailed {
+    const Kind = this.#blamesDescription ? DescriptionError : SystemFailed;
+    return new Kind(this.sentence(node, withinMs), hint, logTail);
+  }
+
+  /** `n2 was not ready within 20 s: status() threw \`field start is missing\` (212 times)`. */
+  sentence(node: NodeName, withinMs: number): string {
+    return `${node} was not ready within ${withinMs / 1000} s: ${this.#reasons.text()}`;
+  }
+}
+
+/** Whether the error or its cause comes from a socket, `fetch` or a time-out. */
+function isNetworkError(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const code = "code" in error ? String(error.code) : "";
+  if (/^(?:E(?!RR_)[A-Z]+|UND_ERR)/.test(code) || /^(?:AbortError|TimeoutError)$/.test(error.name)) return true;
+  return isNetworkError(error instanceof AggregateError ? error.errors[0] : error.cause);
+}
+
+/** An error's message together with its cause. `fetch` alone only says "fetch failed". */
+export function errorText(error: unknown): string {
+  if (!(error instanceof Error)) return typeof error === "string" ? error : (JSON.stringify(error) ?? String(error));
+  const [inner] = error instanceof AggregateError ? (error.errors as readonly unknown[]) : [error.cause];
+  const own = error.message === "" ? error.name : error.message;
+  if (!(inner instanceof Error)) return own;
+  const why = errorText(inner);
+  return own.includes(why) ? own : error instanceof AggregateError ? why : `${own}: ${why}`;
+}
+
+/** Describes what is wrong with a status; null if it is valid. */
+function problemOf(answer: unknown, node: NodeName, nodes: readonly NodeName[]): string | null {
+  if (typeof answer !== "object" || answer === null) return `${shown(answer)} in place of a status`;
+  const { node: reported, ready, groups } = answer as Readonly<Record<string, unknown>>;
+  if (reported !== node) return `\`node: ${shown(reported)}\` when ${node} was asked`;
+  if (typeof ready !== "boolean") return `\`ready: ${shown(ready)}\`, which is neither true nor false`;
+  if (!Array.isArray(groups)) return `\`groups: ${shown(groups)}\`, which is not a list`;
+  const isNode = (name: unknown): boolean => nodes.some((one) => one === name);
+  for (const entry of groups as readonly unknown[]) {
+    const { group, members, leader = null } = (entry ?? {}) as Readonly<Record<string, unknown>>;
+    if (typeof group !== "number") return `a group with \`group: ${shown(group)}\`, which is not a number`;
+    if (!Array.isArray(members) || !members.every(isNode))
+      return `\`members: ${shown(members)}\`, which are not all nodes of this cluster (${nodes.join(", ")})`;
+    if (leader !== null && !isNode(leader))
+      return `\`leader: ${shown(leader)}\`, which is not a node of this cluster (${nodes.join(", ")})`;
+  }
+  return null;
+}
+
+const shown = (value: unknown): string => (JSON.stringify(value) ?? String(value)).slice(0, 80);

@@ -1,0 +1,181 @@
+// All clients of one cluster: their processes, their log, and what the user learns of their trouble.
+import { mkdirSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join, resolve } from "node:path";
+import { LimitedFile, servingOf, type Client, type ClientProcess, type Clients } from "../../index.js";
+import type { ClientSite, NodeName } from "../../index.js";
+import type { RunProcesses } from "../../local/index.js";
+import { CommandClient } from "./client.js";
+import { Conversation } from "./conversation.js";
+import type { DescribedClient } from "./describe.js";
+import { Outputs } from "./outputs.js";
+import { Pool, type Place } from "./pool.js";
+import type { Request, Trouble } from "./protocol.js";
+import { Seat } from "./seat.js";
+import { setUpClients } from "./set-up.js";
+import { startHere } from "./start.js";
+import { Statuses, statusOf } from "./status.js";
+
+export interface ClientsOptions {
+  /** The system has no status but that of its clients. */
+  readonly givesStatus: boolean;
+  /** Goes before each key. Default: nothing. */
+  readonly prefix?: string;
+}
+
+export const usualTimeoutMs = 1_000;
+export const usualRecoveryMs = 30_000;
+const mostLogBytes = 16 * 2 ** 20;
+/** The least time for an overdue answer. A library may try several times, each with the whole time-out. */
+const leastOverdueMs = 5_000;
+/** How long a process may only fail. Its successor must have time within the recovery bound. */
+const failingMs = { least: 1_000, most: 5_000 };
+
+export class CommandClients implements Clients {
+  readonly status: Clients["status"];
+  readonly #pool: Pool;
+  readonly #log: LimitedFile;
+  readonly #outputs: Outputs;
+  readonly #folder: string;
+  readonly #timeoutMs: number;
+  readonly #overdueMs: number;
+  /** The kinds of trouble that the user has been told of. */
+  readonly #told = new Set<string>();
+  #registry: Promise<RunProcesses> | null = null;
+  #threads = 1;
+  #started = 0;
+  #mistake: string | null = null;
+  #isSetUp = false;
+  #closed: Promise<void> | null = null;
+
+  constructor(
+    private readonly described: DescribedClient,
+    private readonly site: ClientSite,
+    private readonly options: ClientsOptions,
+  ) {
+    const { plan, nodes, system } = site;
+    this.#folder = join(resolve(site.directory), "client");
+    this.#log = new LimitedFile(
+      join(this.#folder, "log.txt"),
+      (reason) => site.emit({ type: "notice", detail: `the client's log ends here: ${reason}` }),
+      mostLogBytes,
+    );
+    this.#outputs = new Outputs(system.initialValue);
+    this.#timeoutMs = plan?.operation_timeout_ms ?? usualTimeoutMs;
+    this.#overdueMs = Math.max(leastOverdueMs, 3 * this.#timeoutMs);
+    const openMs = (): number => Math.max(2 * this.#overdueMs, this.#isSetUp ? 0 : system.timing.bootTimeoutMs);
+    const recoveryMs = plan?.recovery_bound_ms ?? usualRecoveryMs;
+    this.#pool = new Pool({
+      begin: () => this.#begin(),
+      openOf: (place) => this.#openOf(place),
+      openMs,
+      mostOpening: () => (this.#isSetUp ? Math.max(2, availableParallelism()) : Infinity),
+      mostOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
+      wornOutMs: Math.max(failingMs.least, Math.min(failingMs.most, recoveryMs / 3)),
+    });
+    const statuses = new Statuses(site, this.#pool, openMs, (line) => {
+      if (this.#isNews("leader")) site.emit({ type: "output", line });
+    });
+    // After a mistake, the boot need not wait for a status: `setUp` ends it with the sentence.
+    const asks = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
+    this.status = options.givesStatus
+      ? async (node, signal) => (asks() ? statuses.of(node, signal) : statusOf(node, nodes))
+      : undefined;
+  }
+
+  warmUp(threads: number): void {
+    const { described, site } = this;
+    // A run adds one patient reader for each server, unless the system wraps its driver.
+    const hasPatients = site.plan !== undefined && site.system.wrapDriver === undefined;
+    this.#threads = threads + (hasPatients && described.functions.includes("get") ? this.#servers().length : 0);
+    const forStatus = this.options.givesStatus && described.hasStatus ? site.nodes.length : 0;
+    if (described.note !== undefined) site.emit({ type: "output", line: described.note });
+    this.#pool.keepWaiting(this.#places().length + forStatus + 1);
+  }
+
+  async setUp(signal: AbortSignal): Promise<void> {
+    const { described, site } = this;
+    const { prefix = "" } = this.options;
+    const known = { pool: this.#pool, places: this.#places(), readMs: this.#overdueMs, logPath: this.#log.path };
+    await setUpClients({ described, site, prefix, ...known, mistake: () => this.#mistake }, signal);
+    this.#isSetUp = true;
+  }
+
+  async connect(node: NodeName): Promise<Client> {
+    return new CommandClient(new Seat(this.#pool, this.described.routes ? null : node), {
+      outputs: this.#outputs,
+      prefix: this.options.prefix ?? "",
+    });
+  }
+
+  close(): Promise<void> {
+    return (this.#closed ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    await this.#pool.close();
+    const registry = await this.#registry?.catch(() => null);
+    for (const left of (await registry?.end()) ?? [])
+      this.site.emit({ type: "output", line: `left behind by the client: ${left}` });
+    this.#log.close();
+  }
+
+  #servers(): readonly NodeName[] {
+    return servingOf(this.site.system, this.site.nodes).servers;
+  }
+
+  /** The place of each thread. */
+  #places(): readonly Place[] {
+    const servers = this.described.routes ? [null] : this.#servers();
+    const length = Math.max(this.#threads, servers.length);
+    return Array.from({ length }, (_, thread) => servers[thread % servers.length] ?? null);
+  }
+
+  #openOf(place: Place): Request {
+    const addresses = [...this.site.addresses()];
+    const { prefix } = this.options;
+    return {
+      f: "open",
+      node: place,
+      nodes: Object.fromEntries(addresses.map(([node, { host }]) => [node, host])),
+      ports: Object.fromEntries(addresses.flatMap(([node, { port }]) => (port === 0 ? [] : [[node, port]]))),
+      timeout_ms: this.#timeoutMs,
+      ...(prefix === undefined ? {} : { prefix }),
+    };
+  }
+
+  #begin(): Conversation {
+    const number = ++this.#started;
+    return new Conversation(this.#start(), {
+      overdueMs: this.#overdueMs,
+      log: (line) => this.#log.append(Buffer.from(`[${number}] ${line}\n`)),
+      onLost: (trouble) => this.#report(trouble),
+    });
+  }
+
+  async #start(): Promise<ClientProcess> {
+    const { command, environment } = this.described;
+    const { start, runId } = this.site;
+    mkdirSync(this.#folder, { recursive: true });
+    this.#log.append(Buffer.alloc(0));
+    if (start !== undefined) return start(command, environment);
+    this.#registry ??= import("../../local/index.js").then(
+      ({ RunProcesses }) => new RunProcesses(`${runId}-client`, this.#folder),
+    );
+    return startHere(command, environment, await this.#registry);
+  }
+
+  /** During the boot, exits and silence are expected, and `setUp` reports a mistake. */
+  #report({ kind, error }: Trouble): void {
+    if (kind === "mistake") this.#mistake ??= error;
+    if (!this.#isSetUp || !this.#isNews(kind)) return;
+    // No run is valid after a mistake. The judge knows a client's fault by these first words.
+    if (kind === "mistake") this.site.emit({ type: "error", detail: error.replace(/^the/, "a"), endsRun: true });
+    else if (kind === "silence") this.site.emit({ type: "output", line: error });
+    else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });
+  }
+
+  #isNews(kind: string): boolean {
+    return !this.#told.has(kind) && this.#told.add(kind).has(kind);
+  }
+}

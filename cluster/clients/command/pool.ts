@@ -1,0 +1,128 @@
+// The processes of one cluster's clients. Starts are slow, so a process serves one client after another.
+import type { NodeName } from "../../index.js";
+import { noProcess } from "../../../history/index.js";
+import type { Conversation } from "./conversation.js";
+import { problemOfOpen } from "./describe.js";
+import type { Request } from "./protocol.js";
+
+/** The node for which a process is opened; null for a client that routes. */
+export type Place = NodeName | null;
+
+export interface Member {
+  readonly conversation: Conversation;
+  /** Absent: it waits for its `open`. */
+  place?: Place | undefined;
+  /** While its `open` runs: resolves with the error, or null. */
+  opening: Promise<string | null> | null;
+  isTaken: boolean;
+  /** Since when none of its requests has succeeded. */
+  failsSinceMs: number | null;
+}
+
+export interface PoolOptions {
+  readonly begin: () => Conversation;
+  readonly openOf: (place: Place) => Request;
+  /** The limit for `open`, which includes the start of a new process. */
+  readonly openMs: () => number;
+  /** How many processes of one place may owe an overdue answer before it gets no new one. */
+  readonly mostOverdue: number;
+  /** How many processes of one place may open at once. A storm of starts starves the nodes and the runner. */
+  readonly mostOpening: () => number;
+  /** A process is replaced when its requests have failed for this long. */
+  readonly wornOutMs: number;
+}
+
+interface FailedOpen {
+  readonly error: string;
+  /** The client itself gave the error. */
+  readonly isAnswer: boolean;
+  readonly untilMs: number;
+}
+
+/** Keeps a client that dies in `open` from being started for each operation. */
+const afterFailedOpenMs = 200;
+
+export class Pool {
+  readonly #members = new Set<Member>();
+  readonly #failedOpens = new Map<Place, FailedOpen>();
+  #isClosed = false;
+
+  constructor(private readonly options: PoolOptions) {}
+
+  /** Starts processes until so many wait for their `open`. */
+  keepWaiting(count: number): void {
+    const waiting = this.#free().filter(({ place }) => place === undefined).length;
+    for (let more = count - waiting; more > 0 && !this.#isClosed; more--) this.#start();
+  }
+
+  /** A process of the place, which may still be opening, or why there is none. `release` gives it back. */
+  take(place: Place): Member | string {
+    if (this.#isClosed) return "the clients were closed";
+    const own = this.#free().filter((member) => member.place === place);
+    const member =
+      own.find(({ conversation, opening }) => opening === null && !conversation.isBusy) ??
+      own.find(({ opening }) => opening !== null) ??
+      (own.length < this.options.mostOverdue ? this.#openNew(place) : `${noProcess}: all still owe an answer`);
+    if (typeof member !== "string") member.isTaken = true;
+    return member;
+  }
+
+  release(member: Member): void {
+    member.isTaken = false;
+  }
+
+  /**
+   * Notes how a request ended. A client may cling to a dead connection, and the system would get the
+   * blame for its errors. So a process that only fails makes way for a new one.
+   */
+  tally(member: Member, hasSucceeded: boolean): void {
+    const nowMs = performance.now();
+    member.failsSinceMs = hasSucceeded ? null : (member.failsSinceMs ?? nowMs);
+    if (nowMs - (member.failsSinceMs ?? nowMs) >= this.options.wornOutMs) void member.conversation.close();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#members].map(({ conversation }) => conversation.close()));
+  }
+
+  #free(): readonly Member[] {
+    return [...this.#members].filter(({ isTaken, conversation }) => !isTaken && !conversation.isOver);
+  }
+
+  #start(): Member {
+    const member: Member = { conversation: this.options.begin(), opening: null, isTaken: false, failsSinceMs: null };
+    this.#members.add(member);
+    void member.conversation.ended.then(() => this.#members.delete(member));
+    return member;
+  }
+
+  #openNew(place: Place): Member | string {
+    const failed = this.#failedOpens.get(place);
+    if (failed !== undefined && performance.now() < failed.untilMs) return failed.error;
+    const opening = [...this.#members].filter((one) => one.place === place && one.opening !== null);
+    if (opening.length >= this.options.mostOpening())
+      // If the last one could not connect, these probably wait for the system too.
+      return failed?.isAnswer === true ? failed.error : `${noProcess}: others are starting`;
+    const member = this.#free().find((one) => one.place === undefined) ?? this.#start();
+    member.place = place;
+    member.opening = this.#open(member, place);
+    this.keepWaiting(1);
+    return member;
+  }
+
+  async #open(member: Member, place: Place): Promise<string | null> {
+    const { conversation } = member;
+    const reply = await conversation.ask(this.options.openOf(place), this.options.openMs(), problemOfOpen);
+    member.opening = null;
+    this.#failedOpens.delete(place);
+    if (reply.kind === "ok") return null;
+    member.place = undefined;
+    if (reply.kind === "silence") void conversation.close();
+    else this.tally(member, false);
+    const isAnswer = reply.kind === "fail" || reply.kind === "unknown";
+    const error = isAnswer ? `open: ${reply.error}` : reply.error;
+    this.#failedOpens.set(place, { error, isAnswer, untilMs: performance.now() + afterFailedOpenMs });
+    return error;
+  }
+}

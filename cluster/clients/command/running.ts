@@ -1,0 +1,75 @@
+// A system that already runs. Minos knows none of its nodes, so it only loads and judges it.
+import { createHash } from "node:crypto";
+import { BootInterrupted, ClusterError, nodeName } from "../../index.js";
+import type { Backend, Cluster, ClusterEvent, ClusterOptions, System } from "../../index.js";
+import { CommandClients } from "./clients.js";
+import type { DescribedClient } from "./describe.js";
+import { statusOf } from "./status.js";
+import { systemOfClient } from "./system.js";
+
+/** The name of such a system and of its backend. */
+export const runningName = "running";
+
+/** It stands for the whole system. */
+const node = nodeName("system");
+const untouchable = "Minos did not start this system, and strikes none of its parts";
+
+/** The start of each key of a run. The id has the time and the process, so no two runs share it. */
+const prefixOf = (runId: string): string => `minos-${createHash("sha256").update(runId).digest("hex").slice(0, 12)}-`;
+
+/** The `system` and `on` of a test whose system already runs. The client knows its addresses. */
+export function runningSystem(given: DescribedClient): { readonly system: System; readonly on: Backend } {
+  const described = { ...given, routes: true, hasStatus: false };
+  const known = systemOfClient(runningName, described);
+  const system: System = {
+    ...known,
+    // The system is up already, so a long wait would only hide a wrong address.
+    timing: { ...known.timing, bootTimeoutMs: 15_000 },
+    defaults: { ...known.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
+    refuses: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
+    clientsAt: (site) => new CommandClients(described, site, { givesStatus: false, prefix: prefixOf(site.runId) }),
+  };
+  return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };
+}
+
+function clusterOf({ system, nodes, runId, directory, plan }: ClusterOptions): Cluster {
+  const listeners: ((event: ClusterEvent) => void)[] = [];
+  const emit = (event: ClusterEvent): void => listeners.forEach((listener) => listener(event));
+  const clients = system.clientsAt?.({ system, plan, runId, directory, nodes, addresses: () => new Map(), emit });
+  const refuse = (): Promise<never> => Promise.reject(new ClusterError(untouchable));
+  const unseen = { pid: null, incarnation: null, cpuTimeMs: null, exitCode: null, exitSignal: null };
+  const nowhere = () => ({ host: "", port: 0 });
+  return {
+    nodes,
+    clients,
+    processes: {
+      start: refuse,
+      kill: refuse,
+      terminate: refuse,
+      pause: refuse,
+      resume: refuse,
+      observe: async () => ({ node, state: "running", ...unseen }),
+    },
+    refuses: () => untouchable,
+    async boot(signal) {
+      const beganMs = performance.now();
+      clients?.warmUp(plan?.concurrency ?? 1);
+      await clients?.setUp(signal).catch(async (error: unknown) => {
+        await clients.close();
+        throw signal.aborted ? new BootInterrupted() : error;
+      });
+      const keys = `all keys of this run begin with ${prefixOf(runId)}, and stay in the system`;
+      return { bootMs: performance.now() - beganMs, details: { started: "clients", keys } };
+    },
+    onEvent: (listener) => void listeners.push(listener),
+    clientAddress: nowhere,
+    adminAddress: nowhere,
+    status: async () => statusOf(node, nodes),
+    healEverything: async () => undefined,
+    async teardown() {
+      const beganMs = performance.now();
+      await clients?.close();
+      return { teardownMs: performance.now() - beganMs, leftBehind: [] };
+    },
+  };
+}

@@ -1,0 +1,125 @@
+// Waits until a system that has just started serves its clients.
+import { servingOf, SystemFailed, unlessAborted, withLimit, type ClientRequest, type ClientSite } from "../../index.js";
+import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
+import { prefixed } from "./client.js";
+import type { OutputCheck } from "./conversation.js";
+import type { DescribedClient } from "./describe.js";
+import { Outputs, type Step } from "./outputs.js";
+import type { Place, Pool } from "./pool.js";
+import { seeProtocol, type Request } from "./protocol.js";
+import { Seat } from "./seat.js";
+
+export interface SetUpOptions {
+  readonly described: DescribedClient;
+  readonly site: ClientSite;
+  readonly pool: Pool;
+  /** The place of each thread. */
+  readonly places: readonly Place[];
+  readonly prefix: string;
+  /** The limit of one read. */
+  readonly readMs: number;
+  readonly logPath: string;
+  /** The first mistake of any process. Waiting does not cure it. */
+  readonly mistake: () => string | null;
+}
+
+const retryMs = 100;
+/** After this time, the user learns what Minos waits for. */
+const tellAfterMs = 5_000;
+/** No workload writes this key. */
+const probeKey = "unwritten";
+
+/** Opens a process for each thread, runs `setup`, and reads. Rejects with SystemFailed after the boot time. */
+export async function setUpClients(options: SetUpOptions, signal: AbortSignal): Promise<void> {
+  const { site, pool, places, logPath } = options;
+  const { bootTimeoutMs } = site.system.timing;
+  const seats = places.map((place) => new Seat(pool, place));
+  const waiting = new Waiting(options);
+  const tell = (): void => site.emit({ type: "output", line: `the system does not serve yet: ${waiting.why}` });
+  const timer = setTimeout(tell, tellAfterMs);
+  try {
+    await withLimit(signal, bootTimeoutMs, (limited) => unlessAborted(limited, waiting.untilServing(seats, limited)));
+  } catch (error) {
+    if (error instanceof SystemFailed || signal.aborted) throw error;
+    throw new SystemFailed(
+      `the system did not serve the client within ${bootTimeoutMs / 1000} s: ${waiting.why}`,
+      `the client's standard error is in ${logPath}`,
+    );
+  } finally {
+    clearTimeout(timer);
+    for (const seat of seats) seat.close();
+  }
+}
+
+class Waiting {
+  why = "the client has not answered open";
+
+  constructor(private readonly options: SetUpOptions) {}
+
+  async untilServing(seats: readonly Seat[], signal: AbortSignal): Promise<void> {
+    const { described, site, places, readMs } = this.options;
+    const { timing } = site.system;
+    const { onlyLeaderServes } = servingOf(site.system, site.nodes);
+    const firsts = seats.filter((_, at) => places.indexOf(places[at] ?? null) === at);
+    if (described.hasSetUp)
+      await this.#untilOne(firsts, signal, (seat) => this.#ask(seat, { f: "setup" }, timing.bootTimeoutMs));
+    const probe = this.#probe();
+    const read = (seat: Seat): Promise<string | null> =>
+      probe === null ? seat.prepare(timing.bootTimeoutMs) : this.#ask(seat, probe.request, readMs, probe.check);
+    if (onlyLeaderServes) await this.#untilOne(firsts, signal, read);
+    else await Promise.all(firsts.map((seat) => this.#untilOne([seat], signal, read)));
+    // A process that cannot open now gets another try with its first operation.
+    await Promise.all(seats.map((seat) => seat.prepare(timing.bootTimeoutMs)));
+    this.#demandProtocol();
+  }
+
+  /** Tries the seats in turn, until one has no error. */
+  async #untilOne(seats: readonly Seat[], signal: AbortSignal, attempt: (seat: Seat) => Promise<string | null>) {
+    for (;;) {
+      for (const seat of seats) {
+        signal.throwIfAborted();
+        const error = await attempt(seat);
+        this.#demandProtocol();
+        if (error === null) return;
+        this.why = error;
+      }
+      await new Promise((resolve) => setTimeout(resolve, retryMs));
+    }
+  }
+
+  #demandProtocol(): void {
+    const mistake = this.options.mistake();
+    if (mistake !== null) throw new SystemFailed(mistake, seeProtocol);
+  }
+
+  async #ask(seat: Seat, request: Request, limitMs: number, check?: OutputCheck): Promise<string | null> {
+    const error = await seat.prepare(this.options.site.system.timing.bootTimeoutMs);
+    if (error !== null) return error;
+    if (this.why.startsWith("the client has not")) this.why = `the client has not answered ${request.f}`;
+    const reply = await seat.ask(request, limitMs, check);
+    if (reply.kind === "ok") return null;
+    return reply.kind === "fail" || reply.kind === "unknown" ? `${request.f}: ${reply.error}` : reply.error;
+  }
+
+  /** A read that changes nothing. Null if the client has no such function. */
+  #probe(): { readonly request: Request; readonly check: OutputCheck } | null {
+    const { described, site, prefix } = this.options;
+    const reads: readonly ClientRequest[] = [
+      // Without `put`, a `get` belongs to a workload of the user, whose keys Minos does not know.
+      ...(described.functions.includes("put") ? [{ function: "get", key: probeKey, input: null }] : []),
+      { function: transactionFunction, key: null, input: [["r", probeKey, null]] },
+    ];
+    const read = reads.find((one) => described.functions.includes(one.function));
+    if (read === undefined) return null;
+    const { function: f, key, input } = prefixed(read, prefix);
+    const { initialValue } = site.system;
+    const ofForm = new Outputs(initialValue).expect({ function: f, key, input });
+    // A client that knows only lists may read an empty one.
+    const absent = (f === "get" ? [initialValue] : [initialValue, null, []]).map((one) => canonical(one));
+    const ofValue = (output: JsonValue): string | null =>
+      absent.includes(canonical(f === "get" ? output : ((output as readonly Step[])[0]?.[2] ?? null)))
+        ? null
+        : `but no client wrote the key "${prefix}${probeKey}", so its read gives ${JSON.stringify(initialValue)}`;
+    return { request: { f, key, input }, check: (output) => ofForm?.(output) ?? ofValue(output) };
+  }
+}

@@ -1,0 +1,43 @@
+// Starts a client's command on this machine.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { sendSignal, UsageError, type ClientProcess } from "../../index.js";
+import type { RunProcesses } from "../../local/index.js";
+
+/** Throws UsageError on Windows, which has neither the shell nor the process groups. */
+export function demandShell(): void {
+  if (process.platform === "win32") throw new UsageError("--client needs Linux or macOS", "use WSL");
+}
+
+/** Descriptor 3 closes when Minos ends in any way. The group then dies, even if the client hangs. */
+const watched = '(read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & exec /bin/sh -c "$0" 3<&-';
+
+/** Runs the command with `sh` in the working directory. `registry` finds children that leave its group. */
+export async function startHere(
+  command: string,
+  environment: Readonly<Record<string, string>>,
+  registry?: RunProcesses,
+): Promise<ClientProcess> {
+  // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
+  const child = spawn("/bin/sh", ["-c", watched, command], {
+    stdio: ["pipe", "pipe", "pipe", "pipe"],
+    detached: true,
+    env: { ...process.env, ...environment, ...registry?.environment() },
+  });
+  let hasEnded = false;
+  // After the exit, a stranger may get the group's number.
+  const kill = (): void => {
+    if (!hasEnded && child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
+  };
+  const ended = new Promise<string>((resolve) =>
+    child.once("exit", (code, signal) => {
+      kill();
+      hasEnded = true;
+      child.stdio[3]?.destroy();
+      resolve(signal ?? `code ${code}`);
+    }),
+  );
+  await once(child, "spawn");
+  registry?.holdGroup(child);
+  return { input: child.stdin, output: child.stdout, errors: child.stderr, ended, kill };
+}

@@ -1,0 +1,69 @@
+// The status of a node, as far as a client knows it.
+import { unlessAborted, type Address, type ClientSite, type NodeName, type NodeStatus } from "../../index.js";
+import { fieldOf, type JsonValue } from "../../../history/index.js";
+import type { Pool } from "./pool.js";
+import { shown } from "./protocol.js";
+import { Seat } from "./seat.js";
+
+/** A ready node in one group of all nodes. Without `leader`, the system has none. */
+export const statusOf = (node: NodeName, members: readonly NodeName[], leader?: NodeName | null): NodeStatus => ({
+  node,
+  ready: true,
+  groups: [{ group: 0, members, ...(leader === undefined ? {} : { leader }) }],
+});
+
+/** Asks each node through a process of its own. */
+export class Statuses {
+  readonly #seats = new Map<NodeName, Seat>();
+  /** Callers share an open request, so a node that hangs costs no further processes. */
+  readonly #asked = new Map<NodeName, Promise<NodeStatus>>();
+
+  constructor(
+    private readonly site: ClientSite,
+    private readonly pool: Pool,
+    private readonly limitMs: () => number,
+    /** Gets the sentence about a leader that is no known node. */
+    private readonly onStranger: (sentence: string) => void,
+  ) {}
+
+  of(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
+    const asked = this.#asked.get(node) ?? this.#ask(node).finally(() => this.#asked.delete(node));
+    this.#asked.set(node, asked);
+    return unlessAborted(signal, asked);
+  }
+
+  async #ask(node: NodeName): Promise<NodeStatus> {
+    const seat = this.#seats.get(node) ?? new Seat(this.pool, node);
+    this.#seats.set(node, seat);
+    const error = await seat.prepare(this.limitMs());
+    if (error !== null) throw new Error(error);
+    const reply = await seat.ask({ f: "status" }, this.limitMs(), problemOf);
+    if (reply.kind !== "ok") throw new Error(reply.error);
+    const { nodes, addresses } = this.site;
+    const told = fieldOf(reply.output, "leader");
+    if (typeof told !== "string" || told === "") return statusOf(node, nodes, null);
+    const leader = nodeAt(told, addresses());
+    if (leader !== null) return statusOf(node, nodes, nodes.includes(leader) ? leader : null);
+    const known = [...addresses()].map(([name, { host }]) => `${name} (${host})`).join(", ");
+    const sentence = `the client names the leader "${shown(told)}", which is none of ${known}`;
+    this.onStranger(sentence);
+    throw new Error(sentence);
+  }
+}
+
+function problemOf(output: JsonValue): string | null {
+  const leader = output === null ? null : fieldOf(output, "leader");
+  return leader === null || typeof leader === "string"
+    ? null
+    : 'but status answers "ok":{"leader":…} with a node or null';
+}
+
+/** The node with this name, host, `host:port` or URL. Null if there is none. */
+function nodeAt(word: string, addresses: ReadonlyMap<NodeName, Address>): NodeName | null {
+  const [, host = word, port] = /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?\/?$/.exec(word) ?? [];
+  const fitting = [...addresses].filter(([node, address]) =>
+    [node, address.host].some((one) => one === host || one === word),
+  );
+  const [found] = fitting.length === 1 ? fitting : fitting.filter(([, address]) => address.port === Number(port));
+  return found?.[0] ?? null;
+}

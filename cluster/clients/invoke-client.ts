@@ -1,0 +1,112 @@
+// Runs one operation through a client. A client is user code: if it throws, hangs or gives an
+// invalid answer, the operation still gets an honest outcome.
+import { brokenContract, notJsonIn, outcomes } from "../../history/index.js";
+import { errorText } from "./ask-status.js";
+import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientReply } from "../client.js";
+
+/** The error for an answer without a call time, which the checker cannot judge. */
+export const neverCalled =
+  "a client answered `ok` and never called `hooks.called()`: call it just before the request is sent, or no verdict can be given";
+
+/** Extra time beyond a client's time-out, for busy machines. */
+const graceMs = 1_000;
+
+/** Runs one operation and never rejects. `connect` returns a new or existing client. */
+export function invokeClient(
+  connect: () => Promise<Client>,
+  invocation: ClientInvocation,
+  hooks: ClientHooks,
+): Promise<ClientReply> {
+  return new Promise((resolve) => void new OpenInvocation(hooks, resolve).start(connect, invocation));
+}
+
+/** One operation under way. It calls `done` exactly once, and never before `start` has returned. */
+export class OpenInvocation {
+  #isCalled = false;
+  #isOver = false;
+  #timer: NodeJS.Timeout | undefined;
+  readonly #guarded: ClientHooks = {
+    called: () => {
+      // A request sent now would belong to no operation.
+      if (this.#isOver) throw new Error("this operation is over: nothing may be sent for it any more");
+      this.#isCalled = true;
+      this.hooks.called();
+    },
+    returned: () => {
+      if (!this.#isOver) this.hooks.returned();
+    },
+    // Answers to copies may come at any time.
+    repeated: (what) => this.hooks.repeated?.(what),
+    answerLost: () => this.hooks.answerLost?.(),
+  };
+
+  constructor(
+    private readonly hooks: ClientHooks,
+    private readonly done: (reply: ClientReply) => void,
+  ) {}
+
+  /** Never rejects. */
+  async start(connect: () => Promise<Client>, invocation: ClientInvocation): Promise<void> {
+    const { timeoutMs } = invocation;
+    const late = (): void => this.#end(reply("info", `${brokenContract.late} within its time-out of ${timeoutMs} ms`));
+    this.#timer = setTimeout(late, timeoutMs + graceMs);
+    let answer: ClientReply;
+    try {
+      const client = await attempt(connect);
+      answer = replyOf(await client.invoke(invocation, this.#guarded));
+    } catch (error) {
+      // If the request was sent, its outcome is unknown.
+      answer = reply(this.#isCalled ? "info" : "fail", `${brokenContract.threw} \`${errorText(error)}\``);
+    }
+    this.#end(answer);
+  }
+
+  /** Its client was closed early, and gets only a moment to answer. */
+  clientClosed(): void {
+    if (this.#isOver) return;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#end(reply("info", "the client was closed and gave no answer")), graceMs);
+  }
+
+  #end(answer: ClientReply): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    clearTimeout(this.#timer);
+    this.done(answer);
+  }
+}
+
+function attempt(connect: () => Promise<Client>): Promise<Client> {
+  try {
+    return connect();
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+const reply = (outcome: ClientReply["outcome"], error: string | null): ClientReply => ({
+  outcome,
+  output: null,
+  error,
+  attempts: 1,
+  systemIndex: null,
+});
+
+/** Validates an answer, which may come from plain JavaScript. An invalid one becomes `info`. */
+export function replyOf(answer: Partial<ClientAnswer> | undefined): ClientReply {
+  const { outcome, output = null, error = null, attempts = 1, systemIndex = null } = answer ?? {};
+  if (outcome === undefined || !outcomes.includes(outcome))
+    return reply(
+      "info",
+      `${brokenContract.answered} \`outcome: ${JSON.stringify(outcome)}\`, which is not ok, fail or info`,
+    );
+  const found = notJsonIn(output);
+  if (found !== null)
+    return reply("info", `${brokenContract.answered} with ${found} in its output, which must hold only JSON values`);
+  if (!Number.isSafeInteger(attempts) || attempts < 0 || (systemIndex !== null && !Number.isSafeInteger(systemIndex)))
+    return reply(
+      "info",
+      `${brokenContract.answered} with \`attempts\` or a \`systemIndex\` that is not a whole number`,
+    );
+  return { outcome, output, error: error === null ? null : errorText(error), attempts, systemIndex };
+}

@@ -1,0 +1,127 @@
+// The part `members` of every cluster: it calls the system's `membership`, and knows who is outside of a group.
+import type { ClientInvocation, ClientReply } from "../client.js";
+import { connectTo } from "../clients.js";
+import { made, type Cluster, type ClusterEvent } from "../cluster.js";
+import { invokeClient } from "./invoke-client.js";
+import { unlessAborted, withLimit } from "../common/limit.js";
+import type { ChangeSite, Joined, MemberChange, MemberSite, RemovedNode } from "../membership.js";
+import type { NodeName } from "../names.js";
+import type { Members, Standing } from "../parts.js";
+import type { NodeContext, System } from "../system.js";
+
+type Nodes = Pick<Cluster, "nodes" | "clients" | "clientAddress" | "adminAddress" | "processes">;
+
+/** What differs between the real clock and a virtual one. */
+export interface MemberCalls {
+  readonly invoke: (node: NodeName, invocation: ClientInvocation) => Promise<ClientReply>;
+  readonly limited: <T>(limitMs: number, work: (signal: AbortSignal) => Promise<T>) => Promise<T>;
+}
+
+const listLimitMs = 1_000;
+const crashSignals = new Set<string | null>(["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE"]);
+
+const realCalls = (system: System, cluster: Nodes): MemberCalls => ({
+  async invoke(node, invocation) {
+    const connecting = connectTo(cluster, system, node);
+    const reply = await invokeClient(() => connecting, invocation, { called() {}, returned() {} });
+    // The reply already tells of a client that could not connect.
+    connecting.then((client) => client.close()).catch(() => undefined);
+    return reply;
+  },
+  limited: (limitMs, work) =>
+    withLimit(new AbortController().signal, limitMs, (signal) => unlessAborted(signal, work(signal))),
+});
+
+export class SystemMembers implements Members {
+  readonly #standings = new Map<NodeName, Standing>();
+  readonly #joined = new Map<NodeName, Joined>();
+  /** The start of a container may outlast its attempt, and the next one must wait for it. */
+  #starts = Promise.resolve();
+
+  constructor(
+    private readonly system: System,
+    private readonly cluster: Nodes,
+    private readonly contexts: ReadonlyMap<NodeName, NodeContext>,
+    private readonly calls = realCalls(system, cluster),
+  ) {}
+
+  get removedNode(): RemovedNode {
+    return this.#membership.removedNode;
+  }
+
+  get #membership() {
+    return made(this.system.membership, "members that can change");
+  }
+
+  change(change: MemberChange, through: NodeName, timeoutMs: number): Promise<void> {
+    const { processes } = this.cluster;
+    const invoke: ChangeSite["invoke"] = async (request) => {
+      const { outcome, error } = await this.calls.invoke(through, { ...request, timeoutMs });
+      if (outcome !== "ok") throw new Error(`${outcome}: ${error ?? "no reason given"}`);
+    };
+    return this.calls.limited(timeoutMs, async (signal) => {
+      const isUp = async (): Promise<boolean> => {
+        const { state } = await processes.observe(change.node);
+        signal.throwIfAborted();
+        return state === "running" || state === "paused";
+      };
+      const startIfDown = async (): Promise<void> => {
+        if (this.#standingOf(change.node) === "joining" && !(await isUp())) await processes.start(change.node);
+      };
+      const start = (): Promise<void> => (this.#starts = this.#starts.then(startIfDown, startIfDown));
+      const stop = async (): Promise<void> => {
+        if (this.#standingOf(change.node) === "leaving" && (await isUp())) await processes.kill(change.node);
+      };
+      await this.#membership.change(change, { ...this.#siteOf(through, signal), invoke, start, stop });
+      await start();
+    });
+  }
+
+  list(node: NodeName): Promise<readonly NodeName[] | undefined> {
+    return this.calls.limited(listLimitMs, async (signal) => this.#membership.list?.(this.#siteOf(node, signal)));
+  }
+
+  mark(node: NodeName, standing: Standing): void {
+    this.#standings.set(node, standing);
+    if (standing !== "joining") return;
+    const members = this.cluster.nodes.filter((one) => this.#standingOf(one) !== "removed");
+    this.#joined.set(node, { times: this.joinedOf(node).times + 1, members });
+  }
+
+  joinedOf(node: NodeName): Joined {
+    return this.#joined.get(node) ?? { times: 0, members: this.cluster.nodes };
+  }
+
+  /** A removed node may end in any way. One that leaves or joins may exit, but it must not crash. */
+  excuse(event: ClusterEvent): ClusterEvent {
+    if (event.type !== "exited" && event.type !== "panic") return event;
+    const standing = this.#standingOf(event.node);
+    if (standing === "member") return event;
+    if (event.type === "exited")
+      return standing !== "removed" && this.#isCrash(event.signal) ? event : { ...event, expected: true };
+    return standing === "removed" || this.#membership.mayEndWith?.test(event.line) === true
+      ? { type: "notice", detail: `${event.node} outside of its group: ${event.line}` }
+      : event;
+  }
+
+  /** A line of `mayEndWith` may come with an abort, so then only the log decides. */
+  #isCrash(signal: string | null): boolean {
+    return signal === "SIGABRT" ? this.#membership.mayEndWith === undefined : crashSignals.has(signal);
+  }
+
+  #standingOf(node: NodeName): Standing {
+    return this.#standings.get(node) ?? "member";
+  }
+
+  #siteOf(node: NodeName, signal: AbortSignal): MemberSite {
+    const { cluster, contexts } = this;
+    return {
+      node,
+      nodes: cluster.nodes,
+      clientOf: (one) => cluster.clientAddress(one),
+      adminOf: (one) => cluster.adminAddress(one),
+      contextOf: (one) => made(contexts.get(one), "ports"),
+      signal,
+    };
+  }
+}

@@ -1,0 +1,24 @@
+// The backend `local`. It loads its cluster only when a run needs it.
+import { demandUnix, type Backend } from "../index.js";
+import { refuseTooFewFiles } from "./open-files.js";
+
+export interface LocalOptions {
+  /** The path of a `toxiproxy-server`, or `PATH` to search for it. Default: the built-in proxy. */
+  readonly toxiproxy?: string | null;
+}
+
+/**
+ * Runs each node as a process on 127.0.0.1, with a proxy on every link. It needs Linux or macOS, and
+ * nothing but Node.js.
+ */
+export function local({ toxiproxy = null }: LocalOptions = {}): Backend {
+  return {
+    name: "local",
+    create: async (options) => (await import("./cluster.js")).createLocalCluster({ ...options, toxiproxy }),
+    demandMachine(size) {
+      demandUnix("local");
+      refuseTooFewFiles(size);
+    },
+    abandonedRuns: async () => (await import("./clean.js")).abandonedRuns(),
+  };
+}

@@ -1,0 +1,47 @@
+// Removes the leftovers of runs whose owner died, for example by kill -9 or a power loss.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { operatingSystem, ownerLives, removeDeadFolders, type CleanReport } from "../index.js";
+import { readOwnerFile, removeDeadClaims, storedRuns, survivorsOf } from "./registry.js";
+import { describeChild, killSurvivors } from "./run-processes.js";
+
+/**
+ * Kills the processes of dead owners' runs, and removes their records, port claims and temporary
+ * folders. It keeps histories, logs and data directories, and all that has a living owner.
+ */
+export async function cleanLocal(): Promise<CleanReport> {
+  const removed: string[] = [];
+  const kept: string[] = [];
+  const failed: string[] = [];
+  for (const { path, record } of storedRuns()) {
+    if (record === null) {
+      failed.push(`${path} is not a run's record`);
+      continue;
+    }
+    const name = `run ${record.runId}`;
+    if (ownerLives(record.owner)) {
+      kept.push(`${name}: its owner, process ${record.owner.pid}, lives`);
+      continue;
+    }
+    const { killed, stubborn } = await killSurvivors(record, operatingSystem);
+    removed.push(...killed.map((child) => `${name}: ${describeChild(child)}`));
+    failed.push(...stubborn.map((child) => `${name}: ${describeChild(child)} did not go`));
+    if (stubborn.length > 0) continue;
+    const ownerFile = join(record.directory, "owner.json");
+    // The directory may have been used by another run since.
+    if (readOwnerFile(ownerFile)?.token === record.token) rmSync(ownerFile, { force: true });
+    rmSync(path, { force: true });
+    removed.push(`${name}: its record`);
+  }
+  const claims = removeDeadClaims();
+  if (claims > 0) removed.push(`${claims} port ${claims === 1 ? "claim" : "claims"}`);
+  const folders = removeDeadFolders();
+  return { removed: [...removed, ...folders.removed], kept, failed: [...failed, ...folders.failed] };
+}
+
+/** The ids of the runs whose owner is dead while one of their processes lives. */
+export function abandonedRuns(): readonly string[] {
+  return storedRuns().flatMap(({ record }) =>
+    record !== null && !ownerLives(record.owner) && survivorsOf(record).length > 0 ? [record.runId] : [],
+  );
+}

@@ -1,0 +1,200 @@
+// The local cluster: one process per node on 127.0.0.1, with all links between nodes behind proxies.
+import { cp } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import {
+  ClusterError,
+  type Address,
+  type BootReport,
+  type Cluster,
+  type Inspection,
+  made,
+  type NodeName,
+  operatingSystem,
+  type OperatingSystem,
+  peerPortsOf,
+  RealCluster,
+  reportingFailure,
+  withoutImage,
+} from "../index.js";
+import {
+  builtinCounters,
+  kernelCounters,
+  LinkMesh,
+  runSsLocally,
+  startProxyServer,
+  type RunningProxyServer,
+} from "../toxiproxy/index.js";
+import { refusalsOf, type LocalClusterOptions } from "./options.js";
+import { planPorts, type PortPlan } from "./addresses.js";
+import { Callers } from "./callers.js";
+import { dropKept } from "./disk.js";
+import { NodeProcess } from "./node-process.js";
+import { PrivateDisk } from "./private-disk.js";
+import { RunProcesses } from "./run-processes.js";
+import { Switchboard } from "./switchboard.js";
+
+/** See `SystemTiming`. */
+const defaultStopTimeoutMs = 10_000;
+
+export function createLocalCluster(options: LocalClusterOptions): Cluster {
+  return new LocalCluster(options);
+}
+
+class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
+  readonly processes = { ...this.realProcesses, isCheapToObserve: true };
+  readonly #os: OperatingSystem;
+  readonly #callers: Callers;
+  readonly #switchboard = new Switchboard({
+    identify: (accepted) => this.#callers.identify(accepted),
+    isUntouched: (node) => this.mesh().isUntouched(node),
+    onError: (error) => this.emit({ type: "proxy-died", detail: `callers cannot be identified: ${String(error)}` }),
+  });
+  #ports: PortPlan | null = null;
+  #registration: RunProcesses | null = null;
+  readonly #servers: RunningProxyServer[] = [];
+
+  constructor(private readonly options: LocalClusterOptions) {
+    super(options, refusalsOf(options));
+    // Without a look at its processes, Minos can neither inject a fault nor notice a crash.
+    this.#os = reportingFailure(options.os ?? operatingSystem, (detail) =>
+      this.emit({ type: "error", detail, endsRun: true }),
+    );
+    this.#callers = new Callers(this.#os, (how) =>
+      Promise.all([...this.realNodes].map(async ([node, one]) => [node, await one.pids(how)] as const)),
+    );
+  }
+
+  protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {
+    if (process.platform !== "linux" && process.platform !== "darwin")
+      throw new ClusterError("the local cluster needs Linux or macOS", "use --on simulation");
+    if (process.platform !== "linux" && typeof this.options.toxiproxy === "string")
+      throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
+    await this.#prepare();
+    const server = await this.#startProxies();
+    const { shared, switchboardApi } = made(this.#ports, "ports");
+    if (shared.length > 0) {
+      // A real Toxiproxy has no switchboard.
+      const carrier =
+        typeof this.options.toxiproxy === "string" ? await this.#startServer(null, switchboardApi) : server;
+      await this.#switchboard.open(shared, carrier.switchboard);
+    }
+    for (const member of this.realNodes.values()) {
+      signal.throwIfAborted();
+      if (this.stage === "torn-down") throw new ClusterError("the cluster was torn down while it booted");
+      await member.start();
+    }
+    const [rights] = [...this.realNodes.values()].flatMap(({ warning }) => warning ?? []);
+    return { proxy: server.description, proxy_api: server.api, node: process.version, ...(rights && { rights }) };
+  }
+
+  /** A client needs no proxy, because the fault that drops its answers brings a relay. */
+  clientAddress(node: NodeName): Address {
+    return made(this.#ports, "ports").listen(node, this.options.system.ports.client);
+  }
+
+  adminAddress(node: NodeName): Address {
+    return made(this.#ports, "ports").listen(node, this.options.system.ports.admin);
+  }
+
+  readonly inspection: Inspection = {
+    attachLine: async (node) => {
+      const { pid, dataDirectory } = this.member(node);
+      const tools =
+        process.platform === "linux" ? `gdb -p ${pid}; ls -l /proc/${pid}/fd` : `lldb -p ${pid}; lsof -p ${pid}`;
+      return `process ${pid}, data ${dataDirectory}  (${tools}; kill -CONT ${pid} lets it run)`;
+    },
+    copyData: (node, directory) => cp(this.member(node).dataDirectory, directory, { recursive: true }),
+  };
+
+  protected async remove(): Promise<readonly string[]> {
+    await Promise.all([...this.realNodes.values()].map((process) => process.destroy()));
+    this.#switchboard.close();
+    // The nodes are gone, so the proxies can end with their server.
+    await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
+    await this.proxies?.close();
+    const leftBehind = (await this.#registration?.end()) ?? [];
+    await Promise.all([...this.realNodes.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
+    await this.closeLoopDisks();
+    if (leftBehind.length === 0) {
+      this.#registration = null;
+      this.#ports?.release();
+    }
+    return leftBehind;
+  }
+
+  async #prepare(): Promise<void> {
+    const { system, runId, nodes } = this.options;
+    this.#registration = new RunProcesses(runId, resolve(this.options.directory), this.#os);
+    const ports = await planPorts(system, nodes);
+    this.#ports = ports;
+    for (const [index, node] of nodes.entries()) {
+      const directory = this.directoryOf(node);
+      const launch = () => this.launchOf(node, ports, join(directory, "data"));
+      if (withoutImage(launch().program).kind === "image")
+        throw new ClusterError(
+          `${system.name} is a container image, which the local cluster cannot run`,
+          "run it with --on docker",
+        );
+      const process = new NodeProcess({
+        node,
+        os: this.#os,
+        place: index + 1,
+        ports: Object.values(system.ports).map((port) => ports.listen(node, port).port),
+        launch,
+        confined: system.confined,
+        directory,
+        log: this.followLog(node),
+        registration: this.#registration,
+        clock: this.clockFor(node),
+        gate: this.gates.of(node),
+        disk: await this.#diskFor(node),
+        stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
+        emit: (event) => this.emit(event),
+      });
+      this.realNodes.set(node, process);
+    }
+  }
+
+  async #diskFor(node: NodeName): Promise<PrivateDisk | null> {
+    if (this.options.prepare?.includes("power-cut") !== true) return null;
+    this.demand("power-cut");
+    const disk = new PrivateDisk(this.directoryOf(node), { node, emit: (event) => this.emit(event) });
+    this.loopDisks.set(node, disk);
+    await disk.create();
+    return disk;
+  }
+
+  /** Starts a real Toxiproxy, or the built-in server for null. */
+  async #startServer(program: string | null, port: number): Promise<RunningProxyServer> {
+    const registration = made(this.#registration, "a record");
+    const server = await startProxyServer(program, {
+      port,
+      environment: registration.environment(),
+      onDeath: (detail) => this.emit({ type: "proxy-died", detail }),
+    });
+    this.#servers.push(server);
+    const facts = (await this.#os.processes([server.pid])).factsOf(server.pid);
+    if (facts === null) throw new ClusterError("the proxy server was gone before it could be recorded");
+    registration.add("proxy server", facts);
+    return server;
+  }
+
+  async #startProxies(): Promise<RunningProxyServer> {
+    const ports = made(this.#ports, "ports");
+    const { system, toxiproxy = null } = this.options;
+    const server = await this.#startServer(toxiproxy === "PATH" ? "toxiproxy-server" : toxiproxy, ports.proxyApi);
+    const counters = toxiproxy === null ? builtinCounters(server.api) : kernelCounters(runSsLocally);
+    const nodes = this.nodes.map((name) => ({
+      name,
+      peerPorts: peerPortsOf(system.ports).map((port) => ports.listen(name, port)),
+    }));
+    this.proxies = await LinkMesh.create({
+      api: server.api,
+      nodes,
+      counters,
+      listen: ports.proxy,
+      redialMs: system.timing.redialMs,
+    });
+    return server;
+  }
+}

@@ -1,0 +1,72 @@
+// Writes, damages, saves and restores the files of a stopped node.
+import { existsSync } from "node:fs";
+import { cp, mkdir, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { dirname, join, relative, resolve, sep } from "node:path";
+import { ClusterError, type DamagedFile, type DiskFile, type Launch } from "../index.js";
+
+/** Writes the node's configuration files. This happens before each start. */
+export async function writeConfiguration(directory: string, files: Launch["files"]): Promise<void> {
+  for (const { path, content, once = false } of files) {
+    const target = resolve(directory, path);
+    if (!target.startsWith(`${resolve(directory)}${sep}`))
+      throw new ClusterError(`the configuration file ${path} lies outside of the data directory`);
+    if (once && existsSync(target)) continue;
+    await mkdir(dirname(target), { recursive: true });
+    // A node may have fewer rights than Minos, so Minos follows no link that it has put here.
+    await rm(target, { force: true });
+    // A power cut must not leave an empty file that is never written again.
+    await writeFile(target, content, { flag: "wx", flush: once });
+  }
+}
+
+/** The wanted files below a directory. Default: all. */
+export async function readFiles(directory: string, isWanted = (_path: string) => true): Promise<readonly DiskFile[]> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
+  const paths = entries
+    .filter((entry) => entry.isFile())
+    .map((entry) => relative(directory, join(entry.parentPath, entry.name)).split(sep).join("/"));
+  return Promise.all(
+    paths.filter(isWanted).map(async (path) => ({ path, bytes: await readFile(join(directory, path)) })),
+  );
+}
+
+/** Damages a file. Rejects unless the change can be read back. */
+export async function writeDamage(directory: string, { path, before, after }: DamagedFile): Promise<void> {
+  const target = join(directory, path);
+  const file = await open(target, "r+");
+  try {
+    await file.write(after, 0, after.length, 0);
+    await file.truncate(after.length);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  const read = await readFile(target);
+  if (read.equals(before) || !read.equals(after)) throw new ClusterError(`${path} could not be damaged`);
+}
+
+/** The path of the saved copy. */
+const keptBeside = (dataDirectory: string): string => `${dataDirectory}.kept`;
+
+/** Replaces the saved copy of the directory, and returns its files. */
+export async function keepFiles(dataDirectory: string): Promise<readonly DiskFile[]> {
+  const kept = keptBeside(dataDirectory);
+  await rm(kept, { recursive: true, force: true });
+  await cp(dataDirectory, kept, { recursive: true, preserveTimestamps: true });
+  return readFiles(kept);
+}
+
+/** Replaces the directory with its saved copy. */
+export async function putBack(dataDirectory: string): Promise<void> {
+  const forgotten = `${dataDirectory}.forgotten`;
+  // Only rename, so that a failure leaves one of the two states and never a mixture.
+  await rename(dataDirectory, forgotten);
+  await rename(keptBeside(dataDirectory), dataDirectory).catch(async (error: unknown) => {
+    await rename(forgotten, dataDirectory);
+    throw error;
+  });
+  await rm(forgotten, { recursive: true, force: true });
+}
+
+export const dropKept = (dataDirectory: string): Promise<void> =>
+  rm(keptBeside(dataDirectory), { recursive: true, force: true });

@@ -1,0 +1,28 @@
+// Minos writes a draft and renames it. A kill between the two steps leaves the draft behind.
+import { lstatSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { messageOf, namesIn, startTimeOf, writerOfDraft, type CleanReport } from "../index.js";
+
+/** Removes the drafts of dead processes below a folder. It enters no link and no node's data. */
+export function removeDeadDrafts(folder: string): CleanReport {
+  const removed: string[] = [];
+  const failed: string[] = [];
+  const look = (parent: string): void => {
+    for (const name of namesIn(parent)) {
+      const path = join(parent, name);
+      const writer = writerOfDraft(name);
+      try {
+        if (writer === null) {
+          if (name !== "data" && lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) look(path);
+        } else if (startTimeOf(writer) === null) {
+          rmSync(path, { force: true });
+          removed.push(`unfinished file ${path}`);
+        }
+      } catch (error) {
+        failed.push(`${path}: ${messageOf(error)}`);
+      }
+    }
+  };
+  look(folder);
+  return { removed, kept: [], failed };
+}

@@ -1,0 +1,67 @@
+// Loopback ports for one cluster. They must stay reserved while a node is killed or a proxy is
+// disabled, so port 0 does not work. The kernel gives ephemeral ports to any outgoing connection,
+// and a dial to an unused one can even connect to itself.
+//
+// So ports come from outside the ephemeral range, in blocks. A claim on disk keeps out this user's
+// other runs, and a trial bind detects other programs.
+import { randomInt } from "node:crypto";
+import { createServer } from "node:net";
+import { ClusterError, operatingSystem, type PortRange } from "../index.js";
+import { claimPortBlock, releasePortBlock } from "./registry.js";
+
+const blockSize = 64;
+/** Fewer blocks than this outside of the ephemeral range are not worth the trouble. */
+const minBlocks = 32;
+/** Many servers have their usual port below this. */
+const lowestPort = 12_288;
+const highestPort = 65_535;
+
+export interface PortLease {
+  readonly ports: readonly number[];
+  readonly release: () => void;
+}
+
+/** The larger range below or above the ephemeral one; all ports if neither is large enough. */
+export function rangeOutside(ephemeral: PortRange): PortRange {
+  const below = { from: lowestPort, to: Math.min(ephemeral.from - 1, highestPort) };
+  const above = { from: Math.max(ephemeral.to + 1, lowestPort), to: highestPort };
+  const size = (range: PortRange) => range.to - range.from + 1;
+  const best = size(below) >= size(above) ? below : above;
+  return size(best) >= minBlocks * blockSize ? best : { from: lowestPort, to: highestPort };
+}
+
+/** Claims `count` currently free ports of 127.0.0.1 against this user's other runs. */
+export async function leasePorts(count: number): Promise<PortLease> {
+  const range = rangeOutside(operatingSystem.ephemeralPorts());
+  const length = Math.floor((range.to - range.from + 1) / blockSize);
+  const blocks = Array.from({ length }, (_, index) => range.from + index * blockSize);
+  const held: number[] = [];
+  const ports: number[] = [];
+  const release = () => held.splice(0).forEach(releasePortBlock);
+  while (ports.length < count && blocks.length > 0) {
+    // A random order keeps concurrent runs apart. No result depends on a port's number.
+    const [firstPort] = blocks.splice(randomInt(blocks.length), 1);
+    if (firstPort === undefined || !claimPortBlock(firstPort)) continue;
+    held.push(firstPort);
+    const block = Array.from({ length: blockSize }, (_, index) => firstPort + index);
+    const free = await Promise.all(block.map(isFree));
+    ports.push(...block.filter((_, index) => free[index] === true));
+  }
+  if (ports.length < count) {
+    release();
+    throw new ClusterError(
+      `only ${ports.length} of ${count} ports could be had between ${range.from} and ${range.to} on 127.0.0.1`,
+      "end other campaigns, or run `minos clean` if they are dead",
+    );
+  }
+  return { ports: ports.slice(0, count), release };
+}
+
+/** Tries to bind a port on loopback only, so that it is never open to the network. */
+export function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once("error", () => resolve(false));
+    server.listen({ host: "127.0.0.1", port, exclusive: true }, () => server.close(() => resolve(true)));
+  });
+}

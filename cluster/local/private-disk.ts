@@ -1,0 +1,86 @@
+// A node's disk that can lose power, in a mount namespace that only its keeper and the node share.
+// It is mounted on `<node>/disk`. During the run, `<node>/data` is a link into it.
+import { execFile, spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
+import { existsSync, realpathSync } from "node:fs";
+import { rmdir, symlink, unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { PassThrough } from "node:stream";
+import { promisify } from "node:util";
+import {
+  findProgram,
+  hasCapability,
+  keeperCommand,
+  LoopDisk,
+  messageOf,
+  whyNoKeeper,
+  type LoopDiskOptions,
+} from "../index.js";
+
+const copyWithinMs = 60_000;
+
+/** Why this process cannot cut the power of local nodes; null if it can. */
+export function whyNoPowerCuts(): string | null {
+  const lack = whyNoKeeper(["unshare", "nsenter"]);
+  if (lack !== null) return lack;
+  if (process.getuid?.() !== 0) return "only root can mount a disk for each node; use sudo, or --on docker";
+  if (!hasCapability("SYS_ADMIN"))
+    return "this root may not mount disks: it lacks CAP_SYS_ADMIN, as in most containers";
+  return existsSync("/dev/loop-control") ? null : "this machine has no loop devices (/dev/loop-control)";
+}
+
+export class PrivateDisk extends LoopDisk {
+  /** The node's data directory as other processes reach it. */
+  readonly dataDirectory: string;
+  /** Put these words before a command to run it where the disk is mounted. */
+  readonly enter: readonly string[];
+  readonly #directory: string;
+  readonly #notice: (detail: string) => void;
+  #isLinked = false;
+
+  /** Starts the keeper. `nodeDirectory` is `<run>/nodes/<n>`. */
+  constructor(nodeDirectory: string, { node, emit }: Pick<LoopDiskOptions, "node" | "emit">) {
+    // An absolute link in the path would lead out of the namespace.
+    const directory = realpathSync(nodeDirectory);
+    const keeper = spawnKeeper(join(directory, "disk"));
+    const answers = new PassThrough();
+    for (const output of [keeper.stdout, keeper.stderr]) output.pipe(answers, { end: false });
+    keeper.on("error", (error) => answers.write(`${error.message}\n`)).once("close", () => answers.end());
+    super({ node, emit, requests: keeper.stdin, answers });
+    const inside = `/proc/${keeper.pid}/root${directory}`;
+    this.dataDirectory = join(inside, "disk", "data");
+    this.enter = [findProgram("nsenter") ?? "nsenter", `--mount=/proc/${keeper.pid}/ns/mnt`, `--wd=${inside}`, "--"];
+    this.#directory = directory;
+    this.#notice = (detail) => emit({ type: "error", detail: `files of ${node} were not kept: ${detail}` });
+  }
+
+  override async create(): Promise<void> {
+    await super.create();
+    await symlink(join("disk", "data"), join(this.#directory, "data"));
+    this.#isLinked = true;
+  }
+
+  /** Leaves the node's files where a run without power cuts has them. */
+  override async close(): Promise<void> {
+    if (this.#isLinked) await this.#copyOut().catch((error: unknown) => this.#notice(messageOf(error)));
+    await super.close();
+    await rmdir(join(this.#directory, "disk")).catch(() => undefined);
+  }
+
+  async #copyOut(): Promise<void> {
+    this.#isLinked = false;
+    const target = join(this.#directory, "data");
+    await unlink(target);
+    if (existsSync(this.dataDirectory))
+      await promisify(execFile)("cp", ["-a", this.dataDirectory, target], { timeout: copyWithinMs });
+  }
+}
+
+/**
+ * The keeper is detached and has no mark of the run, so that no clean-up kills it while its disk
+ * hangs. It ends by itself when Minos does, because its input closes.
+ */
+const spawnKeeper = (folder: string): ChildProcessWithoutNullStreams =>
+  spawn(findProgram("unshare") ?? "unshare", ["--mount", "--propagation", "slave", ...keeperCommand(folder)], {
+    detached: true,
+    env: { PATH: process.env["PATH"] },
+  });

@@ -1,0 +1,221 @@
+// Records this user's active runs on disk, so that a clean-up finds the leftovers of kill -9.
+// - `<private folder>/runs/<token>.json`: a run's owner and processes (RunRecord)
+// - `<private folder>/ports/<first port>`: the owner of a block of ports (Owner)
+import { randomBytes } from "node:crypto";
+import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import {
+  currentOwner,
+  formatOwner,
+  ownerLives,
+  parseOwner,
+  privateFolder,
+  privateFolders,
+  operatingSystem,
+  ownerSchema,
+  readText,
+  draftOf,
+  writeWhole,
+  type ProcessTable,
+} from "../index.js";
+import { markedEnvironment, markOf, takeCensus, withDescendants } from "./marks.js";
+
+/** Shows a user which run a process belongs to. */
+export const runIdVariable = "MINOS_RUN_ID";
+
+const childSchema = v.object({
+  what: v.string(),
+  pid: v.pipe(v.number(), v.safeInteger(), v.minValue(2)),
+  startTime: v.string(),
+});
+export type ChildRecord = Readonly<v.InferOutput<typeof childSchema>>;
+
+const recordSchema = v.object({
+  version: v.literal(1),
+  runId: v.string(),
+  token: v.pipe(v.string(), v.regex(/^[0-9a-f]{24}$/)),
+  owner: ownerSchema,
+  /** The run's directory; its `owner.json` is a copy of this record. */
+  directory: v.string(),
+  /** One damaged entry must not keep `minos clean` from the others. */
+  children: v.pipe(
+    v.array(v.unknown()),
+    v.transform((all) => all.filter((child) => v.is(childSchema, child))),
+  ),
+});
+export type RunRecord = Readonly<v.InferOutput<typeof recordSchema>>;
+
+function subdirectory(name: "runs" | "ports"): string {
+  const directory = join(privateFolder(), name);
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  return directory;
+}
+
+/** The paths of all records or claims, in each private folder of the user. */
+function pathsIn(name: "runs" | "ports"): readonly string[] {
+  return privateFolders()
+    .map((folder) => join(folder, name))
+    .filter((directory) => existsSync(directory))
+    .flatMap((directory) => readdirSync(directory).map((file) => join(directory, file)));
+}
+
+/** The record of one run of this process. Every change is on disk when the method returns. */
+export class RunRegistration {
+  readonly token = randomBytes(12).toString("hex");
+  readonly #owner = currentOwner();
+  readonly #children = new Map<number, ChildRecord>();
+  readonly #paths: readonly string[];
+
+  constructor(
+    readonly runId: string,
+    readonly directory: string,
+  ) {
+    this.#paths = [join(subdirectory("runs"), `${this.token}.json`), join(directory, "owner.json")];
+    try {
+      this.#write();
+    } catch (error) {
+      // A full disk may have taken only the first copy.
+      this.close();
+      throw error;
+    }
+  }
+
+  /** The environment for a child. `node` is its node's position in the cluster, from 1. */
+  environment(node = 0): Readonly<Record<string, string>> {
+    return { ...markedEnvironment(this.token, node), [runIdVariable]: this.runId };
+  }
+
+  add(what: string, { pid, startTime }: Omit<ChildRecord, "what">): ChildRecord {
+    const child = { what, pid, startTime };
+    this.#children.set(pid, child);
+    this.#write();
+    return child;
+  }
+
+  remove(pid: number): void {
+    if (this.#children.delete(pid)) this.#write();
+  }
+
+  close(): void {
+    for (const path of this.#paths) rmSync(path, { force: true });
+  }
+
+  protected record(): RunRecord {
+    const { runId, token, directory } = this;
+    return { version: 1, runId, token, owner: this.#owner, directory, children: [...this.#children.values()] };
+  }
+
+  #write(): void {
+    const text = `${JSON.stringify(this.record(), null, 2)}\n`;
+    for (const path of this.#paths) writeWhole(path, text, { durable: false, mode: 0o600 });
+  }
+}
+
+/** The living processes of a run: recorded ones, marked ones, and their descendants. With `node`, only its mark counts. */
+export function survivorsOf(
+  record: RunRecord,
+  table = operatingSystem.processesSync(),
+  node?: number,
+): readonly ChildRecord[] {
+  const known = [
+    ...new Map(record.children.filter((child) => lives(child, table)).map((one) => [one.pid, one])).values(),
+  ];
+  const { run } = markOf(record.token);
+  const ours = withDescendants(
+    takeCensus(table).processes.filter(({ pid }) => pid !== process.pid),
+    ({ pid, mark }) =>
+      (mark?.run === run && mark.node === (node ?? mark.node)) || known.some((child) => child.pid === pid),
+  );
+  const unrecorded = ours
+    .filter(({ pid }) => !known.some((child) => child.pid === pid))
+    .map(({ pid, startTime }) => ({ what: "unrecorded process", pid, startTime }));
+  return [...known, ...unrecorded.filter((child) => lives(child, table))];
+}
+
+function lives(child: ChildRecord, table: ProcessTable): boolean {
+  const facts = table.factsOf(child.pid);
+  return facts !== null && facts.state !== "exited" && facts.startTime === child.startTime;
+}
+
+export interface StoredRun {
+  readonly path: string;
+  /** Null when the file is not a record. */
+  readonly record: RunRecord | null;
+}
+
+export function storedRuns(): readonly StoredRun[] {
+  return pathsIn("runs")
+    .filter((path) => path.endsWith(".json"))
+    .flatMap((path) => {
+      const text = readText(path);
+      return text === null ? [] : [{ path, record: parseRecord(text) }];
+    });
+}
+
+export function readOwnerFile(path: string): RunRecord | null {
+  return parseRecord(readText(path) ?? "");
+}
+
+function parseRecord(text: string): RunRecord | null {
+  const { success, output } = v.safeParse(v.pipe(v.string(), v.parseJson(), recordSchema), text);
+  return success ? output : null;
+}
+
+/**
+ * Claims a block of ports, unless a living process holds it.
+ * The claim is a new hard link, so exactly one of two racing processes gets it.
+ */
+export function claimPortBlock(firstPort: number): boolean {
+  const path = join(subdirectory("ports"), String(firstPort));
+  const draft = draftOf(path);
+  try {
+    writeFileSync(draft, formatOwner(currentOwner()), { mode: 0o600 });
+    return linkExclusively(draft, path) || (removeDeadClaim(path) && linkExclusively(draft, path));
+  } finally {
+    rmSync(draft, { force: true });
+  }
+}
+
+/** Creates a file with its content atomically, unless the name exists. */
+function linkExclusively(draft: string, path: string): boolean {
+  try {
+    linkSync(draft, path);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function releasePortBlock(firstPort: number): void {
+  rmSync(join(subdirectory("ports"), String(firstPort)), { force: true });
+}
+
+/** Removes the claims of dead owners and returns their number. */
+export function removeDeadClaims(): number {
+  return pathsIn("ports").filter((path) => /\/\d+$/.test(path) && removeDeadClaim(path)).length;
+}
+
+/**
+ * Removes a claim if its owner is dead.
+ * A rename picks one winner among racing processes. Otherwise the second could remove the first
+ * one's new claim.
+ */
+function removeDeadClaim(path: string): boolean {
+  const owner = parseOwner(readText(path) ?? "");
+  if (owner === null || ownerLives(owner)) return false;
+  const grave = `${path}.dead-${process.pid}-${randomBytes(4).toString("hex")}`;
+  try {
+    renameSync(path, grave);
+  } catch {
+    return false;
+  }
+  const buried = parseOwner(readText(grave) ?? "");
+  if (buried !== null && ownerLives(buried)) {
+    // Another process took the block between our read and our rename. Give it back.
+    renameSync(grave, path);
+    return false;
+  }
+  unlinkSync(grave);
+  return true;
+}

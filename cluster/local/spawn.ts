@@ -1,0 +1,84 @@
+// Starts a node's program with its marks, its log as output, and a minimal environment.
+import { spawn, type ChildProcess } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+import { delimiter, join, resolve } from "node:path";
+import { ClusterError, isProgram, withCompanions, withoutImage, type Launch, type NodeName } from "../index.js";
+import type { NodeGate } from "../index.js";
+import type { Confinement } from "./confine.js";
+import { markedCommand, type Mark } from "./marks.js";
+
+export interface SpawnOptions {
+  readonly node: NodeName;
+  readonly launch: Launch;
+  readonly mark: Mark;
+  /** Added to `launch.environment`. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** The working directory. */
+  readonly directory: string;
+  readonly logPath: string;
+  /** Words before the command, which run it in another mount namespace. */
+  readonly enter: readonly string[];
+  /** Default: the node has the rights of Minos. */
+  readonly confinement?: Confinement | null;
+  readonly gate?: NodeGate | undefined;
+}
+
+/** The only inherited variables. NODE_OPTIONS and the like must not change the tested system. */
+const inherited = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
+
+/** Resolves when the process runs. The system may still fail to start. */
+export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
+  const { launch, node, directory, logPath, mark, gate, confinement = null } = options;
+  const main = commandOf(node, launch);
+  const companions = (launch.companions ?? []).map((companion) => commandOf(node, companion));
+  const environment: NodeJS.ProcessEnv = { ...confinement?.environment, ...launch.environment, ...options.environment };
+  for (const name of inherited) if (!(name in environment)) environment[name] = process.env[name];
+  // The wrapping shell would report a missing program only in the log.
+  for (const [file] of [main, ...companions])
+    if (!canRun(file, directory, environment["PATH"] ?? ""))
+      throw new ClusterError(`${node}: ${file} could not be started: no such program, or it may not be run`);
+  const before = [...options.enter, ...(confinement?.words ?? [])];
+  if (confinement !== null && environment["LD_PRELOAD"] !== undefined) {
+    // The library is for the node. Loaded earlier, libfaketime would make files that only root may open.
+    before.push("/bin/sh", "-c", 'export LD_PRELOAD="$0"; exec "$@"', environment["LD_PRELOAD"]);
+    delete environment["LD_PRELOAD"];
+    // The gate loads no library. This shell does, so that those files still have the pid that Minos knows.
+    if (gate !== undefined) before.push("/bin/sh", "-c", 'exec "$@"', "sh");
+  }
+  if (typeof confinement?.user === "number") gate?.admit(confinement.user);
+  before.push(...(gate?.words(join(directory, "data")) ?? []));
+  const log = openSync(logPath, "a");
+  try {
+    const [command, words] = markedCommand(mark, [...before, ...withCompanions(main, companions)]);
+    // Detached, so that Ctrl-C reaches only Minos, which heals and saves before it ends nodes.
+    const child = spawn(command, words, {
+      cwd: directory,
+      detached: true,
+      env: environment,
+      stdio: ["ignore", log, log],
+    });
+    await new Promise<void>((resolve, reject) => {
+      child.once("spawn", resolve);
+      // Keep listening: a failed signal also emits "error", which would end this process.
+      child.on("error", reject);
+    });
+    return child;
+  } catch (error) {
+    throw new ClusterError(`${node}: ${main[0]} could not be started: ${(error as Error).message}`);
+  } finally {
+    closeSync(log);
+  }
+}
+
+function commandOf(node: NodeName, launch: Pick<Launch, "program" | "args">): readonly [string, ...string[]] {
+  const program = withoutImage(launch.program);
+  if (program.kind === "image") throw new ClusterError(`${node}: a container image cannot run as a local process`);
+  return program.kind === "node"
+    ? [process.execPath, resolve(program.directory, program.entry), ...launch.args]
+    : [program.path, ...launch.args];
+}
+
+function canRun(file: string, directory: string, path: string): boolean {
+  const places = file.includes("/") ? [resolve(directory, file)] : path.split(delimiter).map((one) => join(one, file));
+  return places.some(isProgram);
+}

@@ -1,0 +1,56 @@
+// The part of a cluster that sees crash points, and holds a node just before one.
+import type { NodeName } from "../../names.js";
+
+/** What a node is about to do at a point. `log` writes a line to standard output or error. */
+export const pointCalls = [
+  "write",
+  "sync",
+  "truncate",
+  "allocate",
+  "create",
+  "rename",
+  "unlink",
+  "mkdir",
+  "log",
+] as const;
+export type PointCall = (typeof pointCalls)[number];
+
+/**
+ * A call, a space, and a path below the data directory or the first words of a log line, such as
+ * `write member/wal/#-#.wal`. `#` stands for a number or a random name, so a point keeps its name
+ * on all nodes and in all runs.
+ */
+export type Point = string;
+
+/** What a gate does when its node reaches a point. */
+export interface GateOrder {
+  /** `*` matches any text. */
+  readonly point: Point;
+  /** So many calls at the point pass first. */
+  readonly skip: number;
+  /**
+   * - `hold`: this call and later ones at the same point wait.
+   * - `hang`: this call and all later changes of files wait. The node still talks and logs.
+   * - `EIO`, `ENOSPC`: this one call fails. The node may then end or panic, which is no crash.
+   */
+  readonly act: "hold" | "hang" | "EIO" | "ENOSPC";
+}
+
+/** `seen` comes at most every 20 ms for one point. `reached` confirms an order: the call has had no effect. */
+export interface GateEvent {
+  readonly type: "seen" | "reached";
+  readonly node: NodeName;
+  readonly point: Point;
+}
+
+export interface Gates {
+  /** Calls the listener with each later event. Returns a function that ends this. */
+  listen(listener: (event: GateEvent) => void): () => void;
+  /**
+   * Replaces the node's order, and resolves when it is in force. A stopped node gets it before the
+   * first call of its next start. An order ends with the process that got it.
+   */
+  arm(node: NodeName, order: GateOrder): Promise<void>;
+  /** Ends the order, and lets all waiting calls go on. No `reached` of that order comes afterwards. */
+  release(node: NodeName): Promise<void>;
+}

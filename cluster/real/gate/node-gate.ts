@@ -1,0 +1,262 @@
+// Minos' side of one node's gate, across the node's restarts. program/gate.c has the protocol.
+import { once } from "node:events";
+import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server, type Socket } from "node:net";
+import { constants } from "node:os";
+import { join } from "node:path";
+import { ClusterError, type ClusterEvent } from "../../cluster.js";
+import { within } from "../../common/limit.js";
+import type { LogFollower } from "../log-follower.js";
+import type { NodeName } from "../../names.js";
+import type { GateEvent, GateOrder, Point } from "./contract.js";
+import { complaintIn, gateFailureCode, gateProgram } from "./program.js";
+
+const answerWithinMs = 10_000;
+const mostLineLength = 1_000;
+
+/** A signal can interrupt a call that the gate has not received yet. No local disk does that. */
+const interrupted = /\bEINTR\b|interrupted system call/i;
+
+function lastWordsOf(event: ClusterEvent): readonly string[] {
+  if (event.type === "panic") return [event.line];
+  return event.type === "exited" && !event.expected ? event.logTail : [];
+}
+
+/** Where a container mounts the `folder` of its gate. */
+export const gateInside = "/.minos-gate";
+
+export interface NodeGateOptions {
+  readonly node: NodeName;
+  /** The gate creates this folder, and removes it. */
+  readonly directory: string;
+  readonly report: (event: GateEvent) => void;
+  readonly emit: (event: ClusterEvent) => void;
+}
+
+/** The connection to one process of the gate. */
+interface Session {
+  readonly socket: Socket;
+  /** By the number of a request. Each learns whether the gate has obeyed before its end. */
+  readonly waiting: Map<number, (hasObeyed: boolean) => void>;
+  order: { readonly number: number; readonly act: GateOrder["act"] } | null;
+  /** It pauses with its node, and cannot answer then. */
+  isPaused: boolean;
+  hasEnded: boolean;
+}
+
+export class NodeGate {
+  /** Holds the program and its sockets. It is open to all users, and the folder above it is not. */
+  readonly folder: string;
+  readonly #program = readFileSync(gateProgram());
+  readonly #descriptor: number;
+  readonly #servers: Server[] = [];
+  #session: Session | null = null;
+  /** Holds a copy of the seccomp listener as long as Minos does not read it. */
+  #safe: Socket | null = null;
+  #forNextStart: GateOrder | null = null;
+  #requests = 0;
+  #isEndExpected = false;
+  #hasToldDenial = false;
+  /** Why this incarnation may end or panic. */
+  #excuse: string | null = null;
+
+  constructor(private readonly options: NodeGateOptions) {
+    this.folder = join(options.directory, "shared");
+    mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+    writeFileSync(join(this.folder, "minos-gate"), this.#program);
+    for (const name of [".", "minos-gate"]) chmodSync(join(this.folder, name), 0o755);
+    this.#descriptor = openSync(this.folder, "r");
+  }
+
+  async open(): Promise<void> {
+    await this.#listen("orders", (socket) => this.#greet(socket));
+    await this.#listen("safe", (socket) => {
+      this.#safe?.destroy();
+      this.#safe = socket;
+    });
+  }
+
+  /** Lets a local node of another group reach the gate. */
+  admit(group: number): void {
+    chownSync(this.options.directory, -1, group);
+    chmodSync(this.options.directory, 0o710);
+  }
+
+  /** Put these words before the node's command. Both paths are those that the node sees. */
+  words(dataDirectory: string, folder = this.folder): readonly string[] {
+    return [join(folder, "minos-gate"), folder, dataDirectory];
+  }
+
+  async arm(order: GateOrder): Promise<void> {
+    const { point, skip } = order;
+    if (/\p{Cc}/u.test(point) || point.length > mostLineLength || !Number.isSafeInteger(skip) || skip < 0)
+      throw new ClusterError(`a gate cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
+    this.#forNextStart = order;
+    const session = this.#session;
+    if (session === null) return;
+    // The node may be dead while its socket still looks open. The order then stays for the next start.
+    const isTaken = await this.#inForce(session, this.#give(session, order));
+    if (isTaken && this.#forNextStart === order) this.#forNextStart = null;
+  }
+
+  async release(): Promise<void> {
+    this.#forNextStart = null;
+    if (this.#session?.order) await this.#inForce(this.#session, this.#give(this.#session, null));
+  }
+
+  /** Runs what pauses the node. A held call would keep its thread from stopping; it is held again afterwards. */
+  async pausing<T>(pause: () => Promise<T>): Promise<T> {
+    const session = this.#session;
+    if (session === null) return pause();
+    await this.#inForce(session, this.#ask(session, "rest"));
+    session.isPaused = true;
+    try {
+      return await pause();
+    } finally {
+      void this.#ask(session, "work").then(() => (session.isPaused = false));
+    }
+  }
+
+  /** Call this before anything that may kill the gate with its node. */
+  expectEnd(signal: string): void {
+    this.#isEndExpected = true;
+    // From now on, no release may let a held call run.
+    if (signal === "SIGKILL" && this.#session !== null) {
+      this.#session.order = null;
+      this.#session.isPaused = false;
+    }
+  }
+
+  /** Call this between two incarnations. The old one's last lines still have its excuse. */
+  async beforeStart(log: LogFollower): Promise<void> {
+    if (this.#excuse !== null) await log.finishLine();
+    this.#hangUp();
+    this.#excuse = null;
+    this.#isEndExpected = false;
+  }
+
+  /** Keeps the node from being blamed for an injected error, or for its gate. */
+  excuse(event: ClusterEvent): ClusterEvent {
+    if (event.type === "exited" && event.code === gateFailureCode) {
+      const complaint = complaintIn(event.logTail);
+      if (complaint !== null) this.#fail(complaint);
+    }
+    // The node starts through this program, so it cannot start without it.
+    if (this.#excuse === null && event.type === "exited" && !event.expected && !this.#hasProgram())
+      this.#fail(`has lost its program: ${join(this.folder, "minos-gate")} was removed or changed`);
+    if (this.#excuse === null && lastWordsOf(event).some((line) => interrupted.test(line)))
+      this.#fail("may have ended its node: a signal has interrupted a call (EINTR)");
+    if (this.#excuse === null) return event;
+    if (event.type === "panic") return { type: "notice", detail: `${event.node} after ${this.#excuse}: ${event.line}` };
+    return event.type === "exited" ? { ...event, expected: true } : event;
+  }
+
+  /** Call this once, when the node is gone. */
+  close(): void {
+    this.#hangUp();
+    this.#safe?.destroy();
+    for (const server of this.#servers) server.close();
+    closeSync(this.#descriptor);
+    rmSync(this.options.directory, { recursive: true, force: true });
+  }
+
+  #hasProgram(): boolean {
+    try {
+      return readFileSync(join(this.folder, "minos-gate")).equals(this.#program);
+    } catch {
+      return false;
+    }
+  }
+
+  async #listen(name: string, accept: (socket: Socket) => void): Promise<void> {
+    // An error closes the socket, and that is noticed.
+    const server = createServer({ pauseOnConnect: true }, (socket) => accept(socket.on("error", () => undefined)));
+    this.#servers.push(server);
+    // The way through /proc keeps the address within its 108 bytes.
+    await once(server.listen(`/proc/self/fd/${this.#descriptor}/${name}`), "listening");
+    server.on("error", ({ message }) => this.#fail(`cannot reach Minos: ${message}`));
+    chmodSync(join(this.folder, name), 0o666);
+  }
+
+  #hangUp(): void {
+    this.#session?.socket.destroy();
+    this.#session = null;
+  }
+
+  #greet(socket: Socket): void {
+    this.#hangUp();
+    const session: Session = { socket, waiting: new Map(), order: null, isPaused: false, hasEnded: false };
+    this.#session = session;
+    let rest = "";
+    socket.on("data", (chunk) => {
+      const lines = (rest + chunk.toString("latin1")).split("\n");
+      rest = (lines.pop() ?? "").slice(0, mostLineLength);
+      for (const line of lines) this.#take(session, line);
+    });
+    // A write to a gate that has just ended fails, and discards its last words. So only a read proves its death.
+    let isUnread = false;
+    socket.once("error", ({ syscall }: NodeJS.ErrnoException) => (isUnread = syscall === "write"));
+    socket.resume().once("close", () => {
+      for (const settle of session.waiting.values()) settle(false);
+      if (this.#session !== session) return;
+      this.#session = null;
+      if (!session.hasEnded && !this.#isEndExpected && !isUnread) this.#fail("has ended before its node");
+    });
+    void this.#give(session, this.#forNextStart);
+    this.#forNextStart = null;
+  }
+
+  #take(session: Session, line: string): void {
+    const { node, report, emit } = this.options;
+    const [, word, digits, point = ""] = /^(\w+) (\d+) ([ -~]{0,200})$/.exec(line) ?? [];
+    const number = Number(digits);
+    if (word === "seen") report({ type: "seen", node, point });
+    else if (word === "reached" && session.order?.number === number) this.#reach(session, session.order.act, point);
+    else if (word === "ended") session.hasEnded = true;
+    else if (word === "done") {
+      session.waiting.get(number)?.(true);
+      session.waiting.delete(number);
+    } else if (word === "denied" && !this.#hasToldDenial) {
+      this.#hasToldDenial = true;
+      emit({ type: "notice", detail: `the gate of ${node} may not look into a process, and misses its crash points` });
+    }
+  }
+
+  /** The call fails only now, so that its excuse comes before any panic. */
+  #reach(session: Session, act: GateOrder["act"], point: Point): void {
+    if (act === "EIO" || act === "ENOSPC") {
+      this.#excuse = `${act} at ${point}`;
+      void this.#ask(session, `fail ${constants.errno[act]}`);
+    }
+    this.options.report({ type: "reached", node: this.options.node, point });
+  }
+
+  #give(session: Session, order: GateOrder | null): Promise<boolean> {
+    const request =
+      order === null ? "release" : `${order.act === "hang" ? "hang" : "hold"} ${order.skip} ${order.point}`;
+    const obeyed = this.#ask(session, request);
+    session.order = order && { number: this.#requests, act: order.act };
+    return obeyed;
+  }
+
+  #ask({ socket, waiting }: Session, request: string): Promise<boolean> {
+    const number = ++this.#requests;
+    if (!socket.writable) return Promise.resolve(false);
+    socket.write(`${number} ${request}\n`);
+    return new Promise((resolve) => waiting.set(number, resolve));
+  }
+
+  /** False if the gate has ended. A paused gate reads its requests before it answers another call. */
+  async #inForce({ isPaused }: Session, obeyed: Promise<boolean>): Promise<boolean> {
+    const answer = isPaused || (await within(answerWithinMs, obeyed));
+    if (answer === null) throw new ClusterError(this.#fail(`gave no answer within ${answerWithinMs} ms`));
+    return answer;
+  }
+
+  #fail(what: string): string {
+    const detail = `the gate of ${this.options.node} ${what}`;
+    this.#excuse = "the failure of its gate";
+    this.options.emit({ type: "error", detail, endsRun: true });
+    return detail;
+  }
+}

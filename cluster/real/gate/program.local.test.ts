@@ -1,0 +1,108 @@
+// The gate's program around shell scripts, without a cluster.
+import { execFile } from "node:child_process";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { nodeName, scratchFolder, whyNoGates, type ClusterEvent, type GateOrder } from "../../index.js";
+import { elapse, until } from "../../testing/until.js";
+import { NodeGate } from "./node-gate.js";
+
+async function behindGate(
+  script: string,
+  order?: GateOrder,
+  emit = (event: ClusterEvent): void => expect.unreachable(JSON.stringify(event)),
+) {
+  const folder = scratchFolder("gate");
+  const data = join(folder, "data");
+  mkdirSync(data);
+  const points = { seen: new Set<string>(), reached: new Set<string>() };
+  const gate = new NodeGate({
+    node: nodeName("n1"),
+    directory: join(folder, "gate"),
+    report: ({ type, point }) => void points[type].add(point),
+    emit,
+  });
+  onTestFinished(() => {
+    gate.close();
+    rmSync(folder, { recursive: true });
+  });
+  await gate.open();
+  if (order !== undefined) await gate.arm(order);
+  const [program = "", ...words] = gate.words(data);
+  const ended = promisify(execFile)(program, [...words, "sh", "-c", script], { cwd: data });
+  return { gate, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
+}
+
+async function pointsOf(script: string): Promise<readonly string[]> {
+  const { ended, seen } = await behindGate(`${script}; echo last`);
+  await ended;
+  await until("the last line is seen", () => seen.delete("log last"));
+  return [...seen];
+}
+
+describe.skipIf(whyNoGates() !== null)("the gate", () => {
+  test("names each kind of change, and no call that leaves the data as they are", async () => {
+    const changes = "mkdir d/; echo >d/x; : >d/x; fallocate -l 9 d/x; sync d/x .; mv d/x d/../y; rm y";
+    const others = "mkdir -p .; rm -f missing; echo >../data2; echo >/dev/null";
+    expect((await pointsOf(`${changes}; ${others}`)).join(", ")).toBe(
+      "mkdir d, create d/x, write d/x, truncate d/x, allocate d/x, sync d/x, sync ., rename y, unlink y",
+    );
+  });
+
+  test("replaces numbers and random words in paths", async () => {
+    const names = {
+      "0000000000000000-00000000000000af.wal": "#-#.wal",
+      "log.a0000001f": "log.#",
+      "S-R3F-abcdWxyz": "S-R#F-#",
+      "db.tmp.123": "db.tmp.#",
+      tmpqw_rt4ui: "tmp#",
+      "state.jsono_1w2_vx": "state.#",
+      "file.xQZr7k": "file.#",
+      "currentEpoch.tmp": "currentEpoch.tmp",
+      "rabbit@n2": "rabbit@n#",
+    };
+    const points = await pointsOf(`touch ${Object.keys(names).join(" ")}`);
+    expect(points).toEqual(Object.values(names).map((name) => `create ${name}`));
+  });
+
+  test("names a log line by the first steady words of its message", async () => {
+    const json = `echo '{"level":"info","msg":"8e9e05c5 became leader at term 2","from":"x"}' >&2`;
+    const points = await pointsOf(`${json}; echo '7:M 27 Dec 2026 04:05:30.1 * Saved /data/dump to disk'`);
+    expect(points).toEqual(["log became leader at term", "log Saved to disk"]);
+  });
+
+  test.each(["hold", "hang"] as const)("lets other files run ahead only for hold: %s", async (act) => {
+    const script = "touch first & until [ -e ../go ]; do sleep 0.01; done; echo alive; touch second; wait";
+    const { gate, ended, seen, reached, has } = await behindGate(script, { point: "create first", skip: 0, act });
+    await until("the point is reached", () => reached.size > 0);
+    mkdirSync(join(gate.folder, "../../go"));
+    await until("the second call has begun", () => seen.has("create second"));
+    await (act === "hold" ? until("the second file exists", () => has("second")) : elapse(50));
+    expect([has("first"), has("second")]).toEqual([false, act === "hold"]);
+    await gate.release();
+    await ended;
+    expect([has("first"), has("second")]).toEqual([true, true]);
+  });
+
+  test("fails only one call", async () => {
+    const { ended, has } = await behindGate("mkdir x1 x2 x3", { point: "mkdir x#", skip: 1, act: "EIO" });
+    await expect(ended).rejects.toMatchObject({ code: 1 });
+    expect(["x1", "x2", "x3"].map(has)).toEqual([true, false, true]);
+  });
+
+  test("takes the blame for a panic about an interrupted call, and for no other", async () => {
+    const events: ClusterEvent[] = [];
+    const { gate, ended } = await behindGate(":", undefined, (event) => void events.push(event));
+    await ended;
+    const typeOf = (line: string) => gate.excuse({ type: "panic", node: nodeName("n1"), line }).type;
+    expect(["bad index", "fsync: Interrupted system call"].map(typeOf)).toEqual(["panic", "notice"]);
+    expect(events).toMatchObject([{ type: "error", endsRun: true }]);
+  });
+
+  test("ends by the signal of its program, and still serves a daemon", async () => {
+    const { ended, has } = await behindGate("(sleep 0.05; touch late) & kill -USR2 $$");
+    await expect(ended).rejects.toMatchObject({ signal: "SIGUSR2" });
+    expect(has("late")).toBe(true);
+  });
+});

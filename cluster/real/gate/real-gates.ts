@@ -1,0 +1,74 @@
+// The gates of a real cluster. docs/deep.md explains them.
+import { join } from "node:path";
+import { allOrFirstError } from "../../common/all-or-first-error.js";
+import { made, type ClusterEvent } from "../../cluster.js";
+import type { NodeName } from "../../names.js";
+import type { GateEvent, GateOrder, Gates, Point } from "./contract.js";
+import { NodeGate } from "./node-gate.js";
+
+/** The limit for the points of files, and again for those of log lines. */
+const mostPoints = 512;
+
+export class RealGates implements Gates {
+  readonly #gates = new Map<NodeName, NodeGate>();
+  readonly #listeners = new Set<(event: GateEvent) => void>();
+  readonly #known = { files: new Set<Point>(), lines: new Set<Point>() };
+  #hasToldLimit = false;
+
+  constructor(private readonly emit: (event: ClusterEvent) => void) {}
+
+  listen(listener: (event: GateEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  async arm(node: NodeName, order: GateOrder): Promise<void> {
+    await made(this.of(node), `a gate for ${node}`).arm(order);
+  }
+
+  async release(node: NodeName): Promise<void> {
+    await this.of(node)?.release();
+  }
+
+  /** Undefined unless crash points were prepared. */
+  of(node: NodeName): NodeGate | undefined {
+    return this.#gates.get(node);
+  }
+
+  async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string): Promise<void> {
+    const shared = { emit: this.emit, report: (event: GateEvent) => this.#report(event) };
+    for (const node of nodes)
+      this.#gates.set(node, new NodeGate({ ...shared, node, directory: join(directoryOf(node), "gate") }));
+    await allOrFirstError([...this.#gates.values()].map((gate) => gate.open()));
+  }
+
+  pausing<T>(node: NodeName, pause: () => Promise<T>): Promise<T> {
+    return this.of(node)?.pausing(pause) ?? pause();
+  }
+
+  excuse(event: ClusterEvent): ClusterEvent {
+    return "node" in event ? (this.of(event.node)?.excuse(event) ?? event) : event;
+  }
+
+  /** Closes the gates when `removeNodes` is done. Earlier, a held call would run. */
+  async closeAfter<T>(removeNodes: () => Promise<T>): Promise<T> {
+    for (const gate of this.#gates.values()) gate.expectEnd("SIGKILL");
+    try {
+      return await removeNodes();
+    } finally {
+      for (const gate of this.#gates.values()) gate.close();
+      this.#gates.clear();
+    }
+  }
+
+  #report(event: GateEvent): void {
+    const kind = event.point.startsWith("log ") ? "lines" : "files";
+    const known = this.#known[kind];
+    if (known.size < mostPoints) known.add(event.point);
+    if (event.type === "reached" || known.has(event.point)) for (const listener of this.#listeners) listener(event);
+    else if (!this.#hasToldLimit) {
+      this.#hasToldLimit = true;
+      this.emit({ type: "notice", detail: `Minos learns only the first ${mostPoints} crash points of ${kind}` });
+    }
+  }
+}

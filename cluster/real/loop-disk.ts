@@ -1,0 +1,117 @@
+// A node's disk that can lose power. `disk-keeper.ts` holds it; docs/durability.md explains it.
+import { createInterface } from "node:readline";
+import type { Readable, Writable } from "node:stream";
+import { setTimeout as elapse } from "node:timers/promises";
+import { ClusterError, type ClusterEvent } from "../cluster.js";
+import type { KeeperRequest } from "./disk-keeper.js";
+import type { NodeName } from "../names.js";
+import type { Marker, PowerCut, ProcessObservation } from "../parts.js";
+
+const answerWithinMs = 20_000;
+const exitWithinMs = 5_000;
+const exitPollMs = 5;
+/** An engine answers a kill only after the exit, which a hanging disk prevents. */
+const signalWithinMs = 1_000;
+
+export interface LoopDiskOptions {
+  readonly node: NodeName;
+  /** The keeper's input and output. */
+  readonly requests: Writable;
+  readonly answers: Readable;
+  readonly emit: (event: ClusterEvent) => void;
+}
+
+/** The processes that write to a disk. */
+export interface DiskUser {
+  end(signal: "SIGKILL"): void | Promise<void>;
+  observe(): Pick<ProcessObservation, "state"> | Promise<Pick<ProcessObservation, "state">>;
+}
+
+export class LoopDisk {
+  readonly #answers: AsyncIterator<string, undefined>;
+  /** The disk holds files from Minos that may not be durable yet. */
+  #isTouched = true;
+  #isClosed = false;
+
+  constructor(private readonly options: LoopDiskOptions) {
+    // A keeper that has ended shows by its missing answer.
+    options.requests.on("error", () => undefined);
+    this.#answers = createInterface({ input: options.answers })[Symbol.asyncIterator]();
+  }
+
+  async create(): Promise<void> {
+    await this.#ask("create");
+  }
+
+  /** Rejects unless the disk is mounted. */
+  async check(): Promise<void> {
+    await this.#ask("check");
+  }
+
+  async flush(): Promise<void> {
+    await this.#ask("flush");
+  }
+
+  async empty(): Promise<void> {
+    await this.#ask("empty");
+  }
+
+  /** Notes that Minos changes files. No cut may undo that. */
+  touch(): void {
+    this.#isTouched = true;
+  }
+
+  /** Makes Minos' own files durable. What a killed node has not synced stays at risk. */
+  async beforeStart(): Promise<void> {
+    await this.#ask(this.#isTouched ? "flush" : "check");
+    this.#isTouched = false;
+  }
+
+  /**
+   * Kills the node, and then drops what it has not synced.
+   * The order matters: an fsync during the shutdown can report success for data that is gone.
+   */
+  async cutPower(user: DiskUser, { hangMs, flush }: PowerCut): Promise<Marker> {
+    // A hang keeps writes inside the process, where the flush of a control cannot save them.
+    if (hangMs > 0 && !flush) await this.#ask("hang");
+    await elapse(hangMs);
+    const killed = (async () => user.end("SIGKILL"))();
+    await Promise.race([killed, elapse(signalWithinMs, null, { ref: false })]).catch(() => undefined);
+    await this.#ask("thaw");
+    await killed;
+    const giveUpMs = performance.now() + exitWithinMs;
+    while ((await user.observe()).state !== "exited") {
+      if (performance.now() > giveUpMs)
+        throw new ClusterError(`${this.options.node} did not end, so its disk kept its power`);
+      await elapse(exitPollMs);
+    }
+    this.touch();
+    return (await this.#ask(flush ? "flush-and-cut" : "cut")) === "lost" ? "lost" : "kept";
+  }
+
+  /** Ends the keeper, which thaws the disk first. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.options.requests.end();
+    await this.#answer();
+  }
+
+  async #ask(request: KeeperRequest): Promise<string> {
+    const { node, requests, emit } = this.options;
+    if (this.#isClosed) throw new ClusterError(`the disk of ${node} is gone`);
+    requests.write(`${request}\n`);
+    const answer = await this.#answer();
+    if (answer.startsWith("ok ")) return answer.slice("ok ".length);
+    const detail = `the disk of ${node} failed at "${request}": ${answer.replace(/^error /, "")}`;
+    // A node on a broken disk says nothing about the system.
+    emit({ type: "error", detail, endsRun: true });
+    throw new ClusterError(detail, "docs/durability.md#power-cuts says what power cuts need");
+  }
+
+  #answer(): Promise<string> {
+    return Promise.race([
+      this.#answers.next().then(({ value }) => value ?? "its keeper has ended"),
+      elapse(answerWithinMs, `no answer within ${answerWithinMs} ms`, { ref: false }),
+    ]);
+  }
+}

@@ -1,0 +1,84 @@
+// What a local cluster needs to know from the operating system. `proc.ts` reads it from Linux's
+// /proc, and `portable.ts` asks ps and lsof.
+import { messageOf } from "../../../history/index.js";
+import type { Address } from "../../names.js";
+
+export interface ProcessFacts {
+  readonly pid: number;
+  readonly parent: number;
+  readonly state: "running" | "paused" | "exited";
+  /** A number that grows with time; distinguishes processes with the same pid. */
+  readonly startTime: string;
+  readonly cpuTimeMs: number;
+  readonly residentBytes: number;
+}
+
+/** Nothing in a table is older than the call that returned it. */
+export interface ProcessTable {
+  pids(): readonly number[];
+  /** Null when there is no such process. */
+  factsOf(pid: number): ProcessFacts | null;
+  /** The program and its arguments, joined by spaces. The environment may follow. */
+  commandOf(pid: number): string;
+  /** Includes the initial `NAME=value` entries, unless the process is another user's. */
+  environmentOf(pid: number): readonly string[];
+  /** The hard limit of resident memory in bytes; null if there is none, or it cannot be read. */
+  residentLimitOf(pid: number): bigint | null;
+}
+
+export interface OpenSocket {
+  isHeldBy(pid: number): boolean;
+}
+
+/** A TCP connection between two IPv4 addresses of this machine. */
+export interface TcpConnection {
+  readonly from: Address;
+  readonly to: Address;
+}
+
+export interface PortRange {
+  readonly from: number;
+  /** Inclusive. */
+  readonly to: number;
+}
+
+/** A method throws if it cannot ask, because an empty answer would mean that a node is gone. */
+export interface OperatingSystem {
+  /** A table with at least these processes, if they exist. Default: those of all users. */
+  processes(pids?: readonly number[]): Promise<ProcessTable>;
+  /** Like `processes`, but blocks. Never call it while clients run. */
+  processesSync(pids?: readonly number[]): ProcessTable;
+  /** The sockets that listen at these TCP ports, on loopback or on all addresses. */
+  listeners(ports: readonly number[]): Promise<readonly OpenSocket[]>;
+  /** For each connection, the socket at `from`; null if it is closed. */
+  diallers(connections: readonly TcpConnection[]): Promise<readonly (OpenSocket | null)[]>;
+  /** Contains the ports that the kernel gives to outgoing connections. */
+  ephemeralPorts(): PortRange;
+  /** Opaque; changes when the machine boots. */
+  bootId(): string;
+}
+
+/** The same system. Its first failure to answer also goes to `report`, as a sentence. */
+export function reportingFailure(os: OperatingSystem, report: (sentence: string) => void): OperatingSystem {
+  let isReported = false;
+  const fail = (error: unknown): never => {
+    if (!isReported) report(`Minos cannot watch its nodes, because ${messageOf(error)}`);
+    isReported = true;
+    throw error;
+  };
+  return {
+    ...os,
+    processes: (pids) => os.processes(pids).catch(fail),
+    listeners: (ports) => os.listeners(ports).catch(fail),
+    diallers: (connections) => os.diallers(connections).catch(fail),
+  };
+}
+
+/** Ignores a process that is gone or another user's. Pids are reused, so look just before. */
+export function sendSignal({ pid }: Pick<ProcessFacts, "pid">, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // The next look shows whether the signal had its effect.
+  }
+}

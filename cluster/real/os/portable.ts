@@ -1,0 +1,180 @@
+// Asks ps and lsof about processes and sockets, for macOS. It also works on Linux, where we test it.
+import { execFile, spawnSync } from "node:child_process";
+import { setTimeout as elapse } from "node:timers/promises";
+import { ClusterError } from "../../cluster.js";
+import { findProgram } from "../programs.js";
+import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
+import { batched } from "./turns.js";
+
+/** A start time must not depend on the user's language or time zone. Paths may be in UTF-8. */
+const env = { TZ: "UTC", LC_CTYPE: process.platform === "linux" ? "C.UTF-8" : "UTF-8" };
+const runOptions = { encoding: "utf8", env, maxBuffer: 64 << 20 } as const;
+/** Ctrl-C reaches our children too, and Minos must still heal and end its nodes. */
+const mostTries = 4;
+const retryPauseMs = 100;
+const answerWithinMs = 20_000;
+const avoidedForMs = 120_000;
+
+function pathOf(name: string): string {
+  if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
+  const path = findProgram(name);
+  if (path === null)
+    throw new ClusterError(`there is no ${name} on this machine`, "install it, or use --on simulation");
+  return path;
+}
+
+type Tool = "ps" | "lsof" | "sysctl";
+
+/** When each program last hung. */
+const hungAtMs = new Map<Tool, number>();
+const hangs = (name: Tool): ClusterError =>
+  new ClusterError(`${name} gave no answer within ${answerWithinMs / 1000} s`, `try ${name} in a terminal`);
+
+/** Each of many waiting questions would take the whole time limit again, so they fail at once. */
+function refuseIfHung(name: Tool): void {
+  if (performance.now() - (hungAtMs.get(name) ?? -Infinity) < avoidedForMs) throw hangs(name);
+}
+
+/** The error of Node.js holds the output, and with it the environments of other programs. */
+const fails = (name: Tool, how: unknown, complaint: string): ClusterError =>
+  new ClusterError(
+    `${name} keeps failing (${complaint.trim().split("\n")[0]?.slice(0, 200) || `it ended with ${String(how)}`})`,
+    `try ${name} in a terminal`,
+  );
+
+async function run(name: Tool, args: readonly string[]): Promise<string> {
+  for (let tries = 1; ; tries += 1) {
+    refuseIfHung(name);
+    const answer = await runOnce(name, args);
+    if (typeof answer === "string") return answer;
+    if (tries === mostTries) throw answer;
+    await elapse(retryPauseMs);
+  }
+}
+
+function runOnce(name: Tool, args: readonly string[]): Promise<string | ClusterError> {
+  return new Promise((resolve, reject) => {
+    const child = execFile(pathOf(name), args, runOptions, (error, output, complaint) => {
+      clearTimeout(timer);
+      const foundNothing = name === "lsof" && error?.code === 1 && complaint === "";
+      resolve(error === null || foundNothing ? output : fails(name, error.signal ?? error.code, complaint));
+    });
+    // The time-out of `execFile` would wait for the end, and the kernel may hold a process for ever.
+    const timer = setTimeout(() => {
+      hungAtMs.set(name, performance.now());
+      child.kill("SIGKILL");
+      for (const stream of child.stdio) stream?.destroy();
+      child.unref();
+      reject(hangs(name));
+    }, answerWithinMs);
+  });
+}
+
+function runSync(name: Tool, args: readonly string[]): string {
+  refuseIfHung(name);
+  const limit = { timeout: answerWithinMs, killSignal: "SIGKILL" } as const;
+  const { error, status, signal, stdout, stderr } = spawnSync(pathOf(name), args, { ...runOptions, ...limit });
+  if (error === undefined && status === 0) return stdout;
+  if (error === undefined || !("code" in error) || error.code !== "ETIMEDOUT")
+    throw fails(name, signal ?? status, error?.message ?? stderr);
+  hungAtMs.set(name, performance.now());
+  throw hangs(name);
+}
+
+function psArguments(pids?: readonly number[]): readonly string[] {
+  const columns = ["pid", "ppid", "rss", "stat", "time", "lstart", "command"].flatMap((name) => ["-o", `${name}=`]);
+  // With our own pid, ps always finds a process. So exit code 1 always means an error.
+  const which = pids === undefined ? ["-A"] : ["-p", [...new Set([process.pid, ...pids])].join()];
+  const withEnvironment = process.platform === "linux" ? "e" : "-E";
+  return [withEnvironment, "-ww", ...which, ...columns];
+}
+
+const psRow = /^ *(\d+) +(\d+) +(\d+) +(\S+) +([\d:.-]+) +\w{3} (\w{3} +\d+ [\d:]{8} \d{4}) */;
+
+/** Reads the columns pid, ppid, rss, stat, time, lstart and command. Throws on any other row. */
+export function parsePs(text: string): ProcessTable {
+  const rows = new Map<number, { readonly facts: ProcessFacts; readonly command: string }>();
+  for (const row of text.trimEnd().split("\n")) {
+    const [columns, pid, parent, residentKb, state = "", time = "", started] = psRow.exec(row) ?? [];
+    if (columns === undefined) throw new ClusterError(`ps printed a row in an unknown format: "${row.slice(0, 60)}"`);
+    const facts = {
+      pid: Number(pid),
+      parent: Number(parent),
+      state: stateOf(state),
+      startTime: String(Date.parse(`${started} UTC`) / 1000),
+      cpuTimeMs: millisecondsOf(time),
+      residentBytes: Number(residentKb) * 1024,
+    };
+    rows.set(facts.pid, { facts, command: row.slice(columns.length) });
+  }
+  const commandOf = (pid: number): string => rows.get(pid)?.command ?? "";
+  return {
+    pids: () => [...rows.keys()],
+    factsOf: (pid) => rows.get(pid)?.facts ?? null,
+    commandOf,
+    // ps does not show where the arguments end and the environment begins.
+    environmentOf: (pid) => commandOf(pid).split(" "),
+    residentLimitOf: () => null,
+  };
+}
+
+function stateOf(letters: string): ProcessFacts["state"] {
+  if (/^[Tt]/.test(letters)) return "paused";
+  // "l": other threads still hold the ports and files.
+  return /^[ZX][^l]*$/.test(letters) ? "exited" : "running";
+}
+
+/** macOS prints `minutes:seconds.hundredths`, and Linux `[days-]hours:minutes:seconds`. */
+function millisecondsOf(time: string): number {
+  const [seconds = 0, minutes = 0, hours = 0, days = 0] = time.split(/[:-]/).map(Number).toReversed();
+  return Math.round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000);
+}
+
+/** The pids that hold each socket, by `host:port` for a listener or `host:port->host:port`. */
+export function parseLsof(text: string): ReadonlyMap<string, readonly number[]> {
+  const holders = new Map<string, readonly number[]>();
+  for (const [, pid, ends = "", state] of text.matchAll(/^\S+ +(\d+) .* TCP (\S+) \((\w+)\) *$/gm)) {
+    // A JVM uses 127.0.0.1 through an IPv6 socket.
+    const name = ends.replaceAll(/\[::(?:ffff:)?(\d+\.[\d.]+)\]/g, "$1");
+    if (state === "LISTEN" || name.includes("->")) holders.set(name, [...(holders.get(name) ?? []), Number(pid)]);
+  }
+  return holders;
+}
+
+const allProcesses = batched<void, ProcessTable>(async () => parsePs(await run("ps", psArguments())));
+const someProcesses = batched<readonly number[], ProcessTable>(async (pids) =>
+  parsePs(await run("ps", psArguments(pids.flat()))),
+);
+// Numbers instead of names (-n -P -l), no calls that may block (-b), and no warnings (-w).
+const allSockets = batched<void, ReturnType<typeof parseLsof>>(async () =>
+  parseLsof(await run("lsof", ["-nPlbw", "-iTCP"])),
+);
+
+async function socketsNamed(names: readonly string[]): Promise<readonly (OpenSocket | null)[]> {
+  const holders = await allSockets();
+  return names.map((name) => {
+    const pids = holders.get(name);
+    return pids === undefined ? null : { isHeldBy: (pid) => pids.includes(pid) };
+  });
+}
+
+/** Unlike /proc, it sees no limits, and the sockets of other users only as root. */
+export const portableSystem: OperatingSystem = {
+  processes: (pids) => (pids === undefined ? allProcesses() : someProcesses(pids)),
+  processesSync: (pids) => parsePs(runSync("ps", psArguments(pids))),
+  async listeners(ports) {
+    const names = ports.flatMap((port) => ["127.0.0.1", "[::1]", "*"].map((host) => `${host}:${port}`));
+    return (await socketsNamed(names)).filter((socket) => socket !== null);
+  },
+  async diallers(connections) {
+    const names = connections.map(({ from, to }) => `${from.host}:${from.port}->${to.host}:${to.port}`);
+    const first = await socketsNamed(names);
+    // lsof may skip a socket while others open and close.
+    return first.includes(null) ? (await socketsNamed(names)).map((socket, index) => first[index] ?? socket) : first;
+  },
+  // Covers the defaults of macOS (from 49,152) and Linux.
+  ephemeralPorts: () => ({ from: 32_768, to: 65_535 }),
+  // Not kern.boottime: it moves when the clock is set, and all living runs would look dead.
+  bootId: () =>
+    runSync("sysctl", ["-n", process.platform === "linux" ? "kernel.random.boot_id" : "kern.bootsessionuuid"]).trim(),
+};

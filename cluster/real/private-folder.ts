@@ -1,0 +1,138 @@
+// The user's private folder in the temporary folder, which all users share.
+// - `<tmp>/minos-<uid>`, or `<tmp>/minos-<uid>-<random>` if somebody else took that name
+// - in it, `tmp/<pid>-<hash of the owner>`: all temporary files and builds of one process
+// - `<cache>/minos/tmp/<host>/<pid>-<hash of the owner>`: those of its files that look for packages
+import { createHash } from "node:crypto";
+import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { homedir, hostname, tmpdir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { isMainThread } from "node:worker_threads";
+import { messageOf } from "../../history/index.js";
+import { ClusterError } from "../cluster.js";
+import { startTimeOf, type CleanReport } from "./ownership.js";
+import { namesIn, operatingSystem } from "./os/index.js";
+
+const userId = (): number => process.geteuid?.() ?? 0;
+const usualName = (): string => `minos-${userId()}`;
+const stickyBit = 0o1000;
+
+/** The real path of the temporary folder. Throws if another user could swap what lies in it. */
+function sharedFolder(): string {
+  // Windows has no modes, so we cannot tell who else may write there.
+  if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
+  mkdirSync(tmpdir(), { recursive: true, mode: 0o700 });
+  const shared = realpathSync(tmpdir());
+  for (let path = shared; path !== dirname(path); path = dirname(path)) {
+    const { uid, gid, mode } = lstatSync(path);
+    // By convention, the group with a user's number has no other member.
+    const writableByOthers = gid === uid ? 0o002 : 0o022;
+    if ((uid !== 0 && uid !== userId()) || ((mode & writableByOthers) !== 0 && (mode & stickyBit) === 0))
+      throw new ClusterError(
+        `another user can replace the temporary files in ${path}`,
+        "set TMPDIR to a folder of your own",
+      );
+  }
+  return shared;
+}
+
+/** A link is never private, because its owner can point it elsewhere. */
+function isPrivate(path: string): boolean {
+  const facts = lstatSync(path, { throwIfNoEntry: false });
+  return facts?.isDirectory() === true && facts.uid === userId() && (facts.mode & 0o077) === 0;
+}
+
+/** All private folders of this user. There can be several if the usual name was once taken. */
+export function privateFolders(): readonly string[] {
+  const shared = sharedFolder();
+  const others = namesIn(shared).filter((name) => name.startsWith(`${usualName()}-`));
+  return [usualName(), ...others.toSorted()].map((name) => join(shared, name)).filter(isPrivate);
+}
+
+/** A folder that only this user can enter. Throws ClusterError if TMPDIR can hold none. */
+export function privateFolder(): string {
+  const usual = join(sharedFolder(), usualName());
+  try {
+    mkdirSync(usual, { mode: 0o700 });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+  }
+  return isPrivate(usual) ? usual : (privateFolders()[0] ?? mkdtempSync(`${usual}-`));
+}
+
+/** The name identifies the owner, so a kill at any moment leaves no folder without one. */
+function folderNameOf(pid: number): string {
+  const hash = createHash("sha256").update(`${operatingSystem.bootId()} ${startTimeOf(pid) ?? "dead"}`);
+  return `${pid}-${hash.digest("hex").slice(0, 12)}`;
+}
+
+const removedAtExit = new Set<string>();
+
+/**
+ * The private folder of this process and its threads. It goes at exit if the main thread asked for
+ * it. Otherwise, and after a kill, `minos clean` or the next process that asks removes it.
+ */
+export const processFolder = (): string => processFolderIn(join(privateFolder(), "tmp"));
+
+function processFolderIn(parent: string): string {
+  const folder = join(parent, folderNameOf(process.pid));
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (isMainThread && !removedAtExit.has(folder)) {
+    if (removedAtExit.size === 0) process.once("exit", () => remove(removedAtExit));
+    removedAtExit.add(folder);
+    removeDeadFolders();
+  }
+  return folder;
+}
+
+/** Creates an empty folder in `processFolder()`. The caller may remove it earlier. */
+export const scratchFolder = (purpose: string): string => mkdtempSync(join(processFolder(), `${purpose}-`));
+
+/** The folder of Minos in the user's cache. It may not exist. */
+export const cacheFolder = (): string => resolve(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "minos");
+
+/** Machines may share a home, and cannot see each other's processes. */
+const temporaryInCache = (): string => join(cacheFolder(), "tmp", hostname());
+
+/**
+ * Like `scratchFolder`, but in the user's cache. Node.js and npm look for code in all parents of a
+ * project, and anybody can put some into the temporary folder. Throws ClusterError.
+ */
+export function projectFolder(purpose: string): string {
+  try {
+    return mkdtempSync(join(realpathSync(processFolderIn(temporaryInCache())), `${purpose}-`));
+  } catch (error) {
+    if (error instanceof ClusterError) throw error;
+    throw new ClusterError(
+      `the cache cannot be written: ${messageOf(error)}`,
+      "set XDG_CACHE_HOME to a folder of your own",
+    );
+  }
+}
+
+/** Removes the temporary folders of this user's dead processes. */
+export function removeDeadFolders(): Omit<CleanReport, "kept"> {
+  const isDead = (name: string): boolean => /^\d+-/.test(name) && name !== folderNameOf(Number.parseInt(name, 10));
+  const parents = privateFolders().map((folder) => join(folder, "tmp"));
+  try {
+    parents.push(temporaryInCache());
+  } catch {
+    // A user without a home has no cache.
+  }
+  return remove(
+    parents.flatMap((parent) => namesIn(parent).flatMap((name) => (isDead(name) ? [join(parent, name)] : []))),
+  );
+}
+
+function remove(folders: Iterable<string>): Omit<CleanReport, "kept"> {
+  const removed: string[] = [];
+  const failed: string[] = [];
+  for (const folder of folders) {
+    try {
+      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+      removed.push(`temporary folder ${folder}`);
+    } catch (error) {
+      failed.push(`temporary folder ${folder}: ${messageOf(error)}`);
+    }
+  }
+  return { removed, failed };
+}

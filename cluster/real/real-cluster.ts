@@ -1,0 +1,386 @@
+// What clusters of processes and of containers share: boot, teardown, links and expected exits.
+import { chmodSync, mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { messageOf } from "../../history/index.js";
+import { allOrFirstError } from "../common/all-or-first-error.js";
+import { askStatus, Readiness } from "../clients/ask-status.js";
+import { demand, neededForShape, type CapabilityName, type Refusals } from "../capabilities.js";
+import type { Clients, ClientSite } from "../clients.js";
+import { readingInside, tryClocks, type ClockOfNode } from "./clock-trial.js";
+import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js";
+import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
+import { contentsOf } from "../common/disk-contents.js";
+import { NodeClock } from "./fake-clock.js";
+import { findFaketime } from "./faketime.js";
+import { excuseDamaged, isRewritten, withoutLog, type DiskState } from "../damage.js";
+import { blameGate } from "./gate/program.js";
+import { RealGates } from "./gate/real-gates.js";
+import { withLimit } from "../common/limit.js";
+import type { LinkProxies, Recreated } from "./link-proxies.js";
+import { LogFollower } from "./log-follower.js";
+import { logFile, LogTimes, logTimesFile } from "./log-times.js";
+import type { LoopDisk } from "./loop-disk.js";
+import type { Address, NodeName } from "../names.js";
+import { operationsOf, type Operations } from "../operations.js";
+import type { Backups, Clocks, Disks, Links, Power, Processes } from "../parts.js";
+import type { RealNode } from "./real-node.js";
+import { refuseUnfit } from "./refuse-unfit.js";
+import { SystemMembers } from "../clients/system-members.js";
+import type { Launch, NodeContext, NodeStatus } from "../system.js";
+import { nodeContext, type Addresses } from "./topology.js";
+import { RealVersions } from "./real-versions.js";
+import { UsageError } from "../usage-error.js";
+
+/** The time limit of every method except `boot`. */
+const callLimitMs = 10_000;
+const readyPollMs = 20;
+
+export interface RealClusterOptions extends ClusterOptions {
+  /** The path of libfaketime, or null for none. Default: the installed library. */
+  readonly faketime?: string | null;
+  /** Why the power cannot be cut, or null if it can. Default: detected on this machine. */
+  readonly noPowerCuts?: string | null;
+}
+
+export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
+  readonly nodes: readonly NodeName[];
+  readonly clients: Clients | undefined;
+  readonly operations: Operations;
+  readonly members: SystemMembers;
+  readonly versions: RealVersions;
+  readonly gates = new RealGates((event) => this.emit(event));
+  protected readonly realNodes = new Map<NodeName, Node>();
+  /** Empty unless power cuts were prepared. */
+  protected readonly loopDisks = new Map<NodeName, LoopDisk>();
+  protected proxies: Proxies | null = null;
+  /** Nodes with damaged disks. They are expected to exit when they start. */
+  protected readonly damaged = new Map<NodeName, DiskState>();
+  /** The time-out of each status request during boot. */
+  protected readonly readyAnswerMs: number = callLimitMs;
+  protected stage: "new" | "booting" | "running" | "torn-down" = "new";
+  readonly #listeners: ((event: ClusterEvent) => void)[] = [];
+  readonly #configurations = new Map<NodeName, Launch["files"]>();
+  readonly #contexts = new Map<NodeName, NodeContext>();
+
+  constructor(
+    private readonly shared: RealClusterOptions,
+    private readonly refusals: Refusals,
+    site: Partial<ClientSite> = {},
+  ) {
+    const { system, plan, nodes, runId, directory } = shared;
+    const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
+    const emit = (event: ClusterEvent): void => this.emit(event);
+    this.nodes = nodes;
+    this.operations = operationsOf(this, shared);
+    this.members = new SystemMembers(system, this, this.#contexts);
+    this.versions = new RealVersions(this, shared, emit);
+    this.clients = system.clientsAt?.({ system, plan, runId, directory, nodes, addresses, emit, ...site });
+  }
+
+  /** Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot. */
+  protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
+  /** Removes everything, and says what is left. */
+  protected abstract remove(wasRunning: boolean): Promise<readonly string[]>;
+  abstract clientAddress(node: NodeName): Address;
+  abstract adminAddress(node: NodeName): Address;
+
+  onEvent(listener: (event: ClusterEvent) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  async boot(signal: AbortSignal): Promise<BootReport> {
+    if (this.stage !== "new") throw new ClusterError("a cluster is booted once");
+    const began = performance.now();
+    this.stage = "booting";
+    try {
+      refuseUnfit(this.shared);
+      await this.versions.open();
+      for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
+      if (this.shared.prepare?.includes("crash-points") === true && this.refuses("crash-points") === null)
+        await this.gates.open(this.nodes, (node) => this.directoryOf(node));
+      this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
+      const details = await this.launch(signal);
+      await this.#waitUntilReady(signal);
+      const clients = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
+      const [first] = this.#contexts.values();
+      try {
+        if (first !== undefined) await this.shared.system.setUp?.(clients, signal, first, this.shared.functions);
+        await this.clients?.setUp(signal);
+      } catch (error) {
+        throw error instanceof ClusterError
+          ? error
+          : new SystemFailed(`the set-up of the system failed: ${messageOf(error)}`);
+      }
+      await this.versions.booted();
+      await tryClocks(
+        this.nodes.flatMap((node) => this.#clockOf(node) ?? []),
+        signal,
+      );
+      // A cut shall hit an established cluster. A node without any state just waits for the others.
+      await allOrFirstError([...this.loopDisks.values()].map((disk) => disk.flush()));
+      this.stage = "running";
+      return { bootMs: performance.now() - began, details };
+    } catch (error) {
+      await this.teardown();
+      if (signal.aborted) throw new BootInterrupted();
+      if (error instanceof ClusterError) throw blameGate(error);
+      if (error instanceof UsageError) throw error;
+      throw new ClusterError(messageOf(error));
+    }
+  }
+
+  async teardown(): Promise<TeardownReport> {
+    const began = performance.now();
+    const wasRunning = this.stage === "running";
+    this.stage = "torn-down";
+    if (wasRunning) await this.versions.close();
+    await this.clients?.close();
+    const leftBehind = await this.gates.closeAfter(() => this.remove(wasRunning));
+    return { teardownMs: performance.now() - began, leftBehind };
+  }
+
+  async status(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
+    const { system, nodes } = this.shared;
+    const admin = this.adminAddress(node);
+    const status = await withLimit(signal, callLimitMs, (limited) =>
+      askStatus({ system, node, nodes, admin, signal: limited }),
+    );
+    return this.toJudge(status);
+  }
+
+  protected toJudge(status: NodeStatus): NodeStatus {
+    return this.damaged.get(status.node) === "corrupt" ? withoutLog(status) : status;
+  }
+
+  refuses(name: CapabilityName): string | null {
+    return this.refusals[name] ?? null;
+  }
+
+  abstract readonly processes: Processes;
+  /** What the `processes` of all real clusters have. */
+  protected readonly realProcesses: Processes = {
+    start: async (node) => {
+      this.#demandRunning();
+      await this.member(node).start();
+    },
+    kill: (node) => this.#kill(node),
+    terminate: async (node) => this.member(node).end(this.shared.system.stopSignal),
+    pause: async (node) => this.gates.pausing(node, () => this.member(node).pause()),
+    resume: async (node) => this.member(node).resume(),
+    observe: async (node) => this.member(node).observe(),
+    pids: async (node, how = "known") => this.member(node).pids(how),
+  };
+
+  readonly links: Links = {
+    cut: async (links, mode) => {
+      this.demand(`cut-${mode}`);
+      await this.mesh().cut(links, mode);
+    },
+    shape: async (links, shape) => {
+      this.demand(...neededForShape(shape));
+      await this.mesh().shape(links, shape);
+    },
+    heal: async (links) => this.#reportRecreated(await this.mesh().heal(links)),
+    observe: async () => this.mesh().observeLinks(),
+    attempt: async (link) => this.mesh().attempt(link),
+  };
+
+  async healEverything(): Promise<void> {
+    this.#demandRunning();
+    // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
+    const restored = [...this.realNodes.values()].map(async (member) => {
+      await this.gates.release(member.node);
+      await member.clock?.set(null);
+      await member.restore();
+    });
+    const [healed] = await allOrFirstError([this.mesh().healEverything(), ...restored]);
+    this.#reportRecreated(healed);
+  }
+
+  readonly disks: Disks = {
+    wipe: async (node, isReplaced = false) => {
+      await (await this.#stopped(node)).wipe();
+      // A node that may not rejoin is allowed to exit when it notices the wipe.
+      if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.damaged.set(node, "wiped");
+    },
+    dataFiles: () => this.shared.system.dataFiles,
+    read: async (node, isWanted) => {
+      const files = this.#configurations.get(node) ?? [];
+      return (await this.#stopped(node)).readDisk((path) => isWanted(path) && !isRewritten(path, files));
+    },
+    breakSector: async () => this.demand("latent-error"),
+    overwrite: async (node, damage) => {
+      this.demand("damage-file");
+      const member = await this.#stopped(node);
+      // Mark the node first, because a failed write may leave damage too.
+      this.damaged.set(node, "corrupt");
+      await member.writeDamage(damage);
+    },
+  };
+
+  readonly backups: Backups = {
+    keep: async (node) => {
+      this.demand("roll-back");
+      const member = this.member(node);
+      if ((await member.observe()).state === "running")
+        throw new ClusterError(
+          `${node} must be paused or stopped, so that its disk does not change while it is copied`,
+        );
+      return contentsOf(await member.keepDisk());
+    },
+    rollBack: async (node) => {
+      this.demand("roll-back");
+      await (await this.#stopped(node)).rollBackDisk();
+    },
+    observeFiles: async (node) => contentsOf(await (await this.#stopped(node)).readDisk()),
+  };
+
+  readonly power: Power = {
+    cut: async (node, how) => {
+      this.demand("power-cut");
+      const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
+      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, how);
+    },
+  };
+
+  readonly clocks: Clocks = {
+    set: async (node, trouble) => {
+      this.demand("clock");
+      await made(this.member(node).clock, "clocks that can be changed").set(trouble);
+    },
+    observe: async (node) => readingInside(made(this.#clockOf(node), "clocks that can be changed")),
+  };
+
+  #clockOf(node: NodeName): ClockOfNode | null {
+    const member = this.member(node);
+    if (member.clock === null) return null;
+    const clientPort = made(this.#contexts.get(node), "ports").listen.client.port;
+    const reported = async () => (await this.status(node, AbortSignal.timeout(callLimitMs))).clock;
+    return { node, clock: member.clock, clientPort, reported, pids: () => member.pids("search") };
+  }
+
+  /** Each node asks before each of its starts, so the answer may change during a run. */
+  protected launchOf(node: NodeName, addresses: Addresses, dataDirectory: string, step = this.versions.stepOf(node)) {
+    const { system, nodes, replication, runId: clusterId, plan } = this.shared;
+    const joined = this.shared.prepare?.includes("change-members") === true ? this.members.joinedOf(node) : undefined;
+    const settings = { node, nodes, dataDirectory, replication, clusterId, joined };
+    const context = nodeContext(system, addresses, settings, plan);
+    this.#contexts.set(node, context);
+    const launch = (step ?? system).launch(context);
+    this.#configurations.set(node, launch.files);
+    return launch;
+  }
+
+  /** The directory for the node's log and other files. */
+  protected directoryOf(node: NodeName): string {
+    return join(resolve(this.shared.directory), "nodes", node);
+  }
+
+  /** Watches a node's log for lines that mean a crash, and records when lines arrive. */
+  protected followLog(node: NodeName): LogFollower {
+    const directory = this.directoryOf(node);
+    return new LogFollower(
+      join(directory, logFile),
+      this.shared.system.crashPatterns,
+      (line) => this.emit({ type: "panic", node, line }),
+      (detail) => this.emit({ type: "error", detail }),
+      new LogTimes(join(directory, logTimesFile), (detail) =>
+        this.emit({ type: "notice", detail: `${node}: ${detail}` }),
+      ),
+    );
+  }
+
+  /** The node's clock; null unless it was prepared. */
+  protected clockFor(node: NodeName): NodeClock | null {
+    const { prepare = [], faketime = findFaketime() } = this.shared;
+    if (!prepare.includes("clock") || faketime === null || this.refuses("clock") !== null) return null;
+    const directory = join(this.directoryOf(node), "clock");
+    mkdirSync(directory, { recursive: true });
+    // A container runs as another user.
+    chmodSync(directory, 0o755);
+    return new NodeClock(faketime, directory);
+  }
+
+  protected async closeLoopDisks(): Promise<void> {
+    await Promise.all([...this.loopDisks.values()].map((disk) => disk.close()));
+  }
+
+  protected emit(event: ClusterEvent): void {
+    const reported = excuseDamaged(this.members.excuse(this.gates.excuse(event)), this.damaged);
+    for (const listener of this.#listeners) listener(reported);
+  }
+
+  protected demand(...names: readonly CapabilityName[]): void {
+    demand(this, this.shared.system, ...names);
+  }
+
+  protected member(node: NodeName): Node {
+    const found = this.realNodes.get(node);
+    if (found !== undefined) return found;
+    throw new ClusterError(
+      this.nodes.includes(node) ? "the cluster has not been booted" : `the cluster has no node ${node}`,
+    );
+  }
+
+  /** A gate can fail a call, and its node may then end at any moment. So a kill may come too late. */
+  async #kill(node: NodeName): Promise<void> {
+    try {
+      await this.member(node).end("SIGKILL");
+    } catch (error) {
+      if (this.gates.of(node) === undefined || (await this.member(node).observe()).state !== "exited") throw error;
+    }
+  }
+
+  /** While a node runs, only it may touch its disk. */
+  async #stopped(node: NodeName): Promise<Node> {
+    const member = this.member(node);
+    const { state } = await member.observe();
+    if (state === "running" || state === "paused") throw new ClusterError(`${node} must be stopped for that`);
+    this.loopDisks.get(node)?.touch();
+    return member;
+  }
+
+  async #waitUntilReady(signal: AbortSignal): Promise<void> {
+    const stop = new AbortController();
+    try {
+      await withLimit(signal, this.shared.system.timing.bootTimeoutMs, (limited) => {
+        limited.addEventListener("abort", () => stop.abort(), { once: true });
+        return Promise.all([...this.realNodes.values()].map((member) => this.#waitForNode(member, stop.signal)));
+      });
+    } finally {
+      // One node's failure ends the wait for the others.
+      stop.abort();
+    }
+  }
+
+  async #waitForNode(member: Node, until: AbortSignal): Promise<void> {
+    const { node } = member;
+    const hint = `its log is ${member.log.path}`;
+    const readiness = new Readiness();
+    for (;;) {
+      const asked = withLimit(until, this.readyAnswerMs, (limited) => this.status(node, limited));
+      if (await readiness.isReady(asked, until)) return;
+      const { state } = await member.observe();
+      if (state === "exited") {
+        const how = await member.ending();
+        throw new SystemFailed(`${node} ended while it booted (${how})`, hint, await member.log.tail());
+      }
+      if (until.aborted)
+        throw readiness.error(node, this.shared.system.timing.bootTimeoutMs, hint, await member.log.tail());
+      await new Promise((resolve) => setTimeout(resolve, readyPollMs));
+    }
+  }
+
+  #reportRecreated({ recreated }: Recreated): void {
+    for (const { proxy, reason } of recreated)
+      this.emit({ type: "notice", detail: `the proxy ${proxy} had to be recreated: ${reason}` });
+  }
+
+  #demandRunning(): void {
+    if (this.stage !== "running") throw new ClusterError("the cluster is not running");
+  }
+
+  protected mesh(): Proxies {
+    return made(this.proxies, "proxies");
+  }
+}

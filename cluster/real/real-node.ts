@@ -1,0 +1,36 @@
+// What a real cluster needs of each of its nodes.
+import type { NodeClock } from "./fake-clock.js";
+import type { DamagedFile } from "../damage.js";
+import type { NodeName } from "../names.js";
+import type { ProcessObservation } from "../parts.js";
+import type { DiskFile } from "../system.js";
+
+/** One node: a process or a container. */
+export interface RealNode {
+  readonly node: NodeName;
+  readonly log: { readonly path: string; tail(): Promise<readonly string[]> };
+  /** Null: the node reads the machine's clock, and no fault can change that. */
+  readonly clock: NodeClock | null;
+  /** Its processes, as this machine's kernel knows them. Empty if they run on another. */
+  pids(how: "known" | "search"): Promise<readonly number[]>;
+  start(): Promise<void>;
+  /** Sends a signal that asks the node to end. */
+  end(signal: "SIGKILL" | "SIGTERM" | "SIGINT"): void | Promise<void>;
+  pause(): Promise<void>;
+  resume(): void | Promise<void>;
+  observe(): ProcessObservation | Promise<ProcessObservation>;
+  /** Ends the node's own faults and makes it run, from any state. */
+  restore(): Promise<void>;
+  /** Empties the disk of a stopped node. */
+  wipe(): Promise<void>;
+  /** Reads the files of a stopped node. Default: all. */
+  readDisk(isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]>;
+  /** Damages a file of a stopped node. Rejects unless the change can be read back. */
+  writeDamage(damage: DamagedFile): Promise<void>;
+  /** Replaces the saved copy of a paused or stopped node's disk, and returns its files. */
+  keepDisk(): Promise<readonly DiskFile[]>;
+  /** Replaces a stopped node's disk with the saved copy. */
+  rollBackDisk(): Promise<void>;
+  /** Describes the node's last exit. */
+  ending(): Promise<string>;
+}

@@ -1,0 +1,35 @@
+// What no real cluster can do. It depends on the machine, and on what the system declares.
+import { capabilityNames, needsLinks, type Refusals } from "../capabilities.js";
+import { findFaketime, installFaketime } from "./faketime.js";
+import { whyNoGates } from "./gate/program.js";
+import type { RealClusterOptions } from "./real-cluster.js";
+import { mixesTraffic } from "./topology.js";
+
+/** Why a cluster with a real Toxiproxy cannot count lost bytes. */
+export const kernelCountsOnly =
+  "the kernel's counters of Toxiproxy's sockets do not distinguish lost bytes from late ones";
+
+/** `isBuiltin`: whether the built-in proxy carries the links, and not a real Toxiproxy. */
+export function realRefusals({ system, faketime = findFaketime() }: RealClusterOptions, isBuiltin: boolean): Refusals {
+  const { name } = system;
+  const unless = (isAble: boolean | undefined, reason: string) => (isAble === true ? null : reason);
+  const links = unless(
+    isBuiltin || !mixesTraffic(system.ports),
+    `clients and peers of ${name} use one port, and only the built-in proxy counts them apart`,
+  );
+  return {
+    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, links])),
+    clock: unless(faketime !== null, installFaketime),
+    "wipe-disk": unless(
+      system.wipedNodeMayRejoin || system.refusesWipedNodes,
+      `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,
+    ),
+    "crash-points": whyNoGates(),
+    "latent-error": "only the simulation has sectors that cannot be read",
+    upgrade: unless(
+      system.runningVersion !== undefined,
+      `${name} does not say which version a node runs (runningVersion)`,
+    ),
+    ...system.cannotTake,
+  };
+}

@@ -1,0 +1,182 @@
+// Starting a proxy server as a child process: the built-in one, or a real Toxiproxy.
+import { spawn } from "node:child_process";
+import type { ChildProcessWithoutNullStreams, StdioOptions } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as elapse } from "node:timers/promises";
+import { getText, operatingSystem } from "../index.js";
+import { bundleProxyServer, compiledEntry } from "./build.js";
+import { messageOf } from "./message-of.js";
+import type { FromSwitchboard, ToSwitchboard } from "./server/switchboard.js";
+
+/** How long to wait until the API answers. */
+const readyTimeoutMs = 10_000;
+
+export interface ProxyServerOptions {
+  /** The API's port on 127.0.0.1. */
+  readonly port: number;
+  /** Added to the child's environment, so that a clean-up can find it. */
+  readonly environment?: Readonly<Record<string, string>>;
+  /** Called once when the process ends without `stop` having been called. */
+  readonly onDeath?: (detail: string) => void;
+}
+
+export interface RunningProxyServer {
+  /** For logs and environment.json: which program, which version. */
+  readonly description: string;
+  /** `http://host:port`. */
+  readonly api: string;
+  readonly pid: number;
+  /** Only the built-in server answers. */
+  readonly switchboard: SwitchboardLine;
+  /** SIGTERM, then SIGKILL after 3 s. Safe to call twice. */
+  stop(): Promise<void>;
+}
+
+export interface SwitchboardLine {
+  /** Does nothing once the server has ended. */
+  send(message: ToSwitchboard): void;
+  /** The listener gets null when the server ends. */
+  onMessage(listener: (message: FromSwitchboard | null) => void): void;
+}
+
+const stopGraceMs = 3000;
+const keptLogLines = 50;
+
+/** A child process with its end and the last lines it wrote. */
+class Child {
+  readonly lines: string[] = [];
+  /** Null while it runs. */
+  end: string | null = null;
+  readonly ended: Promise<string>;
+  isStopping = false;
+
+  private constructor(
+    private readonly child: ChildProcessWithoutNullStreams,
+    readonly pid: number,
+  ) {
+    this.ended = new Promise((resolve) => {
+      child.once("exit", (code, signal) => {
+        this.end = `ended with ${signal ?? `code ${code}`}`;
+        resolve(this.end);
+      });
+    });
+    for (const output of [child.stdout, child.stderr]) {
+      createInterface({ input: output }).on("line", (line) => {
+        this.lines.push(line);
+        if (this.lines.length > keptLogLines) this.lines.shift();
+      });
+    }
+  }
+
+  /** Rejects when the program cannot be started at all. */
+  static async spawn(
+    command: string,
+    args: readonly string[],
+    environment: Readonly<Record<string, string>> = {},
+    hasChannel = false,
+  ): Promise<Child> {
+    const stdio: StdioOptions = hasChannel ? ["pipe", "pipe", "pipe", "ipc"] : "pipe";
+    // Detached, so that Ctrl-C reaches only Minos, which heals and stops in its own order.
+    const child = spawn(command, args, {
+      detached: true,
+      stdio,
+      env: { ...process.env, ...environment },
+    }) as ChildProcessWithoutNullStreams;
+    child.stdin.on("error", () => undefined);
+    await once(child, "spawn").catch((error: unknown) => {
+      throw new Error(`${command} cannot be started: ${messageOf(error)}`);
+    });
+    if (child.pid === undefined) throw new Error(`${command} has no process id`);
+    return new Child(child, child.pid);
+  }
+
+  readonly line: SwitchboardLine = {
+    send: (message) => void (this.child.connected && this.child.send(message, () => undefined)),
+    onMessage: (listener) => {
+      this.child.on("message", (message) => listener(message as FromSwitchboard));
+      void this.ended.then(() => listener(null));
+    },
+  };
+
+  async stop(): Promise<void> {
+    this.isStopping = true;
+    if (this.end !== null) return;
+    this.child.kill("SIGTERM");
+    const killer = setTimeout(() => this.child.kill("SIGKILL"), stopGraceMs);
+    await this.ended;
+    clearTimeout(killer);
+  }
+
+  tail(): string {
+    // Skip the built-in server's start-up line.
+    const news = this.lines.filter((line) => !line.startsWith('{"listening":'));
+    return news.slice(-5).join("\n");
+  }
+}
+
+/**
+ * Starts the program `toxiproxy`, or the built-in server for null, and waits for its API.
+ * On failure, the error holds its last output.
+ */
+export async function startProxyServer(
+  toxiproxy: string | null,
+  { port, environment, onDeath }: ProxyServerOptions,
+): Promise<RunningProxyServer> {
+  const entry = toxiproxy === null ? await builtinEntry() : null;
+  const address = ["--host", "127.0.0.1", "--port", String(port)];
+  const words = entry === null ? address : [entry.path, ...address, "--counters", "--exit-with-parent"];
+  const api = `http://127.0.0.1:${port}`;
+  try {
+    const child = await Child.spawn(toxiproxy ?? process.execPath, words, environment, entry !== null);
+    const version = await untilItAnswers(child, port).catch(async (error: unknown) => {
+      await child.stop();
+      const name = toxiproxy ?? "the built-in proxy server";
+      throw new Error(`${name} did not start: ${messageOf(error)}\n${child.tail()}`, { cause: error });
+    });
+    const description = toxiproxy === null ? "built-in" : `${toxiproxy} ${version}`;
+    void child.ended.then((how) => {
+      if (!child.isStopping) onDeath?.([`the proxy server (${description}) ${how}`, child.tail()].join("\n").trim());
+    });
+    return { description, api, pid: child.pid, switchboard: child.line, stop: () => child.stop() };
+  } finally {
+    if (entry !== null && entry.directory !== null) await rm(entry.directory, { recursive: true, force: true });
+  }
+}
+
+let bundle: Promise<string> | null = null;
+
+/** The compiled entry, or a bundle in a temporary directory that the caller must remove. */
+async function builtinEntry(): Promise<{ readonly path: string; readonly directory: string | null }> {
+  const compiled = compiledEntry();
+  if (compiled !== null) return { path: compiled, directory: null };
+  bundle ??= bundleProxyServer();
+  const text = await bundle;
+  const directory = await mkdtemp(join(tmpdir(), "minos-proxy-"));
+  const path = join(directory, "proxy-server.mjs");
+  await writeFile(path, text);
+  return { path, directory };
+}
+
+/** Resolves to the version. */
+async function untilItAnswers(child: Child, port: number): Promise<string> {
+  const giveUpMs = performance.now() + readyTimeoutMs;
+  while (performance.now() < giveUpMs) {
+    // A Toxiproxy that cannot bind its port stays alive without one: its log says so.
+    const problem = child.end ?? child.lines.find((line) => line.includes("Server finished with error"));
+    if (problem !== undefined) throw new Error(problem);
+    // Another program may answer at this port: what counts is that the child holds the listener.
+    if ((await operatingSystem.listeners([port])).some((socket) => socket.isHeldBy(child.pid))) {
+      const answer = await getText({ host: "127.0.0.1", port }, "/version", AbortSignal.timeout(1000)).catch(
+        () => null,
+      );
+      // Old releases of Toxiproxy answer with plain text.
+      if (answer !== null) return /"version": "([^"]*)"/.exec(answer)?.[1] ?? "";
+    }
+    await elapse(40);
+  }
+  throw new Error(`no answer within ${readyTimeoutMs} ms`);
+}

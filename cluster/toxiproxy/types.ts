@@ -1,0 +1,57 @@
+// The public types of this folder. The parameter `Node` carries a caller's branded node names.
+
+import type { Address, CutMode, LinkObservation, LinkShape } from "../index.js";
+
+export type { Address, CutMode, LinkShape };
+export type Stream = "upstream" | "downstream";
+
+/** The bytes that `from` sends to `to`, on connections opened by either. */
+export interface Link<Node extends string = string> {
+  readonly from: Node;
+  readonly to: Node;
+}
+
+/**
+ * How reliable a link's count of delivered bytes is.
+ * - `exact`: both sockets of every connection are known, as always with the built-in server.
+ * - `conservation-bound`: some connections to one target are indistinguishable. The count is what
+ *   that target received beyond the offer of its uncut links.
+ */
+export type Certainty = NonNullable<LinkObservation["certainty"]>;
+
+/** The byte counts of one directed link since the mesh was created. They never fall. */
+export interface LinkCounters<Node extends string = string> extends Omit<LinkObservation, "link"> {
+  readonly link: Link<Node>;
+  readonly heldConnections: number;
+  /** Always null, because the kernel refuses connections to a disabled proxy. Use `attempt`. */
+  readonly refusedConnections: null;
+  readonly certainty: Certainty;
+}
+
+/** An interval on the reader's monotonic clock. Only differences are meaningful. */
+export type ReadTime = NonNullable<LinkObservation["read"]>;
+
+/** Where the proxy reaches one node. */
+export interface MeshNode<Node extends string = string> {
+  readonly name: Node;
+  /** Where the node listens, as the proxy server must dial it. All nodes have equally many. */
+  readonly peerPorts: readonly Address[];
+  /** If set, the mesh also creates the proxy `client-<node>`. No fault strikes it. */
+  readonly client?: Address;
+  /** If set, the mesh also creates the proxy `admin-<node>`. */
+  readonly admin?: Address;
+}
+
+/** What a proxy of the mesh is for; `listen` of the options turns it into a listen address. */
+export type ProxyRole<Node extends string = string> =
+  | { readonly kind: "link"; readonly from: Node; readonly to: Node; readonly portIndex: number }
+  | { readonly kind: "client"; readonly node: Node }
+  | { readonly kind: "admin"; readonly node: Node };
+
+/** A proxy of the mesh as the server created it. */
+export interface MeshProxy<Node extends string = string> {
+  readonly name: string;
+  readonly role: ProxyRole<Node>;
+  readonly listen: Address;
+  readonly upstream: Address;
+}

@@ -1,0 +1,321 @@
+// The cluster of a compose file. Compose starts its services; from then on Minos talks to the engine.
+import { mkdirSync } from "node:fs";
+import { totalmem } from "node:os";
+import { resolve } from "node:path";
+import { setTimeout as elapse } from "node:timers/promises";
+import type Docker from "dockerode";
+import { allOrFirstError, ClusterError, made, RealCluster, unlessAborted } from "../../cluster/index.js";
+import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
+import type { Inspection, Packets, Processes, Resources } from "../../cluster/index.js";
+import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
+import { imageLabelsOf, newIdentity, readEngine, removeCluster } from "../index.js";
+import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
+import { startIn, wordsOf } from "./client-service.js";
+import { dataMountOf, derive, filteredOf } from "./file/derive.js";
+import { firstPortOf, graceMsOf, type Model } from "./file/model.js";
+import type { Project } from "./file/project.js";
+import { behindGates } from "./gates.js";
+import { attachFilter, filterImage } from "./links/filter.js";
+import { filterCommand } from "./links/filter-program.js";
+import { FilteredLinks, type End } from "./links/filtered-links.js";
+import { refusalsOf, refuseFiles } from "./refusals.js";
+import { ServiceNode } from "./service-node.js";
+import { hostOf, serviceLog, startProject, type Started } from "./start.js";
+import { ServiceVersions } from "./upgrade.js";
+
+export interface ComposeClusterOptions extends ClusterOptions {
+  readonly project: Project;
+  /** The command that the service of `x-minos.client` runs. */
+  readonly client?: string | undefined;
+  /** Whether idle links get probes. Default: true. */
+  readonly probes?: boolean;
+}
+
+/** A stopping engine signals all its containers within this time. */
+const engineStopMs = 1_000;
+/** How long a node of `may_exit` stays down. */
+const restartAfterMs = 500;
+const megabyte = 1024 * 1024;
+
+export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
+  override readonly versions: ServiceVersions;
+  readonly #identity: RunIdentity;
+  /** Resolves when the services run, and rejects at the teardown. */
+  readonly #running: Deferred<{ readonly docker: Docker; readonly started: Started }>;
+  readonly #hosts = new Map<string, string>();
+  readonly #ends: End[] = [];
+  readonly #logs: ContainerLog[] = [];
+  #docker: Docker | null = null;
+  #events: EngineEvents | null = null;
+  #engineStops = false;
+  /** Ends the boot. Its reason is the failure of a node, if that is the cause. */
+  readonly #bootOver = new AbortController();
+
+  constructor(private readonly options: ComposeClusterOptions) {
+    const { nodes, servers, client } = options.project.roles;
+    const running = deferred<{ readonly docker: Docker; readonly started: Started }>();
+    const clientContainer = async () => {
+      const { docker, started } = await running.promise;
+      return { docker, container: docker.getContainer(made(started.services.get(client ?? ""), "clients").Id) };
+    };
+    super(options, refusalsOf(options.project, options.system), {
+      addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
+      start: client === null ? undefined : startIn(clientContainer),
+    });
+    this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
+    this.#running = running;
+    this.#identity = newIdentity(options.runId);
+  }
+
+  /** The restart policies apply until the system serves, because many services end until what they need is up. */
+  override async boot(signal: AbortSignal): Promise<BootReport> {
+    const interrupt = (): void => this.#bootOver.abort();
+    signal.addEventListener("abort", interrupt, { once: true });
+    if (signal.aborted) interrupt();
+    try {
+      const report = await super.boot(this.#bootOver.signal);
+      await allOrFirstError([...this.realNodes.values()].map((member) => member.takeOver()));
+      return report;
+    } catch (error) {
+      await this.teardown();
+      const { reason } = this.#bootOver.signal as { readonly reason: unknown };
+      throw reason instanceof ClusterError ? reason : error;
+    } finally {
+      signal.removeEventListener("abort", interrupt);
+    }
+  }
+
+  protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {
+    const { project, client, system, prepare = [] } = this.options;
+    const identity = this.#identity;
+    const docker = connectEngine();
+    const engine = await readEngine(docker, signal);
+    const run: RunInEngine = { docker, engine, identity };
+    this.#docker = docker;
+    const images = new Images(docker, engine, imageLabelsOf(identity), null, signal);
+    const lost = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
+    this.#events = new EngineEvents(docker, identity.cluster, (event) => void this.#take(event), lost);
+    const tell = (line: string): void => this.emit({ type: "output", line });
+    const hasLoopDisks = prepare.includes("power-cut");
+    const [image, disks] = await allOrFirstError([
+      filterImage(images),
+      hasLoopDisks ? createLoopDisks(run, this.nodes, images, (event) => this.emit(event)) : Promise.resolve([]),
+      project.build({ signal, tell }),
+      this.#events.open(),
+    ]);
+    for (const [node, disk] of disks) this.loopDisks.set(node, disk);
+    const clientCommand = client === undefined ? null : wordsOf(client);
+    const own = derive({
+      project,
+      identity,
+      filter: { image, command: filterCommand },
+      clientCommand,
+      hasLoopDisks,
+    });
+    const withGates = (model: Model) =>
+      behindGates(model, (node) => this.gates.of(node), { docker, project, signal, tell });
+    const derived = await withGates(own);
+    await this.versions.prepare({ docker, project, images, own, withGates, member: (node) => this.member(node) });
+    const directory = resolve(this.options.directory);
+    const { bootTimeoutMs } = system.timing;
+    const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
+    for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
+    this.#running.resolve({ docker, started });
+    await allOrFirstError([
+      this.#connectLinks(docker, started),
+      ...[...started.services].map(([name, facts]) => this.#watch(run, name, facts)),
+    ]);
+    const imageOf = (node: NodeName) => `${node}: ${started.services.get(node)?.Config.Image}`;
+    return {
+      engine: `Docker ${engine.version} (API ${engine.apiVersion})`,
+      compose: `Docker Compose ${project.version}, project ${derived.name}`,
+      node_image: this.nodes.map(imageOf).join(", "),
+      image_ids: this.nodes.map((node) => `${node}: ${started.services.get(node)?.Image}`).join(", "),
+      addresses: [...this.#hosts].map((pair) => pair.join(" ")).join(", "),
+      links: "a packet filter in the network namespace of each node",
+    };
+  }
+
+  async #connectLinks(docker: Docker, { filters }: Started): Promise<void> {
+    const { project, probes = true } = this.options;
+    const ends = await allOrFirstError(
+      filteredOf(project).map(async (name) => {
+        const { Id, NetworkSettings } = made(filters.get(name), `a filter for ${name}`);
+        const networks = Object.entries(NetworkSettings.Networks);
+        const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
+        if (hasIpv6 && this.refuses("cut-drop") === null)
+          throw new ClusterError(
+            `${name} has an IPv6 address, and the packet filters see only IPv4`,
+            "write enable_ipv6: false for its networks",
+          );
+        const addresses = new Map(networks.map(([network, { IPAddress }]) => [network, IPAddress]));
+        const end = { name, addresses, filter: await attachFilter(docker, docker.getContainer(Id), name) };
+        this.#ends.push(end);
+        return end;
+      }),
+    );
+    this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
+  }
+
+  async #watch({ docker, engine }: RunInEngine, name: string, facts: Docker.ContainerInspectInfo): Promise<void> {
+    const node = this.nodes.find((one) => one === name);
+    if (node === undefined) {
+      const trouble = (detail: string): void => this.emit({ type: "notice", detail: `${name}: ${detail}` });
+      const log = new ContainerLog(serviceLog(resolve(this.options.directory), name), trouble);
+      this.#logs.push(log);
+      return log.followStarted(docker, docker.getContainer(facts.Id), name);
+    }
+    // The engine cannot take a limit away. So after a fault, the limit of a service without one is the machine.
+    const { Memory: memory = 0, NanoCpus: cpus = 0 } = facts.HostConfig;
+    const member = new ServiceNode({
+      docker,
+      node,
+      facts,
+      limits: { memoryMb: Math.floor((memory || totalmem()) / megabyte), cpus: cpus / 1e9 || engine.cpus },
+      graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
+      disk: this.loopDisks.get(node) ?? null,
+      data: dataMountOf(this.options.project.model, node),
+      gate: this.gates.of(node),
+      follower: this.followLog(node),
+      emit: (event) => this.#report(this.gates.excuse(event)),
+      isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
+    });
+    this.realNodes.set(node, member);
+    await member.watch();
+    await this.#checkBoot(member);
+  }
+
+  async #checkBoot(member: ServiceNode): Promise<void> {
+    const failure = await member.bootFailure().catch(() => null);
+    if (failure !== null) this.#bootOver.abort(failure);
+  }
+
+  /** Starts a node of `may_exit` again, in place of its restart policy. */
+  #report(event: ClusterEvent): void {
+    if (event.type !== "exited" || event.expected) return this.emit(event);
+    const { node, code, signal } = event;
+    if (this.damaged.has(node)) return this.emit(event);
+    const { roles, model } = this.options.project;
+    if (!roles.mayExit.includes(node)) {
+      this.emit(event);
+      const line = `if ${node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
+      if ((model.services[node]?.restart ?? "no") !== "no") this.emit({ type: "output", line });
+      return;
+    }
+    this.emit({ ...event, expected: true });
+    this.emit({ type: "notice", detail: `${node} ended by itself (${signal ?? `code ${code}`}), as may_exit allows` });
+    this.member(node).startLater(restartAfterMs);
+  }
+
+  clientAddress(name: NodeName): Address {
+    return this.#addressOf(name, this.options.system.ports.client);
+  }
+
+  adminAddress(name: NodeName): Address {
+    return this.#addressOf(name, this.options.system.ports.admin);
+  }
+
+  /** A system that only a client describes knows no ports. */
+  #addressOf(name: NodeName, port: number): Address {
+    const host = made(this.#hosts.get(name), `an address for ${name}`);
+    return { host, port: port || firstPortOf(this.options.project.model.services[name] ?? {}) };
+  }
+
+  override async status(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
+    await this.member(node).demandReady(signal);
+    const { status } = this.clients ?? {};
+    if (status === undefined) return super.status(node, signal);
+    // A client may know no status before its set-up, which follows when all nodes are ready.
+    if (this.stage === "booting") return { node, ready: true, groups: [] };
+    return this.toJudge(await unlessAborted(signal, status(node, signal)));
+  }
+
+  readonly processes: Processes = { ...this.realProcesses, suspendNow: (node) => this.member(node).suspendNow() };
+
+  readonly packets: Packets = {
+    drop: async (links, percent) => this.mesh().packets.drop(links, percent),
+    observe: async () => this.mesh().packets.observe(),
+  };
+
+  readonly resources: Resources = {
+    limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
+    limitMemory: (node, how) => this.member(node).limitMemory(how),
+    slowDisk: refuseFiles,
+    probeWrites: refuseFiles,
+    fillDisk: refuseFiles,
+    observeDisk: refuseFiles,
+  };
+
+  readonly inspection: Inspection = {
+    attachLine: (node) => this.member(node).attachLine(),
+    copyData: async (node, directory) => {
+      mkdirSync(directory, { recursive: true });
+      await this.member(node).copyVolumes(directory);
+    },
+  };
+
+  override async healEverything(): Promise<void> {
+    await super.healEverything();
+    if (!this.mesh().isStruckInVain) return;
+    const line = `the nodes sent each other nothing, so no fault of a link can be confirmed: let the service between them get faults too, or use --nemesis crashes`;
+    this.emit({ type: "output", line });
+  }
+
+  override teardown(): ReturnType<RealCluster<ServiceNode, FilteredLinks>["teardown"]> {
+    this.#running.reject(new ClusterError("the services do not run"));
+    return super.teardown();
+  }
+
+  protected async remove(): Promise<readonly string[]> {
+    for (const member of this.realNodes.values()) member.expectEnd();
+    this.#events?.close();
+    for (const { filter } of this.#ends) filter.close();
+    const leftBehind =
+      this.#docker === null
+        ? []
+        : await removeCluster(this.#docker, this.#identity.cluster, () => this.closeLoopDisks());
+    for (const log of this.#logs) log.close();
+    await Promise.all([...this.realNodes.values()].map((member) => member.close()));
+    return leftBehind;
+  }
+
+  async #take(event: ContainerEvent): Promise<void> {
+    const { role, node, action, exitCode } = event;
+    // Until all services are ready, the wait for them notices each end.
+    if (this.stage === "torn-down" || this.#hosts.size === 0) return;
+    const fail = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
+    if (role === "filter" && endsContainer(event)) {
+      this.#engineStops = true;
+      fail(`the packet filter of ${node} got a stop signal: the engine is probably shutting down`);
+    } else if (action === "die" && (role === "filter" || role === "disks"))
+      fail(
+        `${role === "filter" ? `the packet filter of ${node}` : "the container that holds the disks"} ended with code ${exitCode}`,
+      );
+    else if (action === "die" && role === "service" && exitCode !== 0) {
+      const detail = `${node}, which gets no faults, ended with code ${exitCode}`;
+      this.emit(
+        node === this.options.project.roles.client
+          ? { type: "error", detail, endsRun: true }
+          : { type: "output", line: detail },
+      );
+    }
+    const member = [...this.realNodes.values()].find((one) => role === "node" && one.node === node);
+    if (member === undefined) return;
+    if (this.stage !== "booting") await member.take(event);
+    else if (action === "die") await this.#checkBoot(member);
+  }
+}
+
+interface Deferred<T> {
+  readonly promise: Promise<T>;
+  readonly resolve: (value: T) => void;
+  readonly reject: (error: Error) => void;
+}
+
+function deferred<T>(): Deferred<T> {
+  let settle: Omit<Deferred<T>, "promise"> = { resolve: () => undefined, reject: () => undefined };
+  const promise = new Promise<T>((resolve, reject) => (settle = { resolve, reject }));
+  // Only clients in a container await it.
+  promise.catch(() => undefined);
+  return { promise, ...settle };
+}

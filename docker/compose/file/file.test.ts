@@ -1,0 +1,207 @@
+import { describe, expect, test } from "vitest";
+import { label, newIdentity } from "../../index.js";
+import { tinySystem } from "../../../test/tiny-system/description.js";
+import { refusalsOf } from "../refusals.js";
+import { derive } from "./derive.js";
+import { firstPortOf, graceMsOf, withSingleContainers, type Model, type Service } from "./model.js";
+import { allAwaited, keyOf, nextWave } from "./order.js";
+import { rolesOf, type ServiceChoice } from "./roles.js";
+import { allowances, refuseUnsafe } from "./safety.js";
+
+const plain: Service = { image: "db", networks: { default: null } };
+const modelOf = (services: Readonly<Record<string, Service>>, more: object = {}): Model => ({
+  name: "shop",
+  networks: { default: { name: "shop_default" } },
+  services: Object.fromEntries(Object.entries(services).map(([name, service]) => [name, { ...plain, ...service }])),
+  ...more,
+});
+const projectOf = (model: Model, choice: ServiceChoice = {}) => ({
+  model: withSingleContainers(model),
+  roles: rolesOf(model, "c.yml", choice),
+});
+const identity = newIdentity("run");
+const derived = (model: Model, hasLoopDisks = false) =>
+  derive({
+    project: projectOf(model),
+    identity,
+    filter: { image: "f", command: ["$x"] },
+    clientCommand: null,
+    hasLoopDisks,
+  });
+const data = (source: string) => ({ volumes: [{ type: "volume", source, target: "/data" }] });
+
+describe("roles", () => {
+  const awaitsJob = { depends_on: { job: { condition: "service_completed_successfully" } } };
+  const services = { app: { ...awaitsJob, deploy: { replicas: 2 } }, db: {}, job: {}, ui: {}, tests: {} };
+  const rolesWith = (own: unknown, choice: ServiceChoice = {}) =>
+    rolesOf(modelOf(services, { "x-minos": own }), "c.yml", choice);
+
+  test("each replica gets faults and clients, but no job, spare service or client", () => {
+    const nodes = ["app-1", "app-2", "db"];
+    expect(rolesWith({ spare: ["ui"], client: "tests" })).toMatchObject({ nodes, servers: nodes, client: "tests" });
+  });
+
+  test("an option overrules the file", () => {
+    expect(rolesWith({ nodes: ["app", "db"] }, { spare: ["db"], serve: ["ui"] })).toMatchObject({
+      nodes: ["app-1", "app-2"],
+      servers: ["ui"],
+    });
+    expect(rolesWith({ spare: ["db"] }, { strike: ["db", "app-2"] }).nodes).toEqual(["db", "app-2"]);
+  });
+
+  test("x-minos says what the system promises", () => {
+    const roles = rolesWith({ lease: "20s", claims_durability: true, needs_survivor: false });
+    expect(roles).toMatchObject({ leaseMs: 20_000, claimsDurability: true, needsSurvivor: false });
+  });
+
+  test.each([
+    [{ node: ["db"] }, /x-minos\.node: expected only the fields nodes, serve/],
+    [{ serve: "app" }, /x-minos\.serve: expected a list/],
+    [{ serve: ["web"] }, /x-minos\.serve: unknown service "web"; use app, db/],
+    [{ nodes: ["db"], spare: ["db"] }, /db cannot both get faults and be left alone/],
+    [{ nodes: [] }, /no service gets faults/],
+    [{ client: "app" }, /app has several replicas/],
+    [{ election_timeout: "2" }, /"2" is not a duration/],
+    [{ allow: ["all"] }, /unknown word "all"/],
+  ])("x-minos %j is refused", (own, message) => {
+    expect(() => rolesWith(own)).toThrow(message);
+  });
+
+  test.each([
+    [{ _db: {} }, /cannot use the name _db/],
+    [{ db: { network_mode: "none" } }, /no client can reach db/],
+  ])("the services %j are refused", (given, message) => {
+    expect(() => rolesOf(modelOf(given), "c.yml", {})).toThrow(message);
+  });
+});
+
+describe("safety", () => {
+  const volumes = {
+    outer: { external: true },
+    device: { driver_opts: { type: "none", o: "bind", device: "/srv" } },
+    nfs: { driver: "nfs" },
+  };
+  const networks = { outer: { external: true }, lan: { driver: "macvlan" } };
+
+  test.each([
+    ["writable-binds", { volumes: [{ type: "bind", source: "/srv", target: "/data" }] }],
+    ["external-volumes", data("outer")],
+    ["external-volumes", data("device")],
+    ["external-volumes", data("nfs")],
+    ["external-volumes", { volumes_from: ["container:other"] }],
+    ["external-volumes", { ipc: "container:other" }],
+    ["external-networks", { networks: { outer: null } }],
+    ["external-networks", { networks: { lan: null } }],
+    ["external-networks", { network_mode: "container:other" }],
+    ["external-networks", { network_mode: "shop_default" }],
+    ["host-network", { network_mode: "host" }],
+  ] as const)("only %s allows %j", (word, service) => {
+    const model = modelOf({ db: service }, { volumes, networks });
+    expect(() => refuseUnsafe(model, "c.yml", ["published-ports"])).toThrow(
+      expect.objectContaining({ hint: expect.stringContaining(`--allow ${word}`) as unknown }),
+    );
+    refuseUnsafe(model, "c.yml", [word]);
+  });
+
+  test("nothing allows a service of a provider", () => {
+    const model = modelOf({ db: { provider: { type: "cloud" } } });
+    expect(() => refuseUnsafe(model, "c.yml", allowances)).toThrow(/a provider makes db/);
+  });
+
+  test("a run shares no name and no port with the user's project, and all that it makes has its labels", () => {
+    const db = { ...data("kept"), container_name: "db", ports: [{ target: 5432, published: "5432" }] };
+    const bridge = { name: "precious", driver_opts: { "com.docker.network.bridge.name": "precious" } };
+    const made = derived(modelOf({ db }, { volumes: { kept: { name: "precious" } }, networks: { default: bridge } }));
+    expect(JSON.stringify(made)).not.toContain("precious");
+    const things = [made.services, made.networks ?? {}, made.volumes ?? {}].flatMap(
+      (all) => Object.values(all) as Service[],
+    );
+    expect(things).toHaveLength(4);
+    for (const thing of things) {
+      expect(thing.container_name ?? thing["name"]).toContain(identity.cluster);
+      expect(thing.labels).toMatchObject({ [label.cluster]: identity.cluster });
+      expect(thing).not.toHaveProperty("ports");
+    }
+    expect(made.name).toContain(identity.cluster);
+  });
+});
+
+describe("the derived project", () => {
+  test("a node's filter has its network and all its names, and a sidecar joins that filter", () => {
+    const db = { hostname: "h", sysctls: { "net.core.somaxconn": "9", "kernel.shmmax": "9" } };
+    const own = { "x-minos": { nodes: ["db"] } };
+    const { services } = derived(
+      modelOf({ db, side: { network_mode: "service:db" }, app: { links: ["db:base"] } }, own),
+    );
+    expect(services["db-minos-filter"]).toMatchObject({
+      hostname: "h",
+      entrypoint: ["$$x"],
+      sysctls: { "net.core.somaxconn": "9" },
+    });
+    expect(services["db-minos-filter"]?.networks).toEqual({ default: { aliases: ["db", "shop-db-1", "base"] } });
+    expect(services["db"]).not.toHaveProperty("networks");
+    expect(services["db"]?.sysctls).toEqual({ "kernel.shmmax": "9" });
+    for (const name of ["db", "side"]) expect(services[name]?.network_mode).toBe("service:db-minos-filter");
+  });
+
+  test("who depends on a service depends on each of its replicas, and on no inactive service", () => {
+    const app = { depends_on: { db: {}, inactive: { required: false } } };
+    const { services } = withSingleContainers(modelOf({ db: { scale: 2 }, app }));
+    expect(Object.keys(services["app"]?.depends_on ?? {})).toEqual(["db-1", "db-2"]);
+    expect(services["db-2"]?.networks).toEqual({ default: { aliases: ["db", "db-2", "shop-db-2"] } });
+  });
+
+  test("the engine never runs the health check of a node, but keeps its command", () => {
+    const healthcheck = { test: ["CMD", "ping"], interval: "1s", start_period: "1m" };
+    const { services } = derived(
+      modelOf({ db: { healthcheck }, ui: { healthcheck } }, { "x-minos": { spare: ["ui"] } }),
+    );
+    expect(services["db"]?.healthcheck).toEqual({ test: ["CMD", "ping"], interval: "240h" });
+    expect(services["ui"]?.healthcheck).toEqual(healthcheck);
+  });
+
+  test("a service starts with those that it needs started, and after those that it needs healthy or done", () => {
+    const needs = (name: string, condition: string) => ({ depends_on: { [name]: { condition } } });
+    const model = modelOf({
+      ui: needs("app", "service_started"),
+      app: needs("job", "service_completed_successfully"),
+      job: needs("db", "service_healthy"),
+      db: {},
+      log: needs("db", "service_started"),
+    });
+    const met = allAwaited(model).map(keyOf).toReversed();
+    const wave = (started: string[], count: number) => nextWave(model, new Set(started), new Set(met.slice(0, count)));
+    expect(wave([], 0)).toEqual(["db", "log"]);
+    expect(wave(["db", "log"], 0)).toEqual([]);
+    expect(wave(["db", "log"], 1)).toEqual(["job"]);
+    expect(wave(["db", "log", "job"], 2)).toEqual(["ui", "app"]);
+  });
+
+  test("for power cuts, a node's volume is its loop disk", () => {
+    const made = derived(modelOf({ db: data("kept") }, { volumes: { kept: {} } }), true);
+    expect(made.volumes?.[made.services["db"]?.volumes?.[0]?.source ?? ""]).toMatchObject({ external: true });
+  });
+
+  test("the port of clients is the first of TCP, and a grace period may have several units", () => {
+    expect(firstPortOf({ ports: [{ target: 53, protocol: "udp" }, { target: 80 }], expose: ["90"] })).toBe(80);
+    expect([firstPortOf({ expose: ["53/udp", "90-95"] }), firstPortOf({})]).toEqual([90, 0]);
+    expect([graceMsOf({ stop_grace_period: "1m30.5s" }), graceMsOf({})]).toEqual([90_500, 10_000]);
+  });
+});
+
+test.each([
+  ["cut-drop", { a: { network_mode: "host" }, b: {} }, {}, /a has no network of its own/],
+  ["packet-loss", { a: {}, b: {} }, { networks: { default: { enable_ipv6: true } } }, /IPv6/],
+  ["power-cut", { a: data("one"), b: {} }, {}, /b has no volume|lacks|needs Linux/],
+  ["power-cut", { a: data("one"), b: data("one") }, {}, /a shares its volume with b|lacks|needs Linux/],
+] as const)("%s is refused where it could miss: %j", (ability, services, more, reason) => {
+  expect(refusalsOf(projectOf(modelOf(services, more)), tinySystem())[ability]).toMatch(reason);
+});
+
+test("a service is not removed from its group if Minos cannot bring it back", () => {
+  const membership = { removedNode: "loses-disk", change: async () => undefined } as const;
+  expect(refusalsOf(projectOf(modelOf({ db: {} })), { ...tinySystem(), membership })).toMatchObject({
+    "change-members": expect.stringContaining("decides its command"),
+    "replace-member": expect.stringContaining("files of a service"),
+  });
+});

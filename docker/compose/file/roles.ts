@@ -1,0 +1,150 @@
+// Which services get faults, which get clients, and which are left alone: `x-minos`, and the options
+// that replace its lists.
+import * as v from "valibot";
+import {
+  either,
+  nodeName,
+  nodeNamePattern,
+  unknownWord,
+  UsageError,
+  type NodeName,
+  parseDuration,
+} from "../../../cluster/index.js";
+import { replicasOf, type Model } from "./model.js";
+import { allowances, type Allowance } from "./safety.js";
+
+/** These replace the lists of `x-minos`. A name is that of a service, or of one of its replicas. */
+export interface ServiceChoice {
+  /** The services that get faults. Default: all but the spare ones, the client's, and jobs. */
+  readonly strike?: readonly string[] | undefined;
+  /** The services that get clients. Default: those that get faults. */
+  readonly serve?: readonly string[] | undefined;
+  /** The services that are left alone. */
+  readonly spare?: readonly string[] | undefined;
+  /** How the file may reach beyond the run (docs/compose.md). It adds to the list of `x-minos`. */
+  readonly allow?: readonly string[] | undefined;
+}
+
+export interface Roles {
+  readonly nodes: readonly NodeName[];
+  readonly servers: readonly NodeName[];
+  /** The service in whose container the clients run; null for this machine. */
+  readonly client: NodeName | null;
+  /** Nodes that end by design when something fails. Minos starts them again. */
+  readonly mayExit: readonly NodeName[];
+  readonly allowed: readonly Allowance[];
+  readonly electionTimeoutMs: number | undefined;
+  readonly bootTimeoutMs: number | undefined;
+  readonly recoveryBoundMs: number | undefined;
+  readonly leaseMs: number | undefined;
+  readonly claimsDurability: boolean | undefined;
+  readonly needsSurvivor: boolean | undefined;
+  readonly dataFiles: readonly string[] | undefined;
+}
+
+const names = v.optional(v.array(v.string("expected a name"), "expected a list of names, such as [a, b]"));
+const duration = v.optional(v.string('expected a duration, such as "2s"'));
+const flag = v.optional(v.boolean("expected true or false"));
+const entries = {
+  nodes: names,
+  serve: names,
+  spare: names,
+  client: v.optional(v.string("expected the name of a service")),
+  may_exit: names,
+  allow: names,
+  election_timeout: duration,
+  boot_timeout: duration,
+  recovery_bound: duration,
+  lease: duration,
+  claims_durability: flag,
+  needs_survivor: flag,
+  data_files: names,
+};
+const schema = v.strictObject(entries, `expected only the fields ${Object.keys(entries).join(", ")}`);
+const hint = "see docs/compose.md";
+
+/** Reads `x-minos`. Throws UsageError that names the field. */
+export function extensionOf(model: Model, file: string): v.InferOutput<typeof schema> {
+  const read = v.safeParse(schema, model["x-minos"] ?? {});
+  if (read.success) return read.output;
+  const [issue] = read.issues;
+  throw new UsageError(`${file}: ${["x-minos", v.getDotPath(issue) ?? []].flat().join(".")}: ${issue.message}`, hint);
+}
+
+/** Throws UsageError for an unknown service, or roles that contradict each other. */
+export function rolesOf(model: Model, file: string, choice: ServiceChoice): Roles {
+  const own = extensionOf(model, file);
+  const replicas = new Map(Object.entries(model.services).map(([name, service]) => [name, replicasOf(name, service)]));
+  const all = [...replicas.values()].flat();
+  const twice = all.find((name, index) => all.indexOf(name) !== index);
+  if (twice !== undefined)
+    throw new UsageError(`${file}: ${twice} names both a service and a replica`, "rename the service");
+  const odd = all.find((name) => !new RegExp(`^${nodeNamePattern}$`).test(name));
+  if (odd !== undefined)
+    throw new UsageError(
+      `${file}: Minos cannot use the name ${odd}`,
+      "rename the service: begin with a letter or a digit, and use at most 63 characters",
+    );
+  const resolve = (list: readonly string[] | undefined, place: string): readonly NodeName[] | undefined =>
+    list?.flatMap((name) => {
+      const found = replicas.get(name) ?? (all.includes(name) ? [name] : undefined);
+      if (found === undefined) throw unknownWord("service", name, replicas.keys(), `${place}: `);
+      return found.map(nodeName);
+    });
+  const listOf = (option: "strike" | "serve" | "spare", field: "nodes" | "serve" | "spare") =>
+    resolve(choice[option], `--${option}`) ?? resolve(own[field], `${file}: x-minos.${field}`);
+  const [client = null, ...more] =
+    resolve(own.client === undefined ? [] : [own.client], `${file}: x-minos.client`) ?? [];
+  if (more.length > 0) throw new UsageError(`${file}: x-minos.client: ${own.client} has several replicas`, hint);
+  const spare = listOf("spare", "spare") ?? [];
+  const listed = listOf("strike", "nodes");
+  const alone = new Set([...spare, client, ...(resolve(jobsOf(model), file) ?? [])]);
+  // An option overrules the file. Two lists of the same rank must agree.
+  const isOverruled = (choice.strike === undefined) !== (choice.spare === undefined);
+  const both = listed?.find((name) => name === client || (!isOverruled && spare.includes(name)));
+  if (both !== undefined) throw new UsageError(`${file}: ${both} cannot both get faults and be left alone`, hint);
+  const struck = listed?.filter((name) => choice.spare === undefined || !spare.includes(name));
+  const nodes = [...new Set(struck ?? all.map(nodeName).filter((name) => !alone.has(name)))];
+  const servers = [...new Set(listOf("serve", "serve") ?? nodes)];
+  if (nodes.length === 0 || servers.length === 0)
+    throw new UsageError(`${file}: no service gets ${nodes.length === 0 ? "faults" : "clients"}`, hint);
+  // Its clients would dial this machine, where the user's own project may listen.
+  const hidden = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
+  if (hidden !== undefined)
+    throw new UsageError(`${file}: no client can reach ${hidden}, which has no network`, "name others with --serve");
+  const msOf = (field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease"): number | undefined => {
+    const ms = own[field] === undefined ? undefined : parseDuration(own[field], `${file}: x-minos.${field}`);
+    if (ms !== undefined && (ms < 100 || ms > 600_000))
+      throw new UsageError(`${file}: x-minos.${field}: expected a duration from 100ms to 10m`);
+    return ms;
+  };
+  return {
+    nodes,
+    servers,
+    client,
+    mayExit: resolve(own.may_exit, `${file}: x-minos.may_exit`) ?? [],
+    allowed: [...allowedBy(own.allow, `${file}: x-minos.allow`), ...allowedBy(choice.allow, "--allow")],
+    electionTimeoutMs: msOf("election_timeout"),
+    bootTimeoutMs: msOf("boot_timeout"),
+    recoveryBoundMs: msOf("recovery_bound"),
+    leaseMs: msOf("lease"),
+    claimsDurability: own.claims_durability,
+    needsSurvivor: own.needs_survivor,
+    dataFiles: own.data_files,
+  };
+}
+
+/** The services whose end others await. */
+const jobsOf = ({ services }: Model): readonly string[] =>
+  Object.values(services).flatMap(({ depends_on: needed = {} }) =>
+    Object.keys(needed).filter(
+      (name) => name in services && needed[name]?.condition === "service_completed_successfully",
+    ),
+  );
+
+const allowedBy = (words: readonly string[] = [], place: string): readonly Allowance[] =>
+  words.map((word) => {
+    const known = allowances.find((one) => one === word);
+    if (known === undefined) throw new UsageError(`${place}: unknown word "${word}"; use ${either(allowances)}`);
+    return known;
+  });

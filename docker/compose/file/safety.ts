@@ -1,0 +1,79 @@
+// Faults destroy data. So a run must not reach what the user keeps outside of it, unless told so.
+import { UsageError } from "../../../cluster/index.js";
+import type { Model, Resource, Service } from "./model.js";
+
+export const allowances = [
+  "external-volumes",
+  "writable-binds",
+  "external-networks",
+  "host-network",
+  "published-ports",
+] as const;
+export type Allowance = (typeof allowances)[number];
+
+interface Reach {
+  readonly needs: Allowance;
+  readonly what: string;
+  /** How to do without it. */
+  readonly instead: string;
+}
+
+/** Throws UsageError with each way in which the services reach beyond the run without leave. */
+export function refuseUnsafe(model: Model, file: string, allowed: readonly Allowance[]): void {
+  const provided = Object.keys(model.services).find((name) => model.services[name]?.["provider"] !== undefined);
+  if (provided !== undefined)
+    throw new UsageError(
+      `${file}: a provider makes ${provided} outside of the engine, and Minos could not remove it`,
+      "give the service an image, or a profile that keeps it out",
+    );
+  const found = Object.entries(model.services)
+    .flatMap(([name, service]) => [...dataReached(name, service, model), ...networksReached(name, service, model)])
+    .filter(({ needs }) => !allowed.includes(needs));
+  if (found.length === 0) return;
+  const distinct = (of: (reach: Reach) => string): readonly string[] => [...new Set(found.map(of))];
+  throw new UsageError(
+    `${file} reaches beyond the run, where faults could do harm: ${distinct(({ what }) => what).join("; ")}`,
+    `${distinct(({ instead }) => instead).join("; ")}; or accept the risk with --allow ${distinct(({ needs }) => needs).join(",")}`,
+  );
+}
+
+/** A volume of another driver, or with a device, has its data outside of the engine. */
+export const isOutside = ({ external, driver = "local", driver_opts: options = {} }: Resource): boolean =>
+  external === true || driver !== "local" || (Object.keys(options).length > 0 && options["type"] !== "tmpfs");
+
+function dataReached(name: string, service: Service, { volumes = {} }: Model): readonly Reach[] {
+  const ownVolume = { needs: "external-volumes", instead: "use a plain named volume" } as const;
+  const mounts = (service.volumes ?? []).flatMap(({ type, source = "", read_only: isReadOnly }): Reach[] => {
+    if (type === "bind" && isReadOnly !== true)
+      return [
+        {
+          needs: "writable-binds",
+          what: `${name} may write to ${source}`,
+          instead: "add :ro to a bind mount, or keep data in a named volume",
+        },
+      ];
+    const isExternal = type === "volume" && isOutside(volumes[source] ?? {});
+    return isExternal ? [{ ...ownVolume, what: `${name} uses the external volume ${source}` }] : [];
+  });
+  // With `ipc` comes the other container's /dev/shm.
+  const lenders = [...(service.volumes_from ?? []), service.ipc ?? ""].filter((from) => from.startsWith("container:"));
+  return [...mounts, ...lenders.map((from) => ({ ...ownVolume, what: `${name} uses the volumes of ${from}` }))];
+}
+
+function networksReached(name: string, service: Service, { networks = {} }: Model): readonly Reach[] {
+  const { network_mode: mode = "", external_links: links = [] } = service;
+  const instead = "use a network of the file";
+  if (mode === "host") return [{ needs: "host-network", what: `${name} uses the host's network`, instead }];
+  const isShared = ({ external, driver = "bridge" }: Resource): boolean => external === true || driver !== "bridge";
+  const outside = [
+    ...Object.keys(service.networks ?? {}).filter((key) => isShared(networks[key] ?? {})),
+    // Any other mode names a container or a network that exists already.
+    ...(/^(?:|none|bridge|default|service:.*)$/.test(mode) ? [] : [mode]),
+    ...links,
+  ];
+  return outside.map((one) => ({
+    needs: "external-networks",
+    what: `${name} joins ${one}, which is external`,
+    instead,
+  }));
+}

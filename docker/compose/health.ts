@@ -1,0 +1,36 @@
+// Runs a container's own health check on demand. The engine would run it only at the file's interval,
+// which may be longer than a whole fault.
+import { PassThrough } from "node:stream";
+import type Docker from "dockerode";
+import { unlessAborted } from "../../cluster/index.js";
+import { startInside } from "../index.js";
+
+const mostQuotedCharacters = 200;
+/** A check may start a JVM, so a failed one is followed by a pause. */
+export const healthEveryMs = 200;
+
+/** The command of the health check that the file or the image gives; null if there is none. */
+export function healthCommandOf({ Config }: Docker.ContainerInspectInfo): string[] | null {
+  const [kind, ...words] = Config.Healthcheck?.Test ?? [];
+  if (kind === "CMD-SHELL") return ["/bin/sh", "-c", ...words];
+  return kind === "CMD" ? words : null;
+}
+
+/** Returns why the check fails, or null if it passes. Rejects if the container does not run. */
+export async function whyUnhealthy(
+  docker: Docker,
+  container: Docker.Container,
+  command: string[],
+  signal: AbortSignal,
+): Promise<string | null> {
+  const { stream, exitCode } = await startInside(container, { Cmd: command }, "run a health check", { signal });
+  const output = new PassThrough();
+  let printed = "";
+  output.on("data", (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-mostQuotedCharacters)));
+  docker.modem.demuxStream(stream, output, output);
+  const ended = new Promise((resolve) => stream.on("error", resolve).once("end", resolve).once("close", resolve));
+  await unlessAborted(signal, ended).finally(() => stream.destroy());
+  const code = await exitCode();
+  const said = printed.replaceAll(/\s+/g, " ").trim();
+  return code === 0 ? null : `its health check ended with code ${code}${said === "" ? "" : `: ${said}`}`;
+}

@@ -1,0 +1,24 @@
+// A system that starts from a compose file, with its files and images unchanged. Packet filters cut
+// and delay its links, so any port, UDP and advertised addresses work. docs/compose.md shows how.
+//
+// It loads its parts, and with them the Docker client, only when a test needs them.
+import type { Finding } from "../index.js";
+import type { Composed, ComposeOptions } from "./test.js";
+
+export type { Composed, ComposeOptions };
+
+/** The name of the backend, and of a system that only a compose file and a client describe. */
+export const composeName = "compose";
+
+/**
+ * Reads a compose file, and gives the `system` and the `on` of a test:
+ * `run({ ...(await compose({ file, client })), workload })`. It starts the client once, to ask what it
+ * can do. Rejects with UsageError if the file or the client is wrong or unsafe, and with ClusterError
+ * if this machine lacks Docker Compose.
+ */
+export const compose = async (options: ComposeOptions): Promise<Composed> =>
+  (await import("./test.js")).composed(composeName, options);
+
+/** Whether this machine has Docker Compose, and whether its kernel runs the packet filters. */
+export const probeCompose = async (): Promise<Readonly<Record<"program" | "filters", Finding>>> =>
+  (await import("./probe.js")).probe();

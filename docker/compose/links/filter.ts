@@ -1,0 +1,63 @@
+// Talks with the filter of one service, over the input and output of its container.
+import { createInterface } from "node:readline";
+import { PassThrough, type Duplex } from "node:stream";
+import type Docker from "dockerode";
+import { ClusterError, findProgram } from "../../../cluster/index.js";
+import { ask, packetToolFiles, type Images } from "../../index.js";
+import { isFilterable } from "./filter-program.js";
+
+const answerWithinMs = 10_000;
+const mostComplaintCharacters = 400;
+
+/** `filter-program.ts` lists the requests. */
+export interface Filter {
+  /** Resolves with the words of the answer. Rejects if the filter has ended or stays silent. */
+  ask(...words: readonly (string | number)[]): Promise<readonly string[]>;
+  close(): void;
+}
+
+/** Makes the filters' image of this machine's programs. Rejects with ClusterError if it lacks them. */
+export async function filterImage(images: Images): Promise<string> {
+  if (!isFilterable) throw new ClusterError("--compose needs Linux on x64 or arm64", "run Minos in a virtual machine");
+  const missing = ["perl", "iptables-nft"].filter((name) => findProgram(name) === null);
+  if (missing.length > 0)
+    throw new ClusterError(`this machine lacks ${missing.join(" and ")}`, "on Debian, install perl-base and iptables");
+  return images.withOnly("filter", ["perl", ...packetToolFiles()]);
+}
+
+export async function attachFilter(docker: Docker, container: Docker.Container, service: string): Promise<Filter> {
+  const options = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true };
+  const stream = (await ask(`reach the filter of ${service}`, () => container.attach(options))) as unknown as Duplex;
+  const output = new PassThrough();
+  docker.modem.demuxStream(stream, output, output);
+  const open = new Map<string, (answer: readonly string[] | Error) => void>();
+  let complaint = "";
+  const ended = () => new ClusterError(`the packet filter of ${service} has ended${complaint}`);
+  createInterface({ input: output }).on("line", (line) => {
+    const [id = "", ...words] = line.split(" ");
+    if (!/^\d+$/.test(id)) complaint += `: ${line}`.slice(0, mostComplaintCharacters - complaint.length);
+    open.get(id)?.(words);
+  });
+  stream.on("error", () => undefined).once("close", () => open.forEach((end) => end(ended())));
+  // dockerode writes the options of `attach` to the program's input, without a line end.
+  stream.write("\n");
+  let lastId = 0;
+  return {
+    ask: (...words) =>
+      new Promise((resolve, reject) => {
+        if (stream.destroyed) return reject(ended());
+        const id = String(++lastId);
+        const end = (answer: readonly string[] | Error): void => {
+          clearTimeout(timer);
+          open.delete(id);
+          if (answer instanceof Error) reject(answer);
+          else resolve(answer);
+        };
+        const silent = `the packet filter of ${service} gave no answer within ${answerWithinMs} ms`;
+        const timer = setTimeout(() => end(new ClusterError(silent)), answerWithinMs);
+        open.set(id, end);
+        stream.write(`${id} ${words.join(" ")}\n`);
+      }),
+    close: () => stream.destroy(),
+  };
+}

@@ -1,0 +1,221 @@
+// The links between services. The link a>b is cut, delayed and counted in the filter of b. At the
+// sender, a dropped datagram would make `send` fail, which no real network does.
+import { allOrFirstError, ClusterError, linkName } from "../../../cluster/index.js";
+import type { CutMode, DirectedLink, LinkObservation, LinkProxies, LinkShape } from "../../../cluster/index.js";
+import type { NodeName, Packets, Recreated } from "../../../cluster/index.js";
+import type { Filter } from "./filter.js";
+
+/** A service with a filter. */
+export interface End {
+  readonly name: NodeName;
+  readonly filter: Filter;
+  /** Its IPv4 address in each of its networks. */
+  readonly addresses: ReadonlyMap<string, string>;
+}
+
+interface Counts {
+  readonly offered: number;
+  readonly delivered: number;
+  readonly lost: number;
+  readonly open: number;
+  readonly accepted: number;
+  readonly packets: number;
+  readonly dropped: number;
+}
+
+interface LinkState {
+  readonly link: DirectedLink;
+  readonly from: End;
+  readonly to: End;
+  cut: CutMode | null;
+  shape: LinkShape | null;
+  /** The share of packets to drop, and the counts when that began. */
+  loss: { readonly percent: number; readonly since: Counts } | null;
+  /** The bytes that had been offered at the last reading. */
+  offered: number;
+}
+
+type LinkKind = "of-nodes" | "of-clients";
+
+const nothingRecreated: Recreated = { recreated: [] };
+
+export interface FilteredLinksOptions {
+  readonly ends: readonly End[];
+  /** The links that show whether the nodes talk to each other at all. */
+  readonly nodes: readonly NodeName[];
+  /** Whether idle links get a datagram at each reading, so that a fault on them can be confirmed. */
+  readonly probes: boolean;
+}
+
+export class FilteredLinks implements LinkProxies {
+  readonly #links = new Map<string, LinkState>();
+  /** The kinds of links on which a service has sent a byte. Faults of the others change nothing. */
+  readonly #used = new Set<LinkKind>();
+  #isStruck = false;
+
+  private constructor(private readonly options: FilteredLinksOptions) {
+    for (const from of options.ends)
+      for (const to of options.ends.filter((end) => end !== from)) {
+        const link = { from: from.name, to: to.name };
+        this.#links.set(linkName(link), { link, from, to, cut: null, shape: null, loss: null, offered: 0 });
+      }
+  }
+
+  /** Tells each filter the addresses of its peers. */
+  static async connect(options: FilteredLinksOptions): Promise<FilteredLinks> {
+    const { ends } = options;
+    const listFor = (to: End) => ends.map((from) => (from === to ? "-" : [...from.addresses.values()].join(",")));
+    await allOrFirstError(ends.map((to) => to.filter.ask("peers", ...listFor(to))));
+    return new FilteredLinks(options);
+  }
+
+  /** Whether faults have struck links between nodes that sent each other nothing. */
+  get isStruckInVain(): boolean {
+    return this.#isStruck && !this.#used.has("of-nodes");
+  }
+
+  async cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated> {
+    const twice = links.find((link) => this.#stateOf(link).cut !== null);
+    if (twice !== undefined) throw new ClusterError(`the link ${linkName(twice)} is cut already`);
+    return this.#change(links, { cut: mode });
+  }
+
+  shape(links: readonly DirectedLink[], shape: LinkShape): Promise<Recreated> {
+    return this.#change(links, { shape });
+  }
+
+  heal(links: readonly DirectedLink[]): Promise<Recreated> {
+    return this.#change(links, { cut: null, shape: null });
+  }
+
+  healEverything(): Promise<Recreated> {
+    const all = [...this.#links.values()].map(({ link }) => link);
+    return this.#change(all, { cut: null, shape: null, loss: null });
+  }
+
+  async observeLinks(): Promise<readonly LinkObservation[]> {
+    return (await this.#read()).map(({ state: { link }, counts, read }) => ({
+      link,
+      offeredBytes: counts.offered,
+      deliveredBytes: counts.delivered,
+      lostBytes: counts.lost,
+      openConnections: counts.open,
+      acceptedConnections: counts.accepted,
+      refusedConnections: null,
+      read,
+    }));
+  }
+
+  /** Rejects if nothing answers, because the packets are held or dropped, or if a refusal would prove nothing. */
+  async attempt(link: DirectedLink): Promise<"accepted" | "refused"> {
+    const state = this.#stateOf(link);
+    const address = addressFor(state);
+    if (state.cut === "reset" && !(await this.#isAnyPathCut(this.#kindOf(link))))
+      throw new ClusterError("the services do not talk over the links that are cut");
+    // Without a common network there is no path that could disagree with the rule.
+    if (address === null) return state.cut === "reset" ? "refused" : "accepted";
+    const [answer] = await state.from.filter.ask("dial", address);
+    if (answer === "accepted" || answer === "refused") return answer;
+    throw new ClusterError(`${link.to} gave ${link.from} no answer`);
+  }
+
+  readonly packets: Packets = {
+    drop: async (links, percent) => {
+      const struck = new Set(links.map((link) => this.#stateOf(link)));
+      for (const { state, counts } of await this.#read())
+        if (struck.has(state)) state.loss = percent === null ? null : { percent, since: counts };
+      await this.#change(links, {});
+    },
+    observe: async () =>
+      (await this.#read()).flatMap(({ state: { link, loss }, counts }) =>
+        loss === null
+          ? []
+          : {
+              link,
+              offeredPackets: counts.packets - loss.since.packets,
+              droppedPackets: counts.dropped - loss.since.dropped,
+            },
+      ),
+  };
+
+  async #isAnyPathCut(kind: LinkKind): Promise<boolean> {
+    if (!this.#used.has(kind)) await this.#read();
+    return (
+      this.#used.has(kind) && [...this.#links.values()].some((one) => one.cut !== null && addressFor(one) !== null)
+    );
+  }
+
+  async #change(links: readonly DirectedLink[], change: Partial<Pick<LinkState, "cut" | "shape" | "loss">>) {
+    const states = links.map((link) => this.#stateOf(link));
+    for (const state of states) Object.assign(state, change);
+    // Whether acknowledgements pass a cut depends on the other direction.
+    const touched = new Set([...states, ...states.map((state) => this.#reverseOf(state))]);
+    await allOrFirstError([...touched].map((state) => this.#apply(state)));
+    return nothingRecreated;
+  }
+
+  #apply(state: LinkState): Promise<unknown> {
+    const { from, to, cut, shape, loss } = state;
+    const acknowledges = this.#reverseOf(state).cut === null ? 1 : 0;
+    const numbers = [acknowledges, shape?.latencyMs ?? 0, shape?.jitterMs ?? 0, loss?.percent ?? 0];
+    return to.filter.ask("set", this.options.ends.indexOf(from), cut ?? "pass", ...numbers);
+  }
+
+  async #read() {
+    const { ends, probes } = this.options;
+    const readings = await allOrFirstError(
+      ends.map(async (to) => {
+        const startedMs = performance.now();
+        const answer = await to.filter.ask("count");
+        const read = { startedMs, endedMs: performance.now() };
+        return ends.flatMap((from, index) =>
+          from === to
+            ? []
+            : { state: this.#stateOf({ from: from.name, to: to.name }), counts: countsOf(answer[index]), read },
+        );
+      }),
+    ).then((all) => all.flat());
+    this.#isStruck ||= readings.some(
+      ({ state: { link, cut, shape, loss } }) => this.#kindOf(link) === "of-nodes" && (cut ?? shape ?? loss) !== null,
+    );
+    // Probes must not confirm faults between services that talk only through something else.
+    for (const { state, counts } of readings) if (counts.offered > 0) this.#used.add(this.#kindOf(state.link));
+    // A probe is one byte, so a link that has got only the last one is still idle.
+    const idle = readings.filter(({ state, counts }) => counts.offered - state.offered <= 1).map(({ state }) => state);
+    for (const { state, counts } of readings) state.offered = counts.offered;
+    const probed = idle.filter(({ link }) => probes && this.#used.has(this.#kindOf(link)));
+    await allOrFirstError(ends.map((from) => probe(from, probed)));
+    return readings;
+  }
+
+  #stateOf(link: DirectedLink): LinkState {
+    const state = this.#links.get(linkName(link));
+    if (state === undefined) throw new ClusterError(`the cluster has no link ${linkName(link)}`);
+    return state;
+  }
+
+  #kindOf({ from, to }: DirectedLink): LinkKind {
+    return [from, to].every((end) => this.options.nodes.includes(end)) ? "of-nodes" : "of-clients";
+  }
+
+  #reverseOf({ link }: LinkState): LinkState {
+    return this.#stateOf({ from: link.to, to: link.from });
+  }
+}
+
+async function probe(sender: End, idle: readonly LinkState[]): Promise<void> {
+  const addresses = idle.flatMap((state) => (state.from === sender ? (addressFor(state) ?? []) : []));
+  if (addresses.length > 0) await sender.filter.ask("probe", ...addresses);
+}
+
+/** The receiver's address in a network that both ends share; null if there is none. */
+function addressFor({ from, to }: LinkState): string | null {
+  return [...to.addresses].find(([network]) => from.addresses.has(network))?.[1] ?? null;
+}
+
+function countsOf(text = ""): Counts {
+  const [offered = 0, delivered = 0, lost = 0, open = 0, accepted = 0, packets = 0, dropped = 0] = text
+    .split(",")
+    .map(Number);
+  return { offered, delivered, lost, open, accepted, packets, dropped };
+}

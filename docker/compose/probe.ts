@@ -1,0 +1,54 @@
+// Tries what the backend needs of this machine, for `minos doctor`.
+import { ClusterError, messageOf, nodeName } from "../../cluster/index.js";
+import { ask, connectEngine, imageLabelsOf, Images, labelsOf, nameOf, newIdentity } from "../index.js";
+import { readEngine, removeCluster, type Finding } from "../index.js";
+import { findCompose } from "./file/program.js";
+import { attachFilter, filterImage } from "./links/filter.js";
+import { filterCommand } from "./links/filter-program.js";
+
+const findingOf = (tried: Promise<string>): Promise<Finding> =>
+  tried.then(
+    (detail) => ({ works: true, detail }),
+    (error: unknown) => {
+      const hint = error instanceof ClusterError && error.hint !== null ? `; ${error.hint}` : "";
+      return { works: false, reason: `${messageOf(error)}${hint}` };
+    },
+  );
+
+export async function probe(): Promise<Readonly<Record<"program" | "filters", Finding>>> {
+  return {
+    program: await findingOf(findCompose().then(({ version }) => `Docker Compose ${version}`)),
+    filters: await findingOf(tryFilter()),
+  };
+}
+
+/** A filter answers only after the kernel has taken its queue and its rule. */
+async function tryFilter(): Promise<string> {
+  const [docker, identity] = [connectEngine(), newIdentity("doctor")];
+  const images = new Images(
+    docker,
+    await readEngine(docker),
+    imageLabelsOf(identity),
+    null,
+    new AbortController().signal,
+  );
+  const options = {
+    name: nameOf(identity, "filter"),
+    Image: await filterImage(images),
+    Entrypoint: [...filterCommand],
+    OpenStdin: true,
+    Labels: labelsOf(identity, "filter"),
+    HostConfig: { NetworkMode: "none", CapDrop: ["ALL"], CapAdd: ["NET_ADMIN", "NET_RAW"] },
+  };
+  try {
+    const container = await ask("create a filter", (abortSignal) =>
+      docker.createContainer({ ...options, abortSignal }),
+    );
+    const filter = await attachFilter(docker, container, nodeName("a-trial"));
+    await ask("start a filter", (abortSignal) => container.start({ abortSignal }));
+    await filter.ask("peers", "192.0.2.1").finally(() => filter.close());
+    return "tried in a container: the kernel queues packets for a filter";
+  } finally {
+    await removeCluster(docker, identity.cluster);
+  }
+}

@@ -1,0 +1,207 @@
+// A node in a container that Compose has created and started.
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { setTimeout as elapse } from "node:timers/promises";
+import type Docker from "dockerode";
+import {
+  ClusterError,
+  messageOf,
+  type SystemFailed,
+  unlessAborted,
+  within,
+  withLimit,
+  type LoopDisk,
+  type RealNode,
+} from "../../cluster/index.js";
+import {
+  ask,
+  ContainerNode,
+  NodeDisk,
+  unpackArchive,
+  type ContainerEvent,
+  type ContainerNodeOptions,
+} from "../index.js";
+import type { Mount } from "./file/model.js";
+import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
+import { refuseFiles } from "./refusals.js";
+import { endedAtBoot } from "./start.js";
+
+export interface ServiceNodeOptions extends ContainerNodeOptions {
+  /** The container, as it was when it became ready. */
+  readonly facts: Docker.ContainerInspectInfo;
+  /** How long it may take to end after its stop signal. */
+  readonly graceMs: number;
+  readonly disk: LoopDisk | null;
+  /** The volume with its data, or why it has none. */
+  readonly data: Mount | string;
+}
+
+const usualHealthLimitMs = 30_000;
+const checkStartsWithinMs = 2_000;
+
+export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
+  readonly clock = null;
+  /** Its present container, as it was at first. */
+  facts = this.options.facts;
+  #replace: (() => Promise<Docker.ContainerInspectInfo>) | null = null;
+  /** What Minos has done to it. Asking the engine for each status would cost too much. */
+  #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
+  #stateBeforePause: "healthy" | "starting" = "healthy";
+  #check: Promise<string | null> | null = null;
+  /** A late kill, or a later start. */
+  #timer: NodeJS.Timeout | undefined;
+  /** Counts the starts. */
+  #life = 0;
+
+  /** Follows the log of a container that its restart policy still looks after. */
+  async watch(): Promise<void> {
+    const { docker, facts, node } = this.options;
+    this.use(docker.getContainer(facts.Id));
+    await this.log.followStarted(docker, this.container(), node);
+  }
+
+  /** Why the boot has failed, if the container has ended for good. */
+  async bootFailure(): Promise<SystemFailed | null> {
+    const { Running, ExitCode } = (await this.inspect()).State;
+    return Running ? null : endedAtBoot(this.node, ExitCode, this.log.path, await this.log.tail());
+  }
+
+  /** From now on, only Minos starts the container, so that the engine cannot hide a crash. */
+  async takeOver(): Promise<void> {
+    const { docker, facts, node } = this.options;
+    const container = this.container();
+    await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
+    await this.adopt();
+    const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
+    if (StartedAt !== facts.State.StartedAt) await this.log.followStarted(docker, container, node, StartedAt);
+    if (Status !== "running") throw endedAtBoot(node, ExitCode, this.log.path, await this.log.tail());
+  }
+
+  protected async beforeStart(): Promise<void> {
+    clearTimeout(this.#timer);
+    if (this.#replace !== null) {
+      this.facts = await this.#replace();
+      this.use(this.options.docker.getContainer(this.facts.Id));
+    }
+    await this.options.disk?.beforeStart();
+  }
+
+  /** Starts it in a new container. `replace` makes that one when the exit of the old one is reported. */
+  async startIn(replace: () => Promise<Docker.ContainerInspectInfo>): Promise<void> {
+    this.#replace = replace;
+    await this.start().finally(() => (this.#replace = null));
+  }
+
+  override async start(): Promise<void> {
+    await super.start();
+    this.#life += 1;
+    this.#state = "starting";
+  }
+
+  /** Any signal but SIGKILL does what `docker stop` does: the service's own signal, and a kill after its grace period. */
+  override async end(signal: string): Promise<void> {
+    const [{ facts }, { graceMs }] = [this, this.options];
+    const isKill = signal === "SIGKILL";
+    await super.end(isKill ? signal : ((facts.Config as { readonly StopSignal?: string }).StopSignal ?? "SIGTERM"));
+    if (this.#state === "stopped") return;
+    this.#state = "stopped";
+    clearTimeout(this.#timer);
+    // A program that is process 1 ignores a signal for which it has no handler.
+    if (!isKill) this.#timer = setTimeout(() => void this.#killLate(), graceMs).unref();
+  }
+
+  async #killLate(): Promise<void> {
+    // It is still the stop signal that has asked for its end.
+    const isKilled = await ask(`kill ${this.node}`, () => this.container().kill()).then(
+      () => true,
+      () => false,
+    );
+    if (isKilled) this.log.note(`minos: ${this.node} did not end within its grace period, and was killed`);
+  }
+
+  override async pause(): Promise<void> {
+    const before = this.#state;
+    if (before === "healthy" || before === "starting") [this.#stateBeforePause, this.#state] = [before, "paused"];
+    // A check that is just starting must not freeze with the container.
+    if (this.#check !== null) await within(checkStartsWithinMs, this.#check);
+    await super.pause().catch((error: unknown) => {
+      if (this.#state === "paused") this.#state = before;
+      throw error;
+    });
+  }
+
+  override async resume(): Promise<void> {
+    await super.resume();
+    if (this.#state === "paused") this.#state = this.#stateBeforePause;
+  }
+
+  override async take(event: ContainerEvent): Promise<void> {
+    if (event.action === "die") {
+      clearTimeout(this.#timer);
+      this.#state = "stopped";
+    }
+    await super.take(event);
+  }
+
+  /** Starts it after an exit, unless Minos has done so by then. */
+  startLater(afterMs: number): void {
+    const failed = (error: unknown): void =>
+      this.options.emit({ type: "notice", detail: `${this.node} was not started again: ${messageOf(error)}` });
+    this.#timer = setTimeout(() => void this.start().catch(failed), afterMs).unref();
+  }
+
+  /** Rejects with the reason unless it runs, and has passed its health check since its last start. */
+  async demandReady(signal: AbortSignal): Promise<void> {
+    if (this.#state === "healthy") return;
+    if (this.#state !== "starting") throw new ClusterError(`${this.node} is ${this.#state}`);
+    // A slow check outlasts one question, so the next one awaits the same check.
+    this.#check ??= this.#checkHealth().finally(() => (this.#check = null));
+    const why = await unlessAborted(signal, this.#check);
+    if (why !== null) throw new ClusterError(why);
+  }
+
+  async #checkHealth(): Promise<string | null> {
+    const [{ facts }, { docker }] = [this, this.options];
+    const [command, life] = [healthCommandOf(facts), this.#life];
+    const limitMs = (facts.Config.Healthcheck?.Timeout ?? 0) / 1e6 || usualHealthLimitMs;
+    const why =
+      command === null
+        ? null
+        : await withLimit(new AbortController().signal, limitMs, (limited) =>
+            whyUnhealthy(docker, this.container(), command, limited),
+          ).catch((error: unknown) => `its health check failed: ${messageOf(error)}`);
+    if (why !== null) await elapse(healthEveryMs);
+    else if (life === this.#life && this.#state === "starting") this.#state = "healthy";
+    return why;
+  }
+
+  attachLine(): Promise<string> {
+    return this.attachLineFor("sh", "");
+  }
+
+  /** Copies the content of its volumes, each to a folder with its path. */
+  async copyVolumes(directory: string): Promise<void> {
+    for (const { Destination: path } of this.facts.Mounts.filter(({ RW }) => RW)) {
+      const what = `copy ${path} of ${this.node}`;
+      const archive = await ask(what, () => this.container().getArchive({ path }));
+      await ask(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
+    }
+  }
+
+  override async close(): Promise<void> {
+    clearTimeout(this.#timer);
+    await super.close();
+  }
+
+  #files(): NodeDisk {
+    const { data } = this.options;
+    if (typeof data === "string") throw new ClusterError(data);
+    return new NodeDisk(this.node, this.container(), data.target);
+  }
+
+  readonly readDisk: RealNode["readDisk"] = async (isWanted) => this.#files().read(isWanted);
+  readonly writeDamage: RealNode["writeDamage"] = async (damage) => this.#files().writeDamage(damage);
+  readonly wipe = refuseFiles;
+  readonly keepDisk = refuseFiles;
+  readonly rollBackDisk = refuseFiles;
+}

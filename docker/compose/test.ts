@@ -1,0 +1,128 @@
+// Joins a compose file and a client into the system and the backend of a test.
+import { either, UsageError, type Backend, type System, settingsText } from "../../cluster/index.js";
+import {
+  describeClient,
+  systemOfClient,
+  withClient,
+  type DescribedClient,
+} from "../../cluster/clients/command/index.js";
+import { abandonedRuns } from "../index.js";
+import { withLoneClient } from "./client-service.js";
+import { ComposeCluster } from "./cluster.js";
+import { readProject, type Project } from "./file/project.js";
+import type { ServiceChoice } from "./file/roles.js";
+import { clientPartition } from "./links/client-partition.js";
+import { upgradeToImage } from "./upgrade.js";
+
+type Settings = Readonly<Record<string, string>>;
+
+export interface ComposeOptions extends ServiceChoice {
+  /** The path of the compose file. */
+  readonly file: string;
+  /** The shell command of a client that speaks JSON lines (docs/clients.md). */
+  readonly client?: string | undefined;
+  /**
+   * A description whose client, status and timing apply; its `launch` is not used. A function gets the
+   * settings that neither the file nor `client` knows.
+   */
+  readonly system?: System | ((settings: Settings) => Promise<System>) | undefined;
+  /** Variables for the file, and for the client's environment. */
+  readonly settings?: Settings | undefined;
+}
+
+export interface Composed {
+  readonly system: System;
+  readonly on: Backend;
+}
+
+export async function composed(name: string, options: ComposeOptions): Promise<Composed> {
+  const { file, client, settings = {} } = options;
+  if (client === undefined && options.system === undefined)
+    throw new UsageError(
+      "--compose needs a client",
+      `add --client COMMAND; \`minos init --compose ${file} --language python\` writes one`,
+    );
+  const project = await readProject(file, options, settings);
+  const described = client === undefined ? null : await describe(project, client, settings);
+  const declared = described?.settings ?? [];
+  const others = await project.unused(Object.keys(settings).filter((one) => !declared.includes(one)));
+  const { system: given } = options;
+  if (others[0] !== undefined && typeof given !== "function")
+    throw new UsageError(
+      `--set ${others[0]}: ${file} has no such variable, and the client declares ${declared.length === 0 ? "no settings" : `only ${either(declared)}`}`,
+      `write \${${others[0]}} in the file, or add "${others[0]}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
+    );
+  const rest = Object.fromEntries(Object.entries(settings).filter(([one]) => others.includes(one)));
+  const own = typeof given === "function" ? await given(rest) : given;
+  const base = withOwnClient(own, described, name);
+  const { nodes } = project.roles;
+  return {
+    system: onServices(base, project, settings),
+    on: {
+      name,
+      nodeNames: () => nodes,
+      create: (cluster) => Promise.resolve(new ComposeCluster({ ...cluster, project, client })),
+      abandonedRuns: () => abandonedRuns(),
+    },
+  };
+}
+
+function withOwnClient(own: System | undefined, described: DescribedClient | null, name: string): System {
+  if (described !== null) return own === undefined ? systemOfClient(name, described) : withClient(own, described);
+  if (own === undefined) throw new UsageError("--compose needs a client");
+  return own;
+}
+
+function describe(project: Project, command: string, environment: Settings): Promise<DescribedClient> {
+  if (project.roles.client === null) return describeClient(command, { environment });
+  return withLoneClient(project, command, (start) => describeClient(command, { environment, start }));
+}
+
+/** Three disturbances of the preset `standard` fit, and so at least one partition. */
+export const usualTimeLimitMs = (electionTimeoutMs: number): number =>
+  Math.max(30_000, 5_000 * Math.ceil((14 * electionTimeoutMs) / 5_000 + 1));
+
+/** The file decides the nodes, and `x-minos` the times. */
+function onServices(system: System, project: Project, settings: Settings): System {
+  const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor, ...times } = project.roles;
+  const { electionTimeoutMs = system.timing.electionTimeoutMs, bootTimeoutMs = system.timing.bootTimeoutMs } = times;
+  const text = settingsText(Object.entries(settings));
+  const made: System = {
+    ...system,
+    buildHash: project.hash,
+    ...(text === undefined ? {} : { settings: text }),
+    servers,
+    // The file decides the settings, so only it can say that they are durable.
+    claimsDurability: claimsDurability ?? false,
+    ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
+    // The file decides where the data lies.
+    dataFiles: project.roles.dataFiles,
+    // Only `launch` could apply them.
+    thresholds: {},
+    upgradeTo: upgradeToImage(system, project),
+    timing: {
+      ...system.timing,
+      electionTimeoutMs,
+      bootTimeoutMs,
+      stopTimeoutMs: project.stopTimeoutMs,
+      ...(leaseMs === undefined ? {} : { leaseMs }),
+    },
+    defaults: {
+      time_limit_ms: usualTimeLimitMs(electionTimeoutMs),
+      ...system.defaults,
+      nodes: nodes.length,
+      replication: nodes.length,
+      ...(recoveryBoundMs === undefined ? {} : { recovery_bound_ms: recoveryBoundMs }),
+    },
+    faults: [
+      ...(system.faults ?? []),
+      ...(client === null || system.clientsAt === undefined ? [] : [clientPartition(client)]),
+    ],
+    refuses: (count, replication) =>
+      count === nodes.length && (replication === count || system.clientsAt === undefined)
+        ? system.refuses(count, replication)
+        : `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --strike`,
+  };
+  delete made.deterministic;
+  return made;
+}

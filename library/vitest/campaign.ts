@@ -1,0 +1,83 @@
+// Turns each run of a campaign into a test that calls `minos` in a separate process.
+import { rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { describe, test, type TestContext } from "vitest";
+import {
+  batch,
+  campaignOf,
+  classesOf,
+  cellFlags,
+  cellTitle,
+  type CampaignFile,
+  type Cell,
+  type PlanFields,
+  type RunSummary,
+} from "../../campaign/index.js";
+import { allowingCode, readPlanFields } from "../../plan/index.js";
+import { asTyped, exitCodes, quoted } from "../../run/index.js";
+import { scratchFolder, parseDuration } from "../../cluster/index.js";
+import { attachmentLines, type RunAttachment } from "./attach.js";
+
+/** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */
+export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
+  /** Where the runs are kept. Default: `store`, where the tests are run. */
+  readonly store?: string;
+  /** The time-out of one run. Default: its time limit plus two minutes. */
+  readonly timeoutMs?: number;
+}
+
+const overheadMs = 120_000;
+const defaultLimitMs = 60_000;
+
+/** Declares a test for each run. Throws UsageError for an invalid campaign. */
+export function campaign(title: string, { store = "store", timeoutMs, ...file }: CampaignTests): void {
+  const { cells, plans } = campaignOf(file);
+  describe(title, () => {
+    for (const cell of cells) {
+      const plan = plans[cell.entry ?? 0] ?? {};
+      const limitMs = timeoutMs ?? limitOf(plan) + overheadMs;
+      test(cellTitle(cell), { timeout: limitMs }, (context) => performCell(cell, plan, store, context));
+    }
+  });
+}
+
+function limitOf({ time_limit_ms: limit }: PlanFields): number {
+  if (typeof limit === "number") return limit;
+  return typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : defaultLimitMs;
+}
+
+async function performCell(cell: Cell, plan: PlanFields, store: string, context: TestContext): Promise<void> {
+  const folder = scratchFolder("plan");
+  context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const planFile = join(folder, "plan.json");
+  writeFileSync(planFile, JSON.stringify(plan));
+  const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--store", store];
+  for await (const [, run] of batch([{ words }], { workers: 1, signal: context.signal })) {
+    const attachment = attachmentOf(run);
+    if (attachment !== null) context.task.meta.minos = attachment;
+    const why = whyNotValid(run);
+    if (why === null) return;
+    throw new Error([...why, "", ...(attachment === null ? [] : attachmentLines(attachment))].join("\n"));
+  }
+  throw new Error("the test ended before its run began");
+}
+
+/** Null: there was no run. */
+function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
+  if (seed === undefined || report === undefined) return null;
+  // The stored plan holds everything that was drawn from the seed.
+  const planFile = relative(process.cwd(), join(dirname(report), "plan.json"));
+  const again = allowingCode(`minos run --plan ${quoted(planFile)}`, readPlanFields(planFile));
+  return { seed, report, again: asTyped(again) };
+}
+
+/** The lines of a failure; null for a valid run. */
+export function whyNotValid(run: RunSummary): readonly string[] | null {
+  const { valid, summary, unknown = [], stderr_tail: tail } = run;
+  if (run.exit_code === exitCodes.usage) return [`minos did not run: ${summary}`];
+  if (valid === undefined)
+    return [`${run.exit_code === exitCodes.unknown ? "no verdict" : "minos crashed"}: ${summary}`, String(tail)];
+  if (valid === "unknown")
+    return [`unknown: ${summary}`, ...unknown.map(({ code, sentence }) => `  ${code}: ${sentence}`)];
+  return valid ? null : [`violation: ${classesOf(run).join(", ")}`, summary];
+}

@@ -1,0 +1,52 @@
+// Extends vitest's `test` with a cluster per test. A failing test keeps its history and report.
+import { test, type TestAPI } from "vitest";
+import { type PlanFields } from "../../campaign/index.js";
+import { quoted } from "../../run/index.js";
+import { attachmentLines, attachToFailure, quotedPattern } from "./attach.js";
+import { bootFixture, type ClusterFixture } from "./cluster-fixture.js";
+
+export interface ClusterTestOptions {
+  /** Plan fields (`docs/plans.md`): system, nodes, replication, on (`local` or `docker`). */
+  readonly plan?: PlanFields;
+  /** Where failing tests leave history, logs and report. Default: `./store`. */
+  readonly store?: string;
+}
+
+/** Repeats what `random` drew in a failing test. */
+const seedVariable = "MINOS_SEED";
+
+/**
+ * A `test` whose body gets its own `{ cluster }` and injects the faults itself.
+ * The test also fails if a node exits unexpectedly or the teardown leaves something behind.
+ */
+export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster: ClusterFixture }> {
+  return test.extend<{ cluster: ClusterFixture }>({
+    cluster: async ({ task, signal }, use) => {
+      const seed = seedOf(process.env[seedVariable]);
+      const booted = await bootFixture({ plan: options.plan ?? {}, store: options.store ?? "store", seed, signal });
+      await use(booted.fixture);
+      const trouble = await booted.end();
+      const hasFailed = task.result?.state === "fail";
+      if (!hasFailed && trouble.length === 0) {
+        booted.discard();
+        return;
+      }
+      const attachment = {
+        seed: booted.fixture.seed,
+        report: booted.keep(),
+        again: `${seedVariable}=${booted.fixture.seed} npx vitest run ${quoted(task.file.name)} -t ${quotedPattern(task.name)}`,
+      };
+      attachToFailure(task, attachment);
+      if (trouble.length === 0) return;
+      throw new Error([...trouble, ...(hasFailed ? [] : ["", ...attachmentLines(attachment)])].join("\n"));
+    },
+  });
+}
+
+function seedOf(word: string | undefined): number | null {
+  if (word === undefined || word === "") return null;
+  const seed = Number(word);
+  if (!Number.isSafeInteger(seed) || seed < 0 || seed >= 2 ** 32)
+    throw new Error(`${seedVariable}: expected a whole number below 2^32, got "${word}"`);
+  return seed;
+}

@@ -1,0 +1,47 @@
+// Minos inside vitest: matchers for histories, campaigns as tests, and a cluster fixture. Importing
+// this file registers the matchers.
+//
+// vitest's `toSatisfy` passes on any truthy result, so a checker function would always pass. Our
+// version also accepts checkers as objects with a `check` method. Without this import, vitest
+// rejects such an object instead of passing.
+import { expect } from "vitest";
+import type { AnyModel } from "../../checker/index.js";
+import {
+  isHistoryChecker,
+  matchChecker,
+  matchLinearizable,
+  type HistoryChecker,
+  type LinearizableOptions,
+} from "./matchers.js";
+import { matchPredicate } from "./predicate.js";
+
+export { campaign, type CampaignTests } from "./campaign.js";
+export { clusterTest, type ClusterTestOptions } from "./cluster-test.js";
+export type { ClusterFixture } from "./cluster-fixture.js";
+export type { TestClient } from "./test-client.js";
+export type { RunAttachment } from "./attach.js";
+export type { HistoryChecker, LinearizableOptions } from "./matchers.js";
+
+declare module "vitest" {
+  interface Matchers<T> {
+    /** Asserts that a history is linearizable. An unknown result fails, even when negated. */
+    toBeLinearizable(model: string | AnyModel, options?: LinearizableOptions): void;
+  }
+  interface Assertion<T> {
+    /** Takes a predicate or a history checker. An unknown result fails, even when negated. */
+    toSatisfy: {
+      (matcher: (value: T) => boolean, message?: string): void;
+      (checker: HistoryChecker): void;
+    };
+  }
+}
+
+expect.extend({
+  toBeLinearizable(received: unknown, model: string | AnyModel, options: LinearizableOptions = {}) {
+    return matchLinearizable(received, model, options, this.isNot);
+  },
+  toSatisfy(received: unknown, expected: unknown, message?: string) {
+    if (isHistoryChecker(expected)) return matchChecker(received, expected, this.isNot);
+    return matchPredicate(received, expected, message, this);
+  },
+});

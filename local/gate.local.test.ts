@@ -1,4 +1,0 @@
-import { gateConformance } from "../cluster/testing/gate-conformance.js";
-import { createLocalCluster } from "./index.js";
-
-gateConformance("local", createLocalCluster);

@@ -1,0 +1,253 @@
+// Judges a recorded history. The file, the user or the operations decide the model. If no model
+// fits, the verdict is unknown and comes with advice.
+import { checkerOfModel, checkerOfWorkload, fileModelNamed } from "../checkers.js";
+import {
+  judge,
+  modelNamed,
+  modelNames,
+  notJudged,
+  refusedOperation,
+  type Checker,
+  type WatchedLimits,
+  type Verdict,
+} from "../../checker/index.js";
+import {
+  isTransactionModel,
+  jsonToEdn,
+  type HistoryDocument,
+  type JsonValue,
+  type Operation,
+  type ReadOptions,
+} from "../../history/index.js";
+import { assumedOf, type Assumed } from "./assumed.js";
+import { optionWords, type Asked } from "./check-command.js";
+import { withFinalReads } from "./final-reads.js";
+import { valueBefore } from "./first-reads.js";
+import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
+import { inputOfRun } from "./own-run.js";
+
+export interface DocumentSettings {
+  /** The user's read options. They override any guess. */
+  readonly asked: Asked;
+  readonly budget: WatchedLimits;
+}
+
+/** Alternative options for the check, and when they apply. */
+export interface Advice {
+  /** A condition that follows the word "if". */
+  readonly when: string;
+  readonly options: Asked;
+}
+
+export interface JudgedDocument {
+  /** The history in the form that was judged. */
+  readonly document: Pick<HistoryDocument, "events" | "operations">;
+  readonly verdict: Verdict;
+  readonly assumed: Assumed;
+  readonly advice: readonly Advice[];
+}
+
+interface JudgedBy {
+  readonly model: string;
+  readonly initial: JsonValue;
+  /** Default: that of the model. */
+  readonly checker?: Checker;
+}
+
+interface NotJudged {
+  readonly why: string;
+  readonly advice: readonly Advice[];
+}
+
+/** A file with two meanings gets a verdict only if both give the same. */
+export function judgeDocument(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
+  const beganMs = performance.now();
+  const judged = judgeReading(given, settings);
+  const { doubt } = given;
+  if (doubt === undefined) return judged;
+  const other = doubt.other();
+  const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
+  const second =
+    other instanceof Error ? null : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
+  if (second?.verdict.valid === judged.verdict.valid) return judged;
+  return {
+    document: given,
+    verdict: notJudged({ code: "not-applicable", sentence: doubt.problem }, given),
+    assumed: assumedOf(given, null),
+    advice: doubt.choices,
+  };
+}
+
+function judgeReading(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
+  const ofRun = asWorkload(given, settings);
+  if (ofRun !== null) return ofRun;
+  const kind = objectKind(given.operations, given.initial);
+  const isSet = given.model === "set" && kind.choices.some((choice) => choice.model === "set");
+  const document = isSet ? withAdds(given) : given;
+  const chosen = unusedOption(document, settings.asked) ?? chooseModel(document, kind, settings.asked);
+  if ("why" in chosen) {
+    const { why, advice } = chosen;
+    return {
+      document,
+      verdict: notJudged({ code: "not-applicable", sentence: why }, document),
+      assumed: assumedOf(document, null),
+      advice,
+    };
+  }
+  const { model } = chosen;
+  const isInitialGiven = document.header !== null || settings.asked.initial !== undefined;
+  const initial = isInitialGiven ? undefined : valueBefore(document.operations, model, chosen.initial);
+  if (initial === undefined)
+    return { document, verdict: judgeBy(document, settings, chosen), assumed: assumedOf(document, chosen), advice: [] };
+  // With the contradicted initial value, even a correct system would show a violation.
+  const verdict = judgeBy(document, settings, { model, initial });
+  const options = { initial };
+  const found = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
+  const words = optionWords(options);
+  const warnings = [`${found}: it was taken for the initial value, as by ${words}`, ...verdict.warnings];
+  const doubt = `${found}; if it was there from the start the history is valid: say ${words}`;
+  return {
+    document,
+    verdict: verdict.valid === true ? doubted(verdict, doubt) : { ...verdict, warnings },
+    assumed: assumedOf(document, { model, initial }),
+    advice: [{ when: "this was the initial value", options }],
+  };
+}
+
+/** Judges a stored run by the workload that `--model` names, unless a model of that name fits. */
+function asWorkload(document: HistoryDocument, settings: DocumentSettings): JudgedDocument | null {
+  const { header, operations, initial } = document;
+  const { model: name, ...asked } = settings.asked;
+  if (header === null || name === undefined || name === header.model || unusedOption(document, asked) !== null)
+    return null;
+  const [checker, model] = [checkerOfWorkload(name, header.model), modelNamed(name)];
+  if (checker === null || (model !== null && refusedOperation(operations, model) === null)) return null;
+  const verdict = judgeBy(document, { ...settings, asked }, { model: header.model, initial, checker });
+  return { document, verdict, assumed: assumedOf(document, { model: header.model, initial }), advice: [] };
+}
+
+function judgeBy(given: HistoryDocument, { asked, budget }: DocumentSettings, by: JudgedBy): Verdict {
+  const lacksPhases = given.header === null && fileModelNamed(by.model)?.needsFinalReads === true;
+  const { document, ...readers } = lacksPhases ? withFinalReads(given) : { document: given };
+  const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
+  const checker = by.checker ?? checkerOfModel(by.model);
+  if (checker === null) throw new Error(`invariant: the chosen model ${by.model} has a checker`);
+  return judge({
+    mode: "history",
+    events: document.events,
+    checker,
+    initial: by.initial,
+    isolation: asked.isolation,
+    clock: document.reading.clock,
+    placeOf: document.placeOf,
+    budget,
+    ...readers,
+    ...inputOfRun(document, asked),
+    warnings: [...document.warnings, ...torn],
+  });
+}
+
+/** An answer to another question than the user's would mislead. */
+function unusedOption({ model }: HistoryDocument, { isolation, transactionOrder }: Asked): NotJudged | null {
+  if (transactionOrder !== undefined)
+    return { why: "--transaction-order applies only to Jepsen's transactions in EDN or JSON", advice: [] };
+  if (isolation === undefined || isTransactionModel(model)) return null;
+  return { why: "--isolation applies only to transactions of list-append or rw-register", advice: [] };
+}
+
+/** The model that judges, or why none does. */
+function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOptions): JudgedBy | NotJudged {
+  const { operations, header, reading, initial } = document;
+  const model = modelNamed(document.model);
+  const isOther = fileModelNamed(document.model) !== null;
+  if (model === null && !isOther) {
+    if (checkerOfModel(document.model) !== null) return { model: document.model, initial };
+    const why =
+      asked.model === undefined
+        ? `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`
+        : `the workload ${asked.model} judges only the history of its own run`;
+    return { why, advice: [] };
+  }
+  if (reading.keyed === "unclear" && !kind.keyedOrNot)
+    return {
+      why: "its values are pairs; say --keyed if each is [key value], --no-keyed if whole pairs are written and read",
+      advice: [
+        { when: "each is [key value]", options: { keyed: true } },
+        { when: "whole pairs are written and read", options: { keyed: false } },
+      ],
+    };
+  if (header === null && asked.model === undefined) {
+    if (kind.model === null) return unfit(kind, document);
+    // Appending needs an initial string.
+    const chosen = { model: kind.model, initial: initial === null && kind.model === "kv-append" ? "" : initial };
+    return misfit(kind.model, document, kind) ?? chosen;
+  }
+  if (model === null)
+    return (
+      (asked.model === undefined ? null : misfit(document.model, document, kind)) ?? { model: document.model, initial }
+    );
+  const refused = refusedOperation(operations, model);
+  if (refused !== null) {
+    const { line, column } = document.placeOf(refused.event ?? 0);
+    const { why, advice } = unfit(kind, document);
+    return { why: `line ${line}, column ${column}: model ${model.name}: ${refused.problem}. ${why}`, advice };
+  }
+  // We trust a file's header, but the user's model may be a guess.
+  if (asked.model !== undefined && kind.model === null && !kind.choices.some((choice) => choice.model === asked.model))
+    return unfit(kind, document);
+  return { model: model.name, initial };
+}
+
+/** The first operation that a model without a sequential specification cannot judge. */
+function misfit(model: string, document: HistoryDocument, kind: ObjectKind): NotJudged | null {
+  const refuses = fileModelNamed(model)?.refuses;
+  const refused = refuses && document.operations.find((one) => one.outcome !== "fail" && refuses(one) !== null);
+  if (refused === undefined) return null;
+  const { line, column } = document.placeOf(refused.callEvent);
+  const why = `line ${line}, column ${column}: model ${model}: ${refuses?.(refused)}`;
+  if (kind.model === model || kind.choices.some((choice) => choice.model === model)) return { why, advice: [] };
+  const other = unfit(kind, document);
+  return { why: `${why}. ${other.why}`, advice: other.advice };
+}
+
+function unfit({ found, example, model, choices }: ObjectKind, document: HistoryDocument): NotJudged {
+  const shown = example === null ? "" : ` (${describeOperation(example, document)})`;
+  const known: readonly ModelChoice[] = model === null ? choices : [{ model, when: "this is so" }];
+  const advice = known.map(({ when, ...options }) => ({ when, options }));
+  const ways = advice.map(({ when, options }) => `say ${optionWords(options)} if ${when}`);
+  return {
+    why: [`${found}${shown}`, ...(ways.length === 0 ? ["Minos has no model for this"] : ways)].join("; "),
+    advice,
+  };
+}
+
+/** `line 3: read → [7 8]`, in the words of Jepsen's files. */
+function describeOperation(operation: Operation, { placeOf }: HistoryDocument): string {
+  const { function: name, input, output, outcome, callEvent, returnEvent } = operation;
+  const answered = outcome === "ok" && input === null && output !== null;
+  const value = jsonToEdn(answered ? output : input);
+  const text = value.length > 60 ? `${value.slice(0, 57)}…` : value;
+  const { line } = placeOf(answered ? (returnEvent ?? callEvent) : callEvent);
+  return `line ${line}: ${nameInFile(name)}${answered ? " returned" : ""} ${text}`;
+}
+
+/** A set whose elements are written one by one: a write adds its value. */
+function withAdds(document: HistoryDocument): HistoryDocument {
+  if (!document.operations.some(({ function: name }) => name === "put")) return document;
+  const added = <Named extends { readonly function: string }>(one: Named): Named =>
+    one.function === "put" ? { ...one, function: "add" } : one;
+  return {
+    ...document,
+    events: document.events.map((event) => ("function" in event ? added(event) : event)),
+    operations: document.operations.map(added),
+  };
+}
+
+function doubted(verdict: Verdict, sentence: string): Verdict {
+  return {
+    ...verdict,
+    valid: "unknown",
+    summary: `Unknown: ${sentence}.`,
+    unknown: [{ code: "not-applicable", sentence }, ...verdict.unknown],
+  };
+}

@@ -1,0 +1,128 @@
+// A workload's value, such as 7, occurs in any file by chance. So the system gets a tagged text in its
+// place, and the history gets the value back. Equal values of a key get equal texts, so cas still works.
+import { steadyUnixMs, type ClientRequest, type Driver } from "../../cluster/index.js";
+import { canonical, fieldOf, transactionFunction, type JsonValue } from "../../history/index.js";
+
+/** These only store, compare and return values. Any other function may compute with them. */
+export const taggableFunctions = ["get", "put", "cas", transactionFunction, "enqueue", "dequeue", "is-empty"];
+
+export const tagLength = 10;
+export const tagsIn = (bytes: string): readonly string[] => bytes.match(/mQz[\da-z]{6}X/g) ?? [];
+const tagOf = (serial: number): string => `mQz${serial.toString(36).padStart(6, "0")}X`;
+/**
+ * A text repeats its tag, so that one stays whole. A page's header may cut the text, and PostgreSQL
+ * logs an update without the first and last bytes that it shares with the old row.
+ */
+const tagsInText = 3;
+
+/** An acknowledged write. Its times are those of `steadyUnixMs`. */
+export interface Write {
+  /** Null if another request carried the same value before the answer, so that a file may hold either. */
+  readonly tag: string | null;
+  readonly calledMs: number;
+  readonly answeredMs: number;
+}
+
+type Change = (value: JsonValue, key: JsonValue) => JsonValue;
+
+const isList = (value: JsonValue): value is readonly JsonValue[] => Array.isArray(value);
+
+/** Changes the values in the input or the output of a request. */
+function changed({ function: name, key }: ClientRequest, side: "input" | "output", whole: JsonValue, change: Change) {
+  if (name === transactionFunction) return isList(whole) ? whole.map((step) => changedStep(step, change)) : whole;
+  if (!taggableFunctions.includes(name) || name === "is-empty") return whole;
+  if ((side === "input" ? ["put", "enqueue"] : ["get", "dequeue"]).includes(name)) return change(whole, key);
+  if (typeof whole !== "object" || whole === null || isList(whole)) return whole;
+  const fields = Object.entries(whole).map(([field, value]): [string, JsonValue] => [
+    field,
+    ["expected", "new", "observed", "previous"].includes(field) ? change(value, key) : value,
+  ]);
+  return Object.fromEntries(fields);
+}
+
+function changedStep(step: JsonValue, change: Change): JsonValue {
+  if (!isList(step) || step.length !== 3) return step;
+  const [action = null, key = null, value = null] = step;
+  return [action, key, action === "r" && isList(value) ? value.map((one) => change(one, key)) : change(value, key)];
+}
+
+/** The value that an ok request has stored, if any. Of a transaction it is the last, which nothing overwrites. */
+function storedBy({ function: name, input }: ClientRequest, output: JsonValue): JsonValue | undefined {
+  if (name === "put" || name === "enqueue") return input;
+  if (name === "cas") return fieldOf(output, "status") === "ok" ? fieldOf(input, "new") : undefined;
+  return isList(input) ? input.filter(isList).findLast(([action]) => action !== "r")?.[2] : undefined;
+}
+
+/** The tagged values of one run. */
+export class Tags {
+  readonly writes: Write[] = [];
+  /** The first value in an answer that no client has sent, as JSON. */
+  foreign: string | null = null;
+  readonly #texts = new Map<string, string>();
+  readonly #sent = new Map<JsonValue, { readonly value: JsonValue; readonly tag: string; readonly times: number }>();
+  /** The system knows these without a write, so they stay as they are. */
+  readonly #untagged: readonly string[];
+
+  constructor(initialValue: JsonValue) {
+    this.#untagged = ["null", JSON.stringify(initialValue)];
+  }
+
+  /** A driver that tags requests, restores answers, and notes each acknowledged write. */
+  around(driver: Driver): Driver {
+    const invoke: Driver["invoke"] = (invocation, events) => {
+      const sent = { ...invocation, input: changed(invocation, "input", invocation.input, this.#tagged) };
+      const calledMs = steadyUnixMs();
+      let answeredMs: number | undefined;
+      driver.invoke(sent, {
+        called: () => events.called(),
+        returned() {
+          answeredMs = steadyUnixMs();
+          events.returned();
+        },
+        done: (reply) => {
+          if (reply.outcome !== "ok") return events.done(reply);
+          this.#note(storedBy(sent, reply.output), calledMs, answeredMs ?? steadyUnixMs());
+          const output = this.#outputOf(sent, reply.output);
+          // A correct system for numbers or short texts may change our text. That must not accuse it.
+          const doubt = { outcome: "info", output: null, error: "a value that no client sent" } as const;
+          events.done({ ...reply, ...(output === undefined ? doubt : { output }) });
+        },
+      });
+    };
+    return { ...driver, invoke };
+  }
+
+  /** A request as the workload made it. */
+  restored<Request extends ClientRequest>(request: Request): Request {
+    return { ...request, input: changed(request, "input", request.input, this.#original) };
+  }
+
+  #note(text: JsonValue | undefined, calledMs: number, answeredMs: number): void {
+    if (text === undefined) return;
+    const sent = this.#sent.get(text);
+    this.writes.push({ tag: sent?.times === 1 ? sent.tag : null, calledMs, answeredMs });
+  }
+
+  /** Undefined if the output holds a foreign value. */
+  #outputOf(request: ClientRequest, output: JsonValue): JsonValue | undefined {
+    const foreign: string[] = [];
+    const restored = changed(request, "output", output, (text) => {
+      const json = JSON.stringify(text ?? null);
+      if (!this.#sent.has(text) && !this.#untagged.includes(json)) foreign.push(json);
+      return this.#original(text);
+    });
+    this.foreign ??= foreign[0] ?? null;
+    return foreign.length === 0 ? restored : undefined;
+  }
+
+  readonly #original = (text: JsonValue): JsonValue => this.#sent.get(text)?.value ?? text;
+
+  readonly #tagged: Change = (value, key) => {
+    if (this.#untagged.includes(JSON.stringify(value))) return value;
+    const name = canonical([key, value]);
+    const text = this.#texts.get(name) ?? tagOf(this.#texts.size).repeat(tagsInText);
+    this.#texts.set(name, text);
+    this.#sent.set(text, { value, tag: text.slice(0, tagLength), times: (this.#sent.get(text)?.times ?? 0) + 1 });
+    return text;
+  };
+}

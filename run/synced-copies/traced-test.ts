@@ -1,0 +1,115 @@
+// Changes a test so that it counts synced copies: its system gets tags, and its cluster gets tracers.
+import { resolve } from "node:path";
+import type { Result } from "../../checker/index.js";
+import { made, steadyUnixMs, UsageError, type Backend, type Cluster, type System } from "../../cluster/index.js";
+import { messageOf } from "../../history/index.js";
+import { faults } from "../../nemesis/index.js";
+import type { Test } from "../index.js";
+import { checkerName, countCopies, notCounted, resultOfCopies } from "./finding.js";
+import { taggableFunctions, Tags } from "./tags.js";
+import { demandStrace, trace, type EndTrace } from "./tracer.js";
+
+/** strace slows nodes down, and its files grow by up to megabytes a second. */
+const usual = { timeLimitMs: 10_000, ratePerS: 30 };
+const most = { timeLimitMs: 120_000, ratePerS: 200 };
+const clockToleranceMs = 0.2;
+
+/**
+ * The test without faults, and with a finding about synced copies. Its backend must start processes
+ * on this machine, and it can make one run at a time. Throws UsageError.
+ */
+export function withSyncedCopies(test: Test): Test {
+  const { system, on, workload, nemesis = faults("none") } = test;
+  const { timeLimitMs = usual.timeLimitMs, ratePerS = usual.ratePerS } = test.load ?? {};
+  if (nemesis.name !== "none" || (test.nemesis === undefined && workload.ownFaults != null))
+    throw new UsageError("--synced-copies needs a run without faults", "use --nemesis none");
+  const other = workload.functions.find((name) => !taggableFunctions.includes(name));
+  if (other !== undefined)
+    throw new UsageError(
+      `--synced-copies cannot replace the values of the function ${other}`,
+      `choose a workload that calls only ${taggableFunctions.join(", ")}`,
+    );
+  if (ratePerS === "max" || ratePerS > most.ratePerS || timeLimitMs > most.timeLimitMs)
+    throw new UsageError(
+      "--synced-copies: the trace of this load could fill the disk",
+      `use at most --rate ${most.ratePerS} and --time-limit ${most.timeLimitMs / 1000}s`,
+    );
+  let tags = new Tags(system.initialValue);
+  const newTags = (): Tags => (tags = new Tags(system.initialValue));
+  const backend: Backend = {
+    ...on,
+    create: async (options) => traced(await on.create(options), options.directory, newTags),
+    demandMachine(size) {
+      on.demandMachine?.(size);
+      demandStrace();
+    },
+  };
+  const load = { ...test.load, timeLimitMs, ratePerS };
+  return { ...test, nemesis, load, on: backend, system: tagged(system, () => tags) };
+}
+
+function tagged(system: System, tags: () => Tags): System {
+  const wrapDriver: System["wrapDriver"] = (driver, load) => {
+    const inner = tags().around(driver);
+    return system.wrapDriver?.(inner, load) ?? inner;
+  };
+  const read = system.decisions?.bind(system);
+  if (read === undefined) return { ...system, wrapDriver };
+  // The checkers compare the decided log with the history.
+  const decisions: typeof read = async (...asked) =>
+    (await read(...asked)).map((one) => (one.command ? { ...one, command: tags().restored(one.command) } : one));
+  return { ...system, wrapDriver, decisions };
+}
+
+/** Traces the nodes from the end of the boot until the teardown. */
+function traced(cluster: Cluster, directory: string, newTags: () => Tags): Cluster {
+  const [boot, teardown] = [cluster.boot.bind(cluster), cluster.teardown.bind(cluster)];
+  const ends: EndTrace[] = [];
+  let begun: { readonly tags: Tags; readonly aheadMs: number } | null = null;
+  let result = notCounted("the nodes were not traced");
+  return Object.assign(cluster, {
+    checker: { name: checkerName, check: () => withDoubt(result, begun?.tags.foreign ?? null) },
+    async boot(signal) {
+      const report = await boot(signal);
+      const pids = made(cluster.processes.pids, "processes on this machine");
+      begun = { tags: newTags(), aheadMs: wallClockAheadMs() };
+      for (const node of cluster.nodes)
+        ends.push(await trace(resolve(directory, "nodes", node), () => pids(node, "search")));
+      return report;
+    },
+    async teardown() {
+      if (begun !== null && ends.length > 0) result = await findingOf(ends.splice(0), begun.tags, begun.aheadMs);
+      return teardown();
+    },
+  } satisfies Partial<Cluster>);
+}
+
+async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: number): Promise<Result> {
+  const traces = await Promise.all(ends.map((end) => end().catch(messageOf)));
+  const trouble = traces.find((one) => typeof one === "string");
+  if (trouble !== undefined) return notCounted(trouble);
+  if (Math.abs(wallClockAheadMs() - aheadMs) > clockToleranceMs) return notCounted("the machine's clock jumped");
+  const disks = traces.filter((one) => typeof one !== "string");
+  return resultOfCopies(countCopies(writes, disks, aheadMs));
+}
+
+/** No checker has seen an answer with a foreign value, so the run cannot be valid. */
+function withDoubt(result: Result, foreign: string | null): Result {
+  if (foreign === null) return result;
+  const sentence = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
+  const advice = "run without --synced-copies, to see whether the system only cannot store such texts";
+  return { ...result, valid: "unknown", unknown: [{ code: "vacuous", sentence, advice }] };
+}
+
+/**
+ * How far the wall clock, which strace reads, is ahead of `steadyUnixMs`. `Date.now` has only whole
+ * milliseconds, so this narrows the difference down until it has seen a tick from both sides.
+ */
+function wallClockAheadMs(): number {
+  let [leastMs, mostMs] = [-Infinity, Infinity];
+  for (let looks = 0; looks < 1e6 && mostMs - leastMs > clockToleranceMs / 10; looks++) {
+    const [beforeMs, wallMs, afterMs] = [steadyUnixMs(), Date.now(), steadyUnixMs()];
+    [leastMs, mostMs] = [Math.max(leastMs, wallMs - afterMs), Math.min(mostMs, wallMs + 1 - beforeMs)];
+  }
+  return mostMs;
+}
