@@ -2,7 +2,7 @@
 export { batch } from "./batch/batch.js";
 export { buildOf, loadBuild } from "./batch/build.js";
 export { demandEnd, withGuard, type TryRun } from "./batch/guard.js";
-export { measureVariations, retryCase } from "./hunt/variations.js";
+export { measureVariations, retryCase } from "./repro/variations.js";
 export { classesOf, withLastWords, wordOf, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export {
@@ -51,7 +51,7 @@ export { distributionOf, type Tally } from "./record/tally.js";
 export { cellFlags, cellKnobs, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation, isStarved } from "./batch/parallel.js";
 export { readStatuses, rebuildReport } from "./rebuild-report.js";
-export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.js";
+export { faultsCarriedOut, realPlan, reproductionOf } from "./repro/real-replay.js";
 export { trialsOf } from "./repro/regressions/regression-run.js";
 export { performTrials, type Part, type TrialResult } from "./repro/regressions/trial.js";
 export { renewRegression, whyRenew } from "./repro/regressions/renew-regression.js";
@@ -71,11 +71,11 @@ export {
   rerunOfReplay,
   unpackPlan,
   type ReplayFile,
-} from "./hunt/replay-file.js";
+} from "./repro/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
-export type { ShrinkOptions } from "./hunt/shrink-search.js";
-export { shrink } from "./hunt/shrink.js";
+export type { ShrinkOptions } from "./repro/shrink/shrink-search.js";
+export { shrink } from "./repro/shrink/shrink.js";
 export type { Candidate } from "./repro/shrink/candidate.js";
 export type { EndedRun } from "./repro/shrink/search.js";
 export { readFailedRun, shrinkRun, type FailedRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";

@@ -4,9 +4,9 @@ import { nodeNames } from "../../cluster/index.js";
 import type { Plan } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { demandRepeatable, huntOf } from "./hunt.js";
-import { onNodes } from "./named-faults.js";
-import { faultsIn, operationsIn } from "./plan-lists.js";
-import { retryCase, variationOf } from "./variations.js";
+import { onNodes } from "../repro/shrink/named-faults.js";
+import { faultsIn, operationsIn } from "../repro/shrink/plan-lists.js";
+import { retryCase, variationOf } from "../repro/variations.js";
 
 const load = { system: "store", program: "examples/maelstrom/raft/raft.cjs", nodes: 4 };
 const plan = (await huntOf({ load, first_seed: 1 })).planOf(1);

@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { readJson, readStoredVerdict, runDirectoryAt, UsageError, type Plan } from "../../../run/index.js";
 import { checkedPlan, parseContent } from "../../../plan/index.js";
 import { classesOf } from "../../batch/run-summary.js";
-import { readReplayFile } from "../../hunt/replay-file.js";
+import { readReplayFile } from "../replay-file.js";
 
 export interface Failure {
   readonly classes: readonly string[];

@@ -15,7 +15,7 @@ import {
 } from "../../../plan/index.js";
 import { readJson, UsageError, writeJson, type Plan } from "../../../run/index.js";
 import { readFailure, refuseProgram } from "../bisect/failure.js";
-import { readReplayFile, unpackPlan } from "../../hunt/replay-file.js";
+import { readReplayFile, unpackPlan } from "../replay-file.js";
 import { makeCampaign } from "./campaign-regression.js";
 import { makeCase } from "./case-regression.js";
 import { makePerformance } from "./performance-regression.js";

@@ -6,8 +6,8 @@ import { UsageError } from "../../../run/index.js";
 import { buildOf, loadBuild } from "../../batch/build.js";
 import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
-import { withProgram, type ReplayFile } from "../../hunt/replay-file.js";
-import { retryCase } from "../../hunt/variations.js";
+import { withProgram, type ReplayFile } from "../replay-file.js";
+import { retryCase } from "../variations.js";
 import { processorMsSince, type MadeRegression } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
 import { allowingCode, type JudgedSimulation } from "../../../plan/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
-import { scenesIn, triggersIn } from "../../hunt/plan-lists.js";
+import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
 import { oneLine } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";

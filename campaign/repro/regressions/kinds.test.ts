@@ -9,7 +9,7 @@ import { addRegression, type AddInput } from "./add-regression.js";
 import { changeOf, performPerformance } from "./performance-regression.js";
 import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
-import { readReplayFile } from "../../hunt/replay-file.js";
+import { readReplayFile } from "../replay-file.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
 

@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:f
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { quoted, readJson, unknownWord, UsageError, writeJson } from "../../../run/index.js";
-import { readReplayFile, type ReplayFile } from "../../hunt/replay-file.js";
+import { readReplayFile, type ReplayFile } from "../replay-file.js";
 import { isPath } from "../../../plan/index.js";
 import { measureNames } from "./measures.js";
 

@@ -2,7 +2,7 @@
 import { UsageError } from "../../../run/index.js";
 import { loadOf, usualLoad } from "../../hunt/hunt-plan.js";
 import { huntIn } from "../../hunt/hunt.js";
-import { shrink } from "../../hunt/shrink.js";
+import { shrink } from "../shrink/shrink.js";
 import { deterministicOf, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
 import { knownBadIn, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
 import { makeSchedule, performSchedule } from "./schedule-regression.js";

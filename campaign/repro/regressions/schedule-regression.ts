@@ -7,8 +7,8 @@ import { Trace } from "../../../cluster/simulation/index.js";
 import { finalReadsOption, listOption, UsageError, type Plan } from "../../../run/index.js";
 import { deterministicOf, isPath, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
 import { classesOf, isOnlySmall } from "../../batch/run-summary.js";
-import { scenesIn, triggersIn, withWorkload } from "../../hunt/plan-lists.js";
-import { replayOf } from "../../hunt/replay-file.js";
+import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
+import { replayOf } from "../replay-file.js";
 import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
 import type { Outcome } from "./trial.js";
 

@@ -6,8 +6,8 @@ import { noFloors } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { classesOf, smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
 import type { Hunt } from "../../hunt/hunt.js";
-import type { ShrinkOptions } from "../../hunt/shrink-search.js";
-import { shrink } from "../../hunt/shrink.js";
+import type { ShrinkOptions } from "../shrink/shrink-search.js";
+import { shrink } from "../shrink/shrink.js";
 import { processorMsSince } from "./regressions.js";
 import { seconds, type Outcome, type Trial } from "./trial.js";
 

@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import type { RunSummary } from "../../batch/run-summary.js";
 import type { Candidate, Struck } from "./candidate.js";
-import { sameFailure } from "./same-failure.js";
+import { sameFailure } from "../same-failure.js";
 import { searchFaults, type SearchOptions } from "./search.js";
 
 const violation = (name: string) => ({ class: name, checker: "", fingerprint: name, sentence: "" });

@@ -5,8 +5,8 @@ import type { RunSummary } from "../../batch/run-summary.js";
 import { silenceNeeded, surelyAtLeast } from "../bisect/rates.js";
 import { nothingSeen, ratedRuns, withResult, type Tally } from "../bisect/tally.js";
 import type { Candidate, Struck, Timing } from "./candidate.js";
-import { ddmin } from "../../hunt/ddmin.js";
-import type { SameFailure } from "./same-failure.js";
+import { ddmin } from "./ddmin.js";
+import type { SameFailure } from "../same-failure.js";
 
 export interface SearchLimits {
   /** No run starts after this time, or after `maxRuns` runs. */

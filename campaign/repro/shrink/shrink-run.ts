@@ -19,7 +19,7 @@ import {
 } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { asRecorded, early, planFileFor, struckUntil, type Candidate, type Struck } from "./candidate.js";
-import { firstSeenMs, sameFailure } from "./same-failure.js";
+import { firstSeenMs, sameFailure } from "../same-failure.js";
 import { searchFaults, type SearchLimits, type SearchOptions } from "./search.js";
 
 export interface ShrinkRequest {

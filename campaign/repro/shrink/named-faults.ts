@@ -1,10 +1,10 @@
 // Faults that name their times and targets. Each strikes in the same way when the others are gone,
 // which a trigger or a fault on the leader does not. Pure.
-import { faultSpans } from "../../checker/index.js";
-import type { NodeName } from "../../cluster/index.js";
-import type { HistoryEvent } from "../../history/index.js";
-import { builtInKinds, parseFaults, type Fault } from "../../nemesis/index.js";
-import { noFloors, type Plan } from "../../run/index.js";
+import { faultSpans } from "../../../checker/index.js";
+import type { NodeName } from "../../../cluster/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
+import { builtInKinds, parseFaults, type Fault } from "../../../nemesis/index.js";
+import { noFloors, type Plan } from "../../../run/index.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
 /** A fault ends this much earlier, because the next one may need its target at the same instant. */

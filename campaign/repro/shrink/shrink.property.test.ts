@@ -1,11 +1,11 @@
 // Shows that shrinking keeps the failure and makes the run smaller, and that a plan that does not
 // fail is left alone.
 import { expect, test } from "vitest";
-import { huntPlan } from "./hunt-plan.js";
+import { huntPlan } from "../../hunt/hunt-plan.js";
 import { shrink } from "./shrink.js";
-import { deterministicOf, systemNamed } from "../../plan/systems.js";
-import { isNightly } from "../../test/testing/cases.js";
-import { withBug } from "../../system/index.js";
+import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { isNightly } from "../../../test/testing/cases.js";
+import { withBug } from "../../../system/index.js";
 
 async function prepare(mutant: string | null) {
   const system = await systemNamed("store", { settings: withBug("", mutant) });

@@ -6,10 +6,10 @@
 // shifts later random choices, so a candidate that passes is retried with other seeds.
 //
 // A program has no world. Its faults are pinned instead, and `simpler-plans.ts` has its further candidates.
-import { finalReadsOption, listOperations, type ListedOperation, type Plan } from "../../run/index.js";
-import { isConnectivity, settingsOption } from "../../cluster/simulation/index.js";
-import { workloadNamed } from "../../plan/index.js";
-import { withGuard } from "../batch/guard.js";
+import { finalReadsOption, listOperations, type ListedOperation, type Plan } from "../../../run/index.js";
+import { isConnectivity, settingsOption } from "../../../cluster/simulation/index.js";
+import { workloadNamed } from "../../../plan/index.js";
+import { withGuard } from "../../batch/guard.js";
 import {
   faultsIn,
   listedIn,

@@ -1,13 +1,13 @@
 // What all passes of the shrinker share: the smallest failing run so far, and the tries that are left.
 import { createHash } from "node:crypto";
-import { isAsBad } from "../../checker/index.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
-import type { Plan, SystemWithParts } from "../../run/index.js";
-import { needsGuard, type TryRun } from "../batch/guard.js";
-import type { SeenViolation } from "../batch/run-summary.js";
+import { isAsBad } from "../../../checker/index.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../../plan/index.js";
+import type { Plan, SystemWithParts } from "../../../run/index.js";
+import { needsGuard, type TryRun } from "../../batch/guard.js";
+import type { SeenViolation } from "../../batch/run-summary.js";
 import { ddmin } from "./ddmin.js";
 import type { ListIn } from "./plan-lists.js";
-import { variationOf } from "./variations.js";
+import { variationOf } from "../variations.js";
 
 export interface ShrinkOptions {
   readonly plan: Plan;

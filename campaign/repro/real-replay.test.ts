@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
 import type { HistoryEvent } from "../../history/index.js";
-import { huntPlan } from "./hunt-plan.js";
+import { huntPlan } from "../hunt/hunt-plan.js";
 import { faultsCarriedOut, realPlan, reproductionOf } from "./real-replay.js";
 import { systemNamed } from "../../plan/systems.js";
 

@@ -1,7 +1,7 @@
 // Simpler plans for the run of a program. Each function lists candidates of one sort, the boldest first. Pure.
-import type { NodeName } from "../../cluster/index.js";
-import type { JudgedSimulation } from "../../plan/index.js";
-import { listOperations, type Plan } from "../../run/index.js";
+import type { NodeName } from "../../../cluster/index.js";
+import type { JudgedSimulation } from "../../../plan/index.js";
+import { listOperations, type Plan } from "../../../run/index.js";
 import { onNodes, simplerThan } from "./named-faults.js";
 import { faultsIn, listedIn, operationsIn } from "./plan-lists.js";
 

@@ -1,7 +1,7 @@
 // Decides which violations of a new run are the failure of the stored one. Pure.
-import { isAsBad, type Violation } from "../../../checker/index.js";
-import { UsageError } from "../../../run/index.js";
-import { classesOf, type SeenViolation } from "../../batch/run-summary.js";
+import { isAsBad, type Violation } from "../../checker/index.js";
+import { UsageError } from "../../run/index.js";
+import { classesOf, type SeenViolation } from "../batch/run-summary.js";
 
 type Seen = SeenViolation & Pick<Violation, "documented" | "evidence">;
 
