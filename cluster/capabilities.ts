@@ -29,7 +29,7 @@ const partFor = {
   "disk-slow": "resources",
   "roll-back": "backups",
   "power-cut": "power",
-  "crash-points": "gates",
+  "crash-points": "interceptors",
   operations: "operations",
   upgrade: "versions",
   "cpu-quota": "resources",

@@ -3,7 +3,7 @@ import type { Checker } from "../checker/index.js";
 import type { Executor, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
-import type { Gates } from "./real/gate/contract.js";
+import type { Interceptors } from "./real/interceptor/contract.js";
 import type { Address, NodeName } from "./names.js";
 import type { Operations } from "./operations.js";
 import type * as parts from "./parts.js";
@@ -59,7 +59,7 @@ export interface Parts {
   readonly disks: parts.Disks;
   readonly backups: parts.Backups;
   readonly power: parts.Power;
-  readonly gates: Gates;
+  readonly interceptors: Interceptors;
   readonly operations: Operations;
   readonly versions: Versions;
   readonly resources: parts.Resources;

@@ -180,7 +180,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
             const launch = { ...described, program };
             return { launch, container: containerOptions({ ...plan, launch }, reference) };
           },
-          gate: this.gates.of(node),
+          interceptor: this.interceptors.of(node),
           follower: this.followLog(node),
           volume,
           emit: (event) => this.emit(event),

@@ -8,7 +8,7 @@ import {
   type Cgroups,
   type ClusterEvent,
   type LogFollower,
-  type NodeGate,
+  type NodeInterceptor,
   type NodeName,
   type ProcessObservation,
 } from "../cluster/index.js";
@@ -21,7 +21,7 @@ import { continueProcesses, processesOf, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
   readonly follower: LogFollower;
-  readonly gate?: NodeGate | undefined;
+  readonly interceptor?: NodeInterceptor | undefined;
   readonly emit: (event: ClusterEvent) => void;
   /** Whether the engine is shutting down. Asked when a node got a signal from outside Minos. */
   readonly isEngineStopping: () => Promise<boolean>;
@@ -97,7 +97,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
     await this.beforeStart();
     const container = this.container();
-    await this.options.gate?.beforeStart(this.options.follower);
+    await this.options.interceptor?.beforeStart(this.options.follower);
     await this.log.follow(docker, container, node);
     this.#life = new Life();
     await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
@@ -115,7 +115,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (life === null) throw new ClusterError(`${this.node} has not been started`);
     const before = life.asked;
     life.asked = signal;
-    this.options.gate?.expectEnd(signal);
+    this.options.interceptor?.expectEnd(signal);
     try {
       await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
     } catch (error) {
@@ -131,7 +131,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (cgroups === null) return false;
     this.#held = true;
     const stop = () => stopProcesses(cgroups);
-    return this.options.gate?.pausing(stop) ?? stop();
+    return this.options.interceptor?.pausing(stop) ?? stop();
   }
 
   async pause(): Promise<void> {
@@ -166,7 +166,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (how === null) return this.limits.restoreMemory();
     if (this.#life === null) throw new ClusterError(`${this.node} has not been started`);
     this.#life.asked = "out-of-memory";
-    this.options.gate?.expectEnd("out-of-memory");
+    this.options.interceptor?.expectEnd("out-of-memory");
     await this.limits.exhaustMemory();
   }
 

@@ -14,7 +14,7 @@ export { unpackArchive } from "./archive.js";
 export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
 export { ask, connectEngine, inspect, readEngine } from "./engine.js";
 export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
-export { wholeCommand } from "./gate.js";
+export { wholeCommand } from "./interceptor.js";
 export type { RunInEngine } from "./helper-container.js";
 export { Images, repository } from "./images.js";
 export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity, type RunIdentity } from "./labels.js";

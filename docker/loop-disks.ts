@@ -1,9 +1,9 @@
-// Disks that can lose power. A privileged helper container runs their keepers, so the user needs
+// Disks that can lose power. A privileged helper container runs their disk holders, so the user needs
 // only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
 import {
   allOrFirstError,
-  keeperCommand,
-  keeperPrograms,
+  diskHolderCommand,
+  diskHolderPrograms,
   LoopDisk,
   type LoopDiskOptions,
   type NodeName,
@@ -22,7 +22,7 @@ export async function createLoopDisks(
   emit: LoopDiskOptions["emit"],
 ): Promise<ReadonlyMap<NodeName, LoopDisk>> {
   const { docker, identity } = run;
-  const image = await images.fromHost("disks", keeperPrograms);
+  const image = await images.fromHost("disks", diskHolderPrograms);
   const helper = await startHelper(run, {
     role: "disks",
     image,
@@ -34,10 +34,10 @@ export async function createLoopDisks(
   const disks = nodes.map(async (node) => {
     const name = volumeOf(identity, node);
     const device = `/dev/${name}`;
-    const keeper = { command: keeperCommand(`/${name}`, device), what: "start the keeper of a disk", withErrors: true };
-    const disk = new LoopDisk({ node, emit, ...(await converse(docker, helper, keeper)) });
+    const holder = { command: diskHolderCommand(`/${name}`, device), what: "start a disk holder", withErrors: true };
+    const disk = new LoopDisk({ node, emit, ...(await converse(docker, helper, holder)) });
     await disk.create();
-    // This path ends with the keeper. /dev/loopN would later lead to another disk.
+    // This path ends with the disk holder. /dev/loopN would later lead to another disk.
     await createVolume(run, node, { type: "ext4", device: `/proc/${State.Pid}/root${device}` });
     return [node, disk] as const;
   });

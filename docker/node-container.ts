@@ -5,7 +5,7 @@ import { ClusterError } from "../cluster/index.js";
 import type { DamagedFile, DiskFile, Launch, LoopDisk, NodeClock, RealNode } from "../cluster/index.js";
 import { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
 import { ask } from "./engine.js";
-import { behindGate } from "./gate.js";
+import { behindInterceptor } from "./interceptor.js";
 import { dataDirectory } from "./host-files.js";
 import { unlessImageGone } from "./images.js";
 import { diskFiles, NodeDisk } from "./node-disk.js";
@@ -47,7 +47,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
   }
 
   async #newContainer(): Promise<Launch> {
-    const { docker, blueprint, node, gate } = this.options;
+    const { docker, blueprint, node, interceptor } = this.options;
     if (this.hasContainer)
       await ask(`remove the container of ${node}`, () => this.container().remove({ force: true, v: true }));
     // This comes first: the engine would create a missing mount directory that only root can write.
@@ -55,7 +55,7 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
     this.#tools = null;
     return unlessImageGone(async (anew) => {
       const { launch, container } = (this.#blueprint = await blueprint(anew));
-      const options = gate === undefined ? container : await behindGate(docker, container, gate);
+      const options = interceptor === undefined ? container : await behindInterceptor(docker, container, interceptor);
       const create = (abortSignal: AbortSignal) => docker.createContainer({ ...options, abortSignal });
       this.use(await ask(`create the container of ${node}`, create));
       return launch;

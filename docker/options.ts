@@ -3,7 +3,7 @@ import {
   kernelCountsOnly,
   mixesTraffic,
   realRefusals,
-  whyNoKeeper,
+  whyNoDiskHolder,
   type Refusals,
   type RealClusterOptions,
 } from "../cluster/index.js";
@@ -26,7 +26,7 @@ export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: Doc
 }
 
 export function refusalsOf(options: DockerClusterOptions): Refusals {
-  const { baseImage = null, noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoKeeper() } = options;
+  const { baseImage = null, noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoDiskHolder() } = options;
   return {
     ...realRefusals(options, usesBuiltinProxy(options)),
     ...(baseImage === null

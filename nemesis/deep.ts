@@ -25,10 +25,10 @@ export const deep = {
   floorsBeyond: floorsBeyondPace,
 } as const satisfies PacedPreset;
 
-/** Draws more faults than the time limit has room for. Throws an Error without gates, or if a plan cannot hold them. */
+/** Draws more faults than the time limit has room for. Throws without interceptors, or if a plan cannot hold them. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
-  const gates = limits.capabilities["crash-points"];
-  if (!gates.able) throw new Error(`--nemesis deep needs crash points: ${gates.reason}`);
+  const interceptors = limits.capabilities["crash-points"];
+  if (!interceptors.able) throw new Error(`--nemesis deep needs crash points: ${interceptors.reason}`);
   const count = countToOutlast("deep", limits, leastMeanMs);
   const isAble = (name: CapabilityName): boolean =>
     limits.capabilities[name].able && (name !== "power-cut" || limits.claimsDurability === true);

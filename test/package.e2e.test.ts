@@ -27,7 +27,11 @@ test("the package holds no tests, maps or pictures, and stays below 400 files an
   );
   expect(files.filter((path) => /\.test\.|\/testing\/|\.(map|png)$/.test(path))).toEqual([]);
   expect(files).toEqual(
-    expect.arrayContaining(["action.yml", "cluster/real/gate/program/gate-x64", "system/kafka/install.sh"]),
+    expect.arrayContaining([
+      "action.yml",
+      "cluster/real/interceptor/program/interceptor-x64",
+      "system/kafka/install.sh",
+    ]),
   );
   expect(files.length).toBeLessThan(400);
   expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(8e6);

@@ -2,7 +2,7 @@
 import { peerPortsOf, sharesAddresses, type Address, type Addresses, type NodeName, type System } from "../index.js";
 import type { ProxyRole } from "../toxiproxy/index.js";
 import { leasePorts } from "./ports.js";
-import type { SharedAddress } from "./switchboard.js";
+import type { SharedAddress } from "./router.js";
 
 export interface PortPlan extends Addresses {
   readonly proxy: (role: ProxyRole<NodeName>) => Address;
@@ -10,7 +10,7 @@ export interface PortPlan extends Addresses {
   readonly shared: readonly SharedAddress[];
   readonly proxyApi: number;
   /** For a built-in server beside a real Toxiproxy. */
-  readonly switchboardApi: number;
+  readonly routerApi: number;
   readonly release: () => void;
 }
 
@@ -20,7 +20,7 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
   const shared = sharesAddresses(system) ? targets : [];
   const purposes = new Set([
     "proxy-api",
-    "switchboard-api",
+    "router-api",
     ...nodes.flatMap((node) => Object.values(system.ports).map((port) => `listen ${node} ${port}`)),
     ...targets.flatMap(({ node, port }) =>
       nodes.flatMap((from) => (from === node ? [] : `link ${from} ${node} ${port}`)),
@@ -50,7 +50,7 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
       throw new Error("the local cluster reaches client and admin ports directly");
     },
     proxyApi: address("proxy-api").port,
-    switchboardApi: address("switchboard-api").port,
+    routerApi: address("router-api").port,
     release: lease.release,
   };
 }

@@ -31,7 +31,7 @@ import { dropKept } from "./disk.js";
 import { NodeProcess } from "./node-process.js";
 import { PrivateDisk } from "./private-disk.js";
 import { RunProcesses } from "./run-processes.js";
-import { Switchboard } from "./switchboard.js";
+import { Router } from "./router.js";
 
 /** See `SystemTiming`. */
 const defaultStopTimeoutMs = 10_000;
@@ -44,7 +44,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   readonly processes = { ...this.realProcesses, isCheapToObserve: true };
   readonly #os: OperatingSystem;
   readonly #callers: Callers;
-  readonly #switchboard = new Switchboard({
+  readonly #router = new Router({
     identify: (accepted) => this.#callers.identify(accepted),
     isUntouched: (node) => this.mesh().isUntouched(node),
     onError: (error) => this.emit({ type: "proxy-died", detail: `callers cannot be identified: ${String(error)}` }),
@@ -71,12 +71,11 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
     await this.#prepare();
     const server = await this.#startProxies();
-    const { shared, switchboardApi } = made(this.#ports, "ports");
+    const { shared, routerApi } = made(this.#ports, "ports");
     if (shared.length > 0) {
-      // A real Toxiproxy has no switchboard.
-      const carrier =
-        typeof this.options.toxiproxy === "string" ? await this.#startServer(null, switchboardApi) : server;
-      await this.#switchboard.open(shared, carrier.switchboard);
+      // A real Toxiproxy has no router.
+      const carrier = typeof this.options.toxiproxy === "string" ? await this.#startServer(null, routerApi) : server;
+      await this.#router.open(shared, carrier.router);
     }
     for (const member of this.realNodes.values()) {
       signal.throwIfAborted();
@@ -108,7 +107,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   protected async remove(): Promise<readonly string[]> {
     await Promise.all([...this.realNodes.values()].map((process) => process.destroy()));
-    this.#switchboard.close();
+    this.#router.close();
     // The nodes are gone, so the proxies can end with their server.
     await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
     await this.proxies?.close();
@@ -146,7 +145,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         log: this.followLog(node),
         registration: this.#registration,
         clock: this.clockFor(node),
-        gate: this.gates.of(node),
+        interceptor: this.interceptors.of(node),
         disk: await this.#diskFor(node),
         stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
         emit: (event) => this.emit(event),

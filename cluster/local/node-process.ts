@@ -13,7 +13,7 @@ import {
   type Launch,
   type LogFollower,
   type NodeClock,
-  type NodeGate,
+  type NodeInterceptor,
   type NodeName,
   type OperatingSystem,
   type ProcessObservation,
@@ -48,7 +48,7 @@ export interface NodeProcessOptions {
   readonly clock: NodeClock | null;
   /** Null: its data are on the machine's disk. */
   readonly disk: PrivateDisk | null;
-  readonly gate?: NodeGate | undefined;
+  readonly interceptor?: NodeInterceptor | undefined;
   /** Longest time from the stop signal to the end of the node. */
   readonly stopTimeoutMs: number;
   readonly emit: (event: ClusterEvent) => void;
@@ -118,7 +118,7 @@ export class NodeProcess {
       if (!isDeepStrictEqual(launch, this.#launch)) this.#confinement = await this.#confine(launch);
       this.#launch = launch;
       await this.options.disk?.beforeStart();
-      await this.options.gate?.beforeStart(this.log);
+      await this.options.interceptor?.beforeStart(this.log);
       await this.clock?.prepare();
       await this.#adopt(await this.#spawn(launch));
     } finally {
@@ -180,7 +180,7 @@ export class NodeProcess {
 
   #requestEnd(current: Incarnation, signal: NodeJS.Signals, living: readonly ProcessFacts[]): void {
     current.isOutlived ||= isOutlived(current);
-    this.options.gate?.expectEnd(signal);
+    this.options.interceptor?.expectEnd(signal);
     current.endRequested = signal;
     current.signalled.clear();
     this.#signalEnd(current, living);
@@ -290,7 +290,7 @@ export class NodeProcess {
       logPath: this.log.path,
       enter: this.options.disk?.enter ?? [],
       confinement: this.#confinement,
-      gate: this.options.gate,
+      interceptor: this.options.interceptor,
       mark: markOf(registration.token, place),
       environment: registration.environment(place),
     });

@@ -47,7 +47,7 @@ describeWithPowerCuts("a disk that can lose power", () => {
     expect(events).toMatchObject([{ type: "error", endsRun: true }]);
   });
 
-  test("thaws and vanishes when its keeper loses Minos while it hangs", async () => {
+  test("thaws and vanishes when its disk holder loses Minos while it hangs", async () => {
     const { disk, folder } = await newDisk();
     expect(readText("/proc/self/mounts")).not.toContain(folder);
     expect(loopFiles(folder)).toHaveLength(1);

@@ -1,4 +1,4 @@
-// A node's disk that can lose power, in a mount namespace that only its keeper and the node share.
+// A node's disk that can lose power, in a mount namespace that only its disk holder and the node share.
 // It is mounted on `<node>/disk`. During the run, `<node>/data` is a link into it.
 import { execFile, spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
@@ -9,10 +9,10 @@ import { promisify } from "node:util";
 import {
   findProgram,
   hasCapability,
-  keeperCommand,
+  diskHolderCommand,
   LoopDisk,
   messageOf,
-  whyNoKeeper,
+  whyNoDiskHolder,
   type LoopDiskOptions,
 } from "../index.js";
 
@@ -20,7 +20,7 @@ const copyWithinMs = 60_000;
 
 /** Why this process cannot cut the power of local nodes; null if it can. */
 export function whyNoPowerCuts(): string | null {
-  const lack = whyNoKeeper(["unshare", "nsenter"]);
+  const lack = whyNoDiskHolder(["unshare", "nsenter"]);
   if (lack !== null) return lack;
   if (process.getuid?.() !== 0) return "only root can mount a disk for each node; use sudo, or --on docker";
   if (!hasCapability("SYS_ADMIN"))
@@ -37,18 +37,18 @@ export class PrivateDisk extends LoopDisk {
   readonly #notice: (detail: string) => void;
   #isLinked = false;
 
-  /** Starts the keeper. `nodeDirectory` is `<run>/nodes/<n>`. */
+  /** Starts the disk holder. `nodeDirectory` is `<run>/nodes/<n>`. */
   constructor(nodeDirectory: string, { node, emit }: Pick<LoopDiskOptions, "node" | "emit">) {
     // An absolute link in the path would lead out of the namespace.
     const directory = realpathSync(nodeDirectory);
-    const keeper = spawnKeeper(join(directory, "disk"));
+    const holder = spawnDiskHolder(join(directory, "disk"));
     const answers = new PassThrough();
-    for (const output of [keeper.stdout, keeper.stderr]) output.pipe(answers, { end: false });
-    keeper.on("error", (error) => answers.write(`${error.message}\n`)).once("close", () => answers.end());
-    super({ node, emit, requests: keeper.stdin, answers });
-    const inside = `/proc/${keeper.pid}/root${directory}`;
+    for (const output of [holder.stdout, holder.stderr]) output.pipe(answers, { end: false });
+    holder.on("error", (error) => answers.write(`${error.message}\n`)).once("close", () => answers.end());
+    super({ node, emit, requests: holder.stdin, answers });
+    const inside = `/proc/${holder.pid}/root${directory}`;
     this.dataDirectory = join(inside, "disk", "data");
-    this.enter = [findProgram("nsenter") ?? "nsenter", `--mount=/proc/${keeper.pid}/ns/mnt`, `--wd=${inside}`, "--"];
+    this.enter = [findProgram("nsenter") ?? "nsenter", `--mount=/proc/${holder.pid}/ns/mnt`, `--wd=${inside}`, "--"];
     this.#directory = directory;
     this.#notice = (detail) => emit({ type: "error", detail: `files of ${node} were not kept: ${detail}` });
   }
@@ -76,11 +76,11 @@ export class PrivateDisk extends LoopDisk {
 }
 
 /**
- * The keeper is detached and has no mark of the run, so that no clean-up kills it while its disk
+ * The disk holder is detached and has no mark of the run, so that no clean-up kills it while its disk
  * hangs. It ends by itself when Minos does, because its input closes.
  */
-const spawnKeeper = (folder: string): ChildProcessWithoutNullStreams =>
-  spawn(findProgram("unshare") ?? "unshare", ["--mount", "--propagation", "slave", ...keeperCommand(folder)], {
+const spawnDiskHolder = (folder: string): ChildProcessWithoutNullStreams =>
+  spawn(findProgram("unshare") ?? "unshare", ["--mount", "--propagation", "slave", ...diskHolderCommand(folder)], {
     detached: true,
     env: { PATH: process.env["PATH"] },
   });

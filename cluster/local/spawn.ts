@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { ClusterError, isProgram, withCompanions, withoutImage, type Launch, type NodeName } from "../index.js";
-import type { NodeGate } from "../index.js";
+import type { NodeInterceptor } from "../index.js";
 import type { Confinement } from "./confine.js";
 import { markedCommand, type Mark } from "./marks.js";
 
@@ -20,7 +20,7 @@ export interface SpawnOptions {
   readonly enter: readonly string[];
   /** Default: the node has the rights of Minos. */
   readonly confinement?: Confinement | null;
-  readonly gate?: NodeGate | undefined;
+  readonly interceptor?: NodeInterceptor | undefined;
 }
 
 /** The only inherited variables. NODE_OPTIONS and the like must not change the tested system. */
@@ -28,7 +28,7 @@ const inherited = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
 
 /** Resolves when the process runs. The system may still fail to start. */
 export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
-  const { launch, node, directory, logPath, mark, gate, confinement = null } = options;
+  const { launch, node, directory, logPath, mark, interceptor, confinement = null } = options;
   const main = commandOf(node, launch);
   const companions = (launch.companions ?? []).map((companion) => commandOf(node, companion));
   const environment: NodeJS.ProcessEnv = { ...confinement?.environment, ...launch.environment, ...options.environment };
@@ -42,11 +42,11 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
     // The library is for the node. Loaded earlier, libfaketime would make files that only root may open.
     before.push("/bin/sh", "-c", 'export LD_PRELOAD="$0"; exec "$@"', environment["LD_PRELOAD"]);
     delete environment["LD_PRELOAD"];
-    // The gate loads no library. This shell does, so that those files still have the pid that Minos knows.
-    if (gate !== undefined) before.push("/bin/sh", "-c", 'exec "$@"', "sh");
+    // The interceptor loads no library. This shell does, so that those files still have the pid that Minos knows.
+    if (interceptor !== undefined) before.push("/bin/sh", "-c", 'exec "$@"', "sh");
   }
-  if (typeof confinement?.user === "number") gate?.admit(confinement.user);
-  before.push(...(gate?.words(join(directory, "data")) ?? []));
+  if (typeof confinement?.user === "number") interceptor?.admit(confinement.user);
+  before.push(...(interceptor?.words(join(directory, "data")) ?? []));
   const log = openSync(logPath, "a");
   try {
     const [command, words] = markedCommand(mark, [...before, ...withCompanions(main, companions)]);

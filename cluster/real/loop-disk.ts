@@ -1,9 +1,9 @@
-// A node's disk that can lose power. `disk-keeper.ts` holds it; docs/durability.md explains it.
+// A node's disk that can lose power. `disk-holder.ts` holds it; docs/durability.md explains it.
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
 import { ClusterError, type ClusterEvent } from "../cluster.js";
-import type { KeeperRequest } from "./disk-keeper.js";
+import type { DiskHolderRequest } from "./disk-holder.js";
 import type { NodeName } from "../names.js";
 import type { Marker, PowerCut, ProcessObservation } from "../parts.js";
 
@@ -15,7 +15,7 @@ const signalWithinMs = 1_000;
 
 export interface LoopDiskOptions {
   readonly node: NodeName;
-  /** The keeper's input and output. */
+  /** The disk holder's input and output. */
   readonly requests: Writable;
   readonly answers: Readable;
   readonly emit: (event: ClusterEvent) => void;
@@ -34,7 +34,7 @@ export class LoopDisk {
   #isClosed = false;
 
   constructor(private readonly options: LoopDiskOptions) {
-    // A keeper that has ended shows by its missing answer.
+    // A disk holder that has ended shows by its missing answer.
     options.requests.on("error", () => undefined);
     this.#answers = createInterface({ input: options.answers })[Symbol.asyncIterator]();
   }
@@ -89,14 +89,14 @@ export class LoopDisk {
     return (await this.#ask(flush ? "flush-and-cut" : "cut")) === "lost" ? "lost" : "kept";
   }
 
-  /** Ends the keeper, which thaws the disk first. */
+  /** Ends the disk holder, which thaws the disk first. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.options.requests.end();
     await this.#answer();
   }
 
-  async #ask(request: KeeperRequest): Promise<string> {
+  async #ask(request: DiskHolderRequest): Promise<string> {
     const { node, requests, emit } = this.options;
     if (this.#isClosed) throw new ClusterError(`the disk of ${node} is gone`);
     requests.write(`${request}\n`);
@@ -110,7 +110,7 @@ export class LoopDisk {
 
   #answer(): Promise<string> {
     return Promise.race([
-      this.#answers.next().then(({ value }) => value ?? "its keeper has ended"),
+      this.#answers.next().then(({ value }) => value ?? "its disk holder has ended"),
       elapse(answerWithinMs, `no answer within ${answerWithinMs} ms`, { ref: false }),
     ]);
   }

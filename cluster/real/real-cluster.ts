@@ -13,8 +13,8 @@ import { contentsOf } from "../common/disk-contents.js";
 import { NodeClock } from "./fake-clock.js";
 import { findFaketime } from "./faketime.js";
 import { excuseDamaged, isRewritten, withoutLog, type DiskState } from "../damage.js";
-import { blameGate } from "./gate/program.js";
-import { RealGates } from "./gate/real-gates.js";
+import { blameInterceptor } from "./interceptor/program.js";
+import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { withLimit } from "../common/limit.js";
 import type { LinkProxies, Recreated } from "./link-proxies.js";
 import { LogFollower } from "./log-follower.js";
@@ -48,7 +48,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly operations: Operations;
   readonly members: SystemMembers;
   readonly versions: RealVersions;
-  readonly gates = new RealGates((event) => this.emit(event));
+  readonly interceptors = new RealInterceptors((event) => this.emit(event));
   protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
@@ -97,7 +97,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
       if (this.shared.prepare?.includes("crash-points") === true && this.refuses("crash-points") === null)
-        await this.gates.open(this.nodes, (node) => this.directoryOf(node));
+        await this.interceptors.open(this.nodes, (node) => this.directoryOf(node));
       this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
       const details = await this.launch(signal);
       await this.#waitUntilReady(signal);
@@ -123,7 +123,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     } catch (error) {
       await this.teardown();
       if (signal.aborted) throw new BootInterrupted();
-      if (error instanceof ClusterError) throw blameGate(error);
+      if (error instanceof ClusterError) throw blameInterceptor(error);
       if (error instanceof UsageError) throw error;
       throw new ClusterError(messageOf(error));
     }
@@ -135,7 +135,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.stage = "torn-down";
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
-    const leftBehind = await this.gates.closeAfter(() => this.remove(wasRunning));
+    const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
     return { teardownMs: performance.now() - began, leftBehind };
   }
 
@@ -165,7 +165,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     },
     kill: (node) => this.#kill(node),
     terminate: async (node) => this.member(node).end(this.shared.system.stopSignal),
-    pause: async (node) => this.gates.pausing(node, () => this.member(node).pause()),
+    pause: async (node) => this.interceptors.pausing(node, () => this.member(node).pause()),
     resume: async (node) => this.member(node).resume(),
     observe: async (node) => this.member(node).observe(),
     pids: async (node, how = "known") => this.member(node).pids(how),
@@ -189,7 +189,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.#demandRunning();
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.realNodes.values()].map(async (member) => {
-      await this.gates.release(member.node);
+      await this.interceptors.release(member.node);
       await member.clock?.set(null);
       await member.restore();
     });
@@ -306,7 +306,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected emit(event: ClusterEvent): void {
-    const reported = excuseDamaged(this.members.excuse(this.gates.excuse(event)), this.damaged);
+    const reported = excuseDamaged(this.members.excuse(this.interceptors.excuse(event)), this.damaged);
     for (const listener of this.#listeners) listener(reported);
   }
 
@@ -322,12 +322,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     );
   }
 
-  /** A gate can fail a call, and its node may then end at any moment. So a kill may come too late. */
+  /** An interceptor can fail a call, and its node may then end at any moment. So a kill may come too late. */
   async #kill(node: NodeName): Promise<void> {
     try {
       await this.member(node).end("SIGKILL");
     } catch (error) {
-      if (this.gates.of(node) === undefined || (await this.member(node).observe()).state !== "exited") throw error;
+      if (this.interceptors.of(node) === undefined || (await this.member(node).observe()).state !== "exited")
+        throw error;
     }
   }
 

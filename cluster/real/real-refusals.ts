@@ -1,7 +1,7 @@
 // What no real cluster can do. It depends on the machine, and on what the system declares.
 import { capabilityNames, needsLinks, type Refusals } from "../capabilities.js";
 import { findFaketime, installFaketime } from "./faketime.js";
-import { whyNoGates } from "./gate/program.js";
+import { whyNoInterceptors } from "./interceptor/program.js";
 import type { RealClusterOptions } from "./real-cluster.js";
 import { mixesTraffic } from "./topology.js";
 
@@ -24,7 +24,7 @@ export function realRefusals({ system, faketime = findFaketime() }: RealClusterO
       system.wipedNodeMayRejoin || system.refusesWipedNodes,
       `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,
     ),
-    "crash-points": whyNoGates(),
+    "crash-points": whyNoInterceptors(),
     "latent-error": "only the simulation has sectors that cannot be read",
     upgrade: unless(
       system.runningVersion !== undefined,

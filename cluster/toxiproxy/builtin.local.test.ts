@@ -17,8 +17,8 @@ async function start(): Promise<RunningProxyServer> {
   const server = new ProxyServer({ counters: true });
   const { host, port } = await server.listen();
   const api = `http://${host}:${port}`;
-  const switchboard = { send: () => undefined, onMessage: () => undefined };
-  return { description: "built-in", api, pid: process.pid, switchboard, stop: () => server.close() };
+  const router = { send: () => undefined, onMessage: () => undefined };
+  return { description: "built-in", api, pid: process.pid, router, stop: () => server.close() };
 }
 
 describe("built-in proxy server", () => {

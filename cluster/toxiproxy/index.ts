@@ -8,6 +8,6 @@ export { builtinCounters } from "./counters-builtin.js";
 export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.js";
 export { LinkMesh } from "./mesh.js";
 export { Relay } from "./server/relay.js";
-export type { Ends } from "./server/switchboard.js";
-export { startProxyServer, type RunningProxyServer, type SwitchboardLine } from "./start.js";
+export type { Ends } from "./server/router.js";
+export { startProxyServer, type RunningProxyServer, type RouterLine } from "./start.js";
 export type * from "./types.js";

@@ -4,11 +4,11 @@
 //
 // It prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With
 // --exit-with-parent it also ends when its standard input closes. Over an IPC channel, its parent can
-// open a switchboard.
+// open a router.
 import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
-import { switchboard } from "./server/switchboard.js";
+import { router } from "./server/router.js";
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
@@ -22,12 +22,12 @@ async function main(): Promise<void> {
   const wanted = Number(values.port);
   if (!Number.isInteger(wanted) || wanted < 0 || wanted > 65535) throw new Error(`--port ${values.port} is not a port`);
   const server = new ProxyServer({ host: values.host, port: wanted, counters: values.counters });
-  const board = switchboard(
+  const handle = router(
     // The callback takes the error of a parent that is gone.
     (message) => process.send?.(message, () => undefined),
     (socket, target) => server.adopt(socket, target),
   );
-  process.on("message", board);
+  process.on("message", handle);
   const { port } = await server.listen();
   let stopping = false;
   const stop = (): void => {

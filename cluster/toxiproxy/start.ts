@@ -10,7 +10,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { getText, operatingSystem } from "../index.js";
 import { bundleProxyServer, compiledEntry } from "./build.js";
 import { messageOf } from "./message-of.js";
-import type { FromSwitchboard, ToSwitchboard } from "./server/switchboard.js";
+import type { FromRouter, ToRouter } from "./server/router.js";
 
 /** How long to wait until the API answers. */
 const readyTimeoutMs = 10_000;
@@ -31,16 +31,16 @@ export interface RunningProxyServer {
   readonly api: string;
   readonly pid: number;
   /** Only the built-in server answers. */
-  readonly switchboard: SwitchboardLine;
+  readonly router: RouterLine;
   /** SIGTERM, then SIGKILL after 3 s. Safe to call twice. */
   stop(): Promise<void>;
 }
 
-export interface SwitchboardLine {
+export interface RouterLine {
   /** Does nothing once the server has ended. */
-  send(message: ToSwitchboard): void;
+  send(message: ToRouter): void;
   /** The listener gets null when the server ends. */
-  onMessage(listener: (message: FromSwitchboard | null) => void): void;
+  onMessage(listener: (message: FromRouter | null) => void): void;
 }
 
 const stopGraceMs = 3000;
@@ -94,10 +94,10 @@ class Child {
     return new Child(child, child.pid);
   }
 
-  readonly line: SwitchboardLine = {
+  readonly line: RouterLine = {
     send: (message) => void (this.child.connected && this.child.send(message, () => undefined)),
     onMessage: (listener) => {
-      this.child.on("message", (message) => listener(message as FromSwitchboard));
+      this.child.on("message", (message) => listener(message as FromRouter));
       void this.ended.then(() => listener(null));
     },
   };
@@ -141,7 +141,7 @@ export async function startProxyServer(
     void child.ended.then((how) => {
       if (!child.isStopping) onDeath?.([`the proxy server (${description}) ${how}`, child.tail()].join("\n").trim());
     });
-    return { description, api, pid: child.pid, switchboard: child.line, stop: () => child.stop() };
+    return { description, api, pid: child.pid, router: child.line, stop: () => child.stop() };
   } finally {
     if (entry !== null && entry.directory !== null) await rm(entry.directory, { recursive: true, force: true });
   }

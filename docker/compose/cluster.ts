@@ -14,7 +14,7 @@ import { startIn, wordsOf } from "./client-service.js";
 import { dataMountOf, derive, filteredOf } from "./file/derive.js";
 import { firstPortOf, graceMsOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
-import { behindGates } from "./gates.js";
+import { behindInterceptors } from "./interceptors.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type End } from "./links/filtered-links.js";
@@ -112,10 +112,17 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       clientCommand,
       hasLoopDisks,
     });
-    const withGates = (model: Model) =>
-      behindGates(model, (node) => this.gates.of(node), { docker, project, signal, tell });
-    const derived = await withGates(own);
-    await this.versions.prepare({ docker, project, images, own, withGates, member: (node) => this.member(node) });
+    const withInterceptors = (model: Model) =>
+      behindInterceptors(model, (node) => this.interceptors.of(node), { docker, project, signal, tell });
+    const derived = await withInterceptors(own);
+    await this.versions.prepare({
+      docker,
+      project,
+      images,
+      own,
+      withInterceptors,
+      member: (node) => this.member(node),
+    });
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
     const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
@@ -175,9 +182,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
       disk: this.loopDisks.get(node) ?? null,
       data: dataMountOf(this.options.project.model, node),
-      gate: this.gates.of(node),
+      interceptor: this.interceptors.of(node),
       follower: this.followLog(node),
-      emit: (event) => this.#report(this.gates.excuse(event)),
+      emit: (event) => this.#report(this.interceptors.excuse(event)),
       isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
     });
     this.realNodes.set(node, member);

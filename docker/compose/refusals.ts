@@ -4,8 +4,8 @@ import {
   ClusterError,
   needsLinks,
   refusalsOfSystem,
-  whyNoGates,
-  whyNoKeeper,
+  whyNoInterceptors,
+  whyNoDiskHolder,
   type CapabilityName,
 } from "../../cluster/index.js";
 import type { Refusals, System } from "../../cluster/index.js";
@@ -59,8 +59,8 @@ export function refusalsOf({ model, roles }: Pick<Project, "model" | "roles">, s
     "cpu-quota": first((node) =>
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,
     ),
-    "crash-points": whyNoGates(),
-    "power-cut": whyNoKeeper() ?? noData,
+    "crash-points": whyNoInterceptors(),
+    "power-cut": whyNoDiskHolder() ?? noData,
     ...system.cannotTake,
   };
 }

@@ -25,9 +25,9 @@ export const upgradeToImage =
 
 interface Site extends Pick<Start, "docker" | "project"> {
   readonly images: Pick<Images, "pull">;
-  /** The project of the run, without gates. */
+  /** The project of the run, without interceptors. */
   readonly own: Model;
-  readonly withGates: (model: Model) => Promise<Model>;
+  readonly withInterceptors: (model: Model) => Promise<Model>;
   readonly member: (node: NodeName) => ServiceNode;
 }
 
@@ -40,7 +40,7 @@ export class ServiceVersions extends RealVersions {
 
   /** Gets the images before the load. Rejects with ClusterError or UsageError. */
   async prepare(site: Site): Promise<void> {
-    const { docker, images, own, withGates } = (this.#site = site);
+    const { docker, images, own, withInterceptors } = (this.#site = site);
     for (const { version: image } of this.steps) {
       await images.pull(image);
       const { Id } = await ask(`inspect the image ${image}`, () => docker.getImage(image).inspect());
@@ -58,7 +58,7 @@ export class ServiceVersions extends RealVersions {
             }
           : service,
       );
-      this.#steps.set(Id, { image, model: await withGates({ ...own, services }) });
+      this.#steps.set(Id, { image, model: await withInterceptors({ ...own, services }) });
     }
   }
 

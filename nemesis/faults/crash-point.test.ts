@@ -1,6 +1,12 @@
 import { expect, test } from "vitest";
 import type { Recorded } from "../../checker/index.js";
-import { nodeNames, type Cluster, type GateEvent, type GateOrder, type NodeName } from "../../cluster/index.js";
+import {
+  nodeNames,
+  type Cluster,
+  type InterceptorEvent,
+  type InterceptorOrder,
+  type NodeName,
+} from "../../cluster/index.js";
 import { createRandom, type JsonValue } from "../../history/index.js";
 import type { FaultRecord } from "../contract.js";
 import { createExecutor } from "../executor.js";
@@ -25,8 +31,8 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   const time = createVirtualTime();
   const fake = createFakeCluster(nodes, time.nowMs);
   const calls = fake.calls as string[];
-  const [listeners, orders] = [new Set<(event: GateEvent) => void>(), new Map<NodeName, GateOrder>()];
-  const tell = (event: GateEvent): void => listeners.forEach((listener) => listener(event));
+  const [listeners, orders] = [new Set<(event: InterceptorEvent) => void>(), new Map<NodeName, InterceptorOrder>()];
+  const tell = (event: InterceptorEvent): void => listeners.forEach((listener) => listener(event));
   function tick(): void {
     for (const node of nodes)
       for (const point of points) {
@@ -37,7 +43,7 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   }
   const cluster: Cluster = {
     ...fake,
-    gates: {
+    interceptors: {
       listen(listener) {
         listeners.add(listener);
         return () => listeners.delete(listener);
@@ -103,7 +109,7 @@ test("kills that meet no point leave the run unknown", async () => {
   expect((await play([{ how: "hang" }], { points: [] })).result?.valid).toBe("unknown");
 });
 
-test("a strike at a log line does not cover for files that the gate cannot see", async () => {
+test("a strike at a log line does not cover for files that the interceptor cannot see", async () => {
   const [atLine, world] = [{ how: "hang", point: "log *" }, { points: ["log saved"] }];
   expect((await play([atLine], world)).result?.valid).toBe(true);
   expect((await play([atLine, { how: "hang" }], world)).result?.valid).toBe("unknown");

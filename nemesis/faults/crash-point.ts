@@ -1,4 +1,4 @@
-// Strikes a node just before it changes a file or writes a log line. Its gate confirms the point.
+// Strikes a node just before it changes a file or writes a log line. Its interceptor confirms the point.
 import * as v from "valibot";
 import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
@@ -40,7 +40,7 @@ export const crashPointFaults = [
     description:
       "Holds or fails a call with which the target changes a file or writes a log line, and then kills it or cuts its power. Afterwards it starts again. See [crash points](deep.md#crash-points).",
     confirmedOn:
-      "the old process has exited; if the fault names one point, the gate has reported that call before it had an effect",
+      "the old process has exited; if the fault names one point, the interceptor has reported that call before it had an effect",
     title: (aim) => `crash-point: ${momentOf(aim)}`,
     begins: (aim, [node, ...others]) =>
       `${node} ${aim.power_cut === true ? "loses power" : "is killed"} (${momentOf(aim)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
@@ -86,7 +86,7 @@ function strikeAtPoint(struck: readonly NodeName[], witnesses: Witnesses, aim: A
   const nodes = [...struck, ...behind, ...informed];
   const reached = new Map<NodeName, Point | null>();
   const markers = new Map<NodeName, Marker>();
-  const gates = watchNodes(struck, {}, (node) => {
+  const interceptors = watchNodes(struck, {}, (node) => {
     const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
     const isAtPoint = evidence.point !== null || !isNamed(aim.point);
     return { confirmed: isAtPoint && (aim.power_cut !== true || evidence.marker === "lost"), evidence };
@@ -117,8 +117,8 @@ function strikeAtPoint(struck: readonly NodeName[], witnesses: Witnesses, aim: A
     hasSteps: true,
     callMustSucceed: true,
     watchOn({ last }): Watcher {
-      const all = watchAll({ gates, processes: watchStopped(nodes, last) });
-      return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !gates.see(sample).confirmed }) };
+      const all = watchAll({ interceptors, processes: watchStopped(nodes, last) });
+      return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !interceptors.see(sample).confirmed }) };
     },
     watchOff: ({ last }) => watchRecovered(nodes, last),
   };

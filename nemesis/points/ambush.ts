@@ -1,12 +1,12 @@
 // Waits for one node at a crash point, and brings it to the moment of the strike.
-import { partOf, type Cluster, type GateOrder, type NodeName, type Point } from "../../cluster/index.js";
+import { partOf, type Cluster, type InterceptorOrder, type NodeName, type Point } from "../../cluster/index.js";
 import type { NodeControl } from "../node-control.js";
 import type { Occasion } from "./ledger.js";
 
 export interface Aim {
   readonly point?: string;
   readonly skip?: number;
-  readonly how: GateOrder["act"] | "release";
+  readonly how: InterceptorOrder["act"] | "release";
   readonly starting?: boolean;
   readonly operation?: string;
   readonly release_ms?: number;
@@ -54,7 +54,7 @@ export class Ambush {
     } finally {
       this.#over.abort();
       // After an error, the node may live on, and must not wait for ever.
-      await partOf(this.cluster, "gates").release(this.node);
+      await partOf(this.cluster, "interceptors").release(this.node);
     }
   }
 
@@ -79,15 +79,15 @@ export class Ambush {
   async #waitAt(point: Point, forMs: number): Promise<Point | null> {
     const { cluster, control, node } = this;
     const { how, skip = 0, starting = false } = this.aim;
-    const gates = partOf(cluster, "gates");
+    const interceptors = partOf(cluster, "interceptors");
     let stopListening = (): void => undefined;
     const reached = new Promise<Point>((resolve) => {
-      stopListening = gates.listen((event) => {
+      stopListening = interceptors.listen((event) => {
         if (event.type === "reached" && event.node === node) resolve(event.point);
       });
     });
     try {
-      await gates.arm(node, { point, skip, act: how === "release" ? "hold" : how });
+      await interceptors.arm(node, { point, skip, act: how === "release" ? "hold" : how });
       if (starting) {
         await cluster.processes.start(node);
         await control.untilJoined(node, reached);
@@ -107,7 +107,7 @@ export class Ambush {
     if (point === null) return null;
     // The next sync would save what a failed one has left out.
     if ((how === "EIO" || how === "ENOSPC") && cutsPower === true)
-      await partOf(this.cluster, "gates").arm(this.node, { point: "sync *", skip: 0, act: "hold" });
+      await partOf(this.cluster, "interceptors").arm(this.node, { point: "sync *", skip: 0, act: "hold" });
     await this.control.wait(heldMs);
     return point;
   }
@@ -121,7 +121,7 @@ export class Ambush {
     const answered = (): Promise<unknown> => Promise.all(Array.from({ length: queued }, () => this.#operate()));
     const queue = operation === undefined ? new Promise<never>(() => undefined) : answered();
     const hasQueued = (await control.atMost(heldMs, () => queue)) === null;
-    await partOf(this.cluster, "gates").release(this.node);
+    await partOf(this.cluster, "interceptors").release(this.node);
     if (!hasQueued && triesLeft > 1 && !isNamed(this.aim.point)) {
       control.points.missed(point, this.#occasion);
       return this.#holdAndRelease(triesLeft - 1);

@@ -41,7 +41,7 @@ export const pointsChecker = (ledger: Pick<PointLedger, "points" | "aims">): Che
         ledger.aims.size === 0
           ? "the faults ended before the first strike: raise --time-limit"
           : files.length === 0
-            ? "let the nodes keep their files in their data directory; a gate cannot see mmap or io_uring (docs/deep.md#crash-points)"
+            ? "let the nodes keep their files in their data directory; an interceptor cannot see mmap or io_uring (docs/deep.md#crash-points)"
             : "name a point that the report lists, or leave `point` out",
     } as const;
     return { valid: "unknown", unknown: [reason], table };

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import type { GateEvent, Gates } from "../../cluster/index.js";
+import type { InterceptorEvent, Interceptors } from "../../cluster/index.js";
 import { n1 } from "../testing/fake-executor.js";
 import { PointLedger, type Occasion } from "./ledger.js";
 
 function ledgerOf(seen: Partial<Record<Occasion, readonly string[]>>) {
-  let tell: (event: GateEvent) => void = () => undefined;
-  const listen: Gates["listen"] = (listener) => {
+  let tell: (event: InterceptorEvent) => void = () => undefined;
+  const listen: Interceptors["listen"] = (listener) => {
     tell = listener;
     return () => undefined;
   };
-  const ledger = new PointLedger({ gates: { listen } as Gates, onEvent: () => undefined });
+  const ledger = new PointLedger({ interceptors: { listen } as Interceptors, onEvent: () => undefined });
   for (const [occasion, points = []] of Object.entries(seen)) {
     ledger.enter(n1, occasion as Occasion);
     for (const point of [...points, ...points, ...points]) tell({ type: "seen", node: n1, point });

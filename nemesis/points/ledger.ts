@@ -6,7 +6,7 @@ export type Occasion = "serving" | "start" | `operation ${string}`;
 
 export interface KnownPoint {
   readonly point: Point;
-  /** How often it was reported on each occasion. A gate reports a busy point only now and then. */
+  /** How often it was reported on each occasion. An interceptor reports a busy point only now and then. */
   readonly sightings: Map<Occasion, number>;
   strikes: number;
 }
@@ -53,12 +53,12 @@ export class PointLedger {
   readonly #tries = new Map<string, number>();
   readonly #misses = new Map<string, number>();
 
-  constructor(cluster: Pick<Cluster, "gates" | "onEvent">) {
-    if (cluster.gates === undefined) return;
+  constructor(cluster: Pick<Cluster, "interceptors" | "onEvent">) {
+    if (cluster.interceptors === undefined) return;
     cluster.onEvent((event) => {
       if (event.type === "started") this.enter(event.node, "start");
     });
-    cluster.gates.listen(({ type, node, point }) => {
+    cluster.interceptors.listen(({ type, node, point }) => {
       if (type !== "seen") return;
       const [known, occasion] = [this.#known(point), this.#occasions.get(node) ?? "serving"];
       add(known.sightings, occasion);

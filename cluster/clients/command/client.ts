@@ -3,7 +3,7 @@ import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { isRead, stepsOf, type Outputs, type Step } from "./outputs.js";
 import { timedOut } from "./protocol.js";
-import type { Seat } from "./seat.js";
+import type { Lease } from "./lease.js";
 
 export interface CommandClientOptions {
   readonly outputs: Outputs;
@@ -18,7 +18,7 @@ export class CommandClient implements Client {
   #isInvoked = false;
 
   constructor(
-    private readonly seat: Seat,
+    private readonly lease: Lease,
     private readonly options: CommandClientOptions,
   ) {}
 
@@ -33,7 +33,7 @@ export class CommandClient implements Client {
   }
 
   close(): void {
-    this.seat.close();
+    this.lease.close();
   }
 
   async #perform(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
@@ -41,13 +41,13 @@ export class CommandClient implements Client {
     const { timeoutMs } = invocation;
     const beganMs = performance.now();
     // A request that is sent near its limit would have an unknown outcome for no reason.
-    const error = this.seat.isReady ? null : await this.seat.prepare(timeoutMs / 2);
-    if (!this.seat.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
+    const error = this.lease.isReady ? null : await this.lease.prepare(timeoutMs / 2);
+    if (!this.lease.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
     const request = prefixed(invocation, prefix);
     const check = outputs.expect(request);
     const limitMs = timeoutMs + slackMs - (performance.now() - beganMs);
     hooks.called();
-    const reply = await this.seat.ask({ f: request.function, key: request.key, input: request.input }, limitMs, check);
+    const reply = await this.lease.ask({ f: request.function, key: request.key, input: request.input }, limitMs, check);
     if (reply.kind === "ok" || reply.kind === "fail") hooks.returned();
     if (reply.kind === "ok") return { outcome: "ok", output: recorded(invocation, reply.output) };
     if (reply.kind === "silence") return { outcome: "info", error: timedOut(limitMs) };

@@ -189,10 +189,10 @@ describe("a process", () => {
     await put();
     answer = null;
     vi.advanceTimersByTime(1_000);
-    const seats = await Promise.all(Array.from({ length: availableParallelism() + 2 }, () => clients.connect(n1)));
+    const leases = await Promise.all(Array.from({ length: availableParallelism() + 2 }, () => clients.connect(n1)));
     const request = { function: "put", key: "k1", input: 1, timeoutMs: 1_000 };
     const hooks = { called: () => undefined, returned: () => undefined };
-    const answers = await inVirtualTime(Promise.all(seats.map((client) => client.invoke(request, hooks))));
+    const answers = await inVirtualTime(Promise.all(leases.map((client) => client.invoke(request, hooks))));
     expect(answers.at(-1)?.error).toBe("open: down");
   });
 
@@ -202,10 +202,10 @@ describe("a process", () => {
     await setUp();
     isLoading = true;
     const most = Math.max(2, availableParallelism());
-    const seats = await Promise.all(Array.from({ length: most + 5 }, () => clients.connect(n1)));
+    const leases = await Promise.all(Array.from({ length: most + 5 }, () => clients.connect(n1)));
     const put = { function: "put", key: "k1", input: 1, timeoutMs: 1_000 };
     const hooks = { called: () => undefined, returned: () => undefined };
-    const answers = await inVirtualTime(Promise.all(seats.map((client) => client.invoke(put, hooks))));
+    const answers = await inVirtualTime(Promise.all(leases.map((client) => client.invoke(put, hooks))));
     expect(processes.filter(({ seen }) => seen.at(-1)?.f === "open")).toHaveLength(most);
     expect(answers.at(-1)).toMatchObject({ outcome: "fail", error: expect.stringMatching(/are starting/) });
   });

@@ -11,7 +11,7 @@ import type { DescribedClient } from "./describe.js";
 import { Outputs } from "./outputs.js";
 import { Pool, type Place } from "./pool.js";
 import type { Request, Trouble } from "./protocol.js";
-import { Seat } from "./seat.js";
+import { Lease } from "./lease.js";
 import { setUpClients } from "./set-up.js";
 import { startHere } from "./start.js";
 import { Statuses, statusOf } from "./status.js";
@@ -102,7 +102,7 @@ export class CommandClients implements Clients {
   }
 
   async connect(node: NodeName): Promise<Client> {
-    return new CommandClient(new Seat(this.#pool, this.described.routes ? null : node), {
+    return new CommandClient(new Lease(this.#pool, this.described.routes ? null : node), {
       outputs: this.#outputs,
       prefix: this.options.prefix ?? "",
     });

@@ -7,7 +7,7 @@ import type { DescribedClient } from "./describe.js";
 import { Outputs, type Step } from "./outputs.js";
 import type { Place, Pool } from "./pool.js";
 import { seeProtocol, type Request } from "./protocol.js";
-import { Seat } from "./seat.js";
+import { Lease } from "./lease.js";
 
 export interface SetUpOptions {
   readonly described: DescribedClient;
@@ -33,12 +33,12 @@ const probeKey = "unwritten";
 export async function setUpClients(options: SetUpOptions, signal: AbortSignal): Promise<void> {
   const { site, pool, places, logPath } = options;
   const { bootTimeoutMs } = site.system.timing;
-  const seats = places.map((place) => new Seat(pool, place));
+  const leases = places.map((place) => new Lease(pool, place));
   const waiting = new Waiting(options);
   const tell = (): void => site.emit({ type: "output", line: `the system does not serve yet: ${waiting.why}` });
   const timer = setTimeout(tell, tellAfterMs);
   try {
-    await withLimit(signal, bootTimeoutMs, (limited) => unlessAborted(limited, waiting.untilServing(seats, limited)));
+    await withLimit(signal, bootTimeoutMs, (limited) => unlessAborted(limited, waiting.untilServing(leases, limited)));
   } catch (error) {
     if (error instanceof SystemFailed || signal.aborted) throw error;
     throw new SystemFailed(
@@ -47,7 +47,7 @@ export async function setUpClients(options: SetUpOptions, signal: AbortSignal): 
     );
   } finally {
     clearTimeout(timer);
-    for (const seat of seats) seat.close();
+    for (const lease of leases) lease.close();
   }
 }
 
@@ -56,29 +56,29 @@ class Waiting {
 
   constructor(private readonly options: SetUpOptions) {}
 
-  async untilServing(seats: readonly Seat[], signal: AbortSignal): Promise<void> {
+  async untilServing(leases: readonly Lease[], signal: AbortSignal): Promise<void> {
     const { described, site, places, readMs } = this.options;
     const { timing } = site.system;
     const { onlyLeaderServes } = servingOf(site.system, site.nodes);
-    const firsts = seats.filter((_, at) => places.indexOf(places[at] ?? null) === at);
+    const firsts = leases.filter((_, at) => places.indexOf(places[at] ?? null) === at);
     if (described.hasSetUp)
-      await this.#untilOne(firsts, signal, (seat) => this.#ask(seat, { f: "setup" }, timing.bootTimeoutMs));
+      await this.#untilOne(firsts, signal, (lease) => this.#ask(lease, { f: "setup" }, timing.bootTimeoutMs));
     const probe = this.#probe();
-    const read = (seat: Seat): Promise<string | null> =>
-      probe === null ? seat.prepare(timing.bootTimeoutMs) : this.#ask(seat, probe.request, readMs, probe.check);
+    const read = (lease: Lease): Promise<string | null> =>
+      probe === null ? lease.prepare(timing.bootTimeoutMs) : this.#ask(lease, probe.request, readMs, probe.check);
     if (onlyLeaderServes) await this.#untilOne(firsts, signal, read);
-    else await Promise.all(firsts.map((seat) => this.#untilOne([seat], signal, read)));
+    else await Promise.all(firsts.map((lease) => this.#untilOne([lease], signal, read)));
     // A process that cannot open now gets another try with its first operation.
-    await Promise.all(seats.map((seat) => seat.prepare(timing.bootTimeoutMs)));
+    await Promise.all(leases.map((lease) => lease.prepare(timing.bootTimeoutMs)));
     this.#demandProtocol();
   }
 
-  /** Tries the seats in turn, until one has no error. */
-  async #untilOne(seats: readonly Seat[], signal: AbortSignal, attempt: (seat: Seat) => Promise<string | null>) {
+  /** Tries the leases in turn, until one has no error. */
+  async #untilOne(leases: readonly Lease[], signal: AbortSignal, attempt: (lease: Lease) => Promise<string | null>) {
     for (;;) {
-      for (const seat of seats) {
+      for (const lease of leases) {
         signal.throwIfAborted();
-        const error = await attempt(seat);
+        const error = await attempt(lease);
         this.#demandProtocol();
         if (error === null) return;
         this.why = error;
@@ -92,11 +92,11 @@ class Waiting {
     if (mistake !== null) throw new SystemFailed(mistake, seeProtocol);
   }
 
-  async #ask(seat: Seat, request: Request, limitMs: number, check?: OutputCheck): Promise<string | null> {
-    const error = await seat.prepare(this.options.site.system.timing.bootTimeoutMs);
+  async #ask(lease: Lease, request: Request, limitMs: number, check?: OutputCheck): Promise<string | null> {
+    const error = await lease.prepare(this.options.site.system.timing.bootTimeoutMs);
     if (error !== null) return error;
     if (this.why.startsWith("the client has not")) this.why = `the client has not answered ${request.f}`;
-    const reply = await seat.ask(request, limitMs, check);
+    const reply = await lease.ask(request, limitMs, check);
     if (reply.kind === "ok") return null;
     return reply.kind === "fail" || reply.kind === "unknown" ? `${request.f}: ${reply.error}` : reply.error;
   }

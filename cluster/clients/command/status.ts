@@ -3,7 +3,7 @@ import { unlessAborted, type Address, type ClientSite, type NodeName, type NodeS
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import type { Pool } from "./pool.js";
 import { shown } from "./protocol.js";
-import { Seat } from "./seat.js";
+import { Lease } from "./lease.js";
 
 /** A ready node in one group of all nodes. Without `leader`, the system has none. */
 export const statusOf = (node: NodeName, members: readonly NodeName[], leader?: NodeName | null): NodeStatus => ({
@@ -14,7 +14,7 @@ export const statusOf = (node: NodeName, members: readonly NodeName[], leader?: 
 
 /** Asks each node through a process of its own. */
 export class Statuses {
-  readonly #seats = new Map<NodeName, Seat>();
+  readonly #leases = new Map<NodeName, Lease>();
   /** Callers share an open request, so a node that hangs costs no further processes. */
   readonly #asked = new Map<NodeName, Promise<NodeStatus>>();
 
@@ -33,11 +33,11 @@ export class Statuses {
   }
 
   async #ask(node: NodeName): Promise<NodeStatus> {
-    const seat = this.#seats.get(node) ?? new Seat(this.pool, node);
-    this.#seats.set(node, seat);
-    const error = await seat.prepare(this.limitMs());
+    const lease = this.#leases.get(node) ?? new Lease(this.pool, node);
+    this.#leases.set(node, lease);
+    const error = await lease.prepare(this.limitMs());
     if (error !== null) throw new Error(error);
-    const reply = await seat.ask({ f: "status" }, this.limitMs(), problemOf);
+    const reply = await lease.ask({ f: "status" }, this.limitMs(), problemOf);
     if (reply.kind !== "ok") throw new Error(reply.error);
     const { nodes, addresses } = this.site;
     const told = fieldOf(reply.output, "leader");

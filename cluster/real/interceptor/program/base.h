@@ -1,4 +1,4 @@
-// The little of a C library that the gate needs.
+// The little of a C library that the interceptor needs.
 #include <asm/stat.h>
 #include <asm/unistd.h>
 #include <linux/audit.h>
@@ -115,11 +115,11 @@ static long take_number(const char **at) {
   return number;
 }
 
-// Returns the result of a call, or ends the gate. node-gate.ts knows this prefix and this exit code.
+// Returns the result of a call, or ends the interceptor. node-interceptor.ts knows this prefix and this exit code.
 static long must(long result, const char *what) {
   if (result >= 0) return result;
   Text line;
-  set(&line, "minos-gate: cannot ");
+  set(&line, "minos-interceptor: cannot ");
   add(&line, what);
   add(&line, ": errno ");
   add_number(&line, -result);

@@ -8,7 +8,7 @@ import { until } from "../testing/until.js";
 import { startServer } from "../toxiproxy/testing/leased.js";
 import { Callers } from "./callers.js";
 import { leasePorts } from "./ports.js";
-import { Switchboard } from "./switchboard.js";
+import { Router } from "./router.js";
 
 const [n1, n2] = [nodeName("n1"), nodeName("n2")];
 const host = "127.0.0.1";
@@ -32,13 +32,13 @@ async function scene(os = operatingSystem, isProxied = false) {
   const address = { host, port: lease.ports[0] ?? 0 };
   const state = { isUntouched: true, pidsOfN2: [] as number[] };
   const callers = new Callers(os, async (how) => [[n2, how === "search" ? state.pidsOfN2 : []]]);
-  const board = new Switchboard({
+  const router = new Router({
     identify: (accepted) => callers.identify(accepted),
     isUntouched: () => state.isUntouched,
     onError: (error) => expect.fail(String(error)),
   });
   onTestFinished(async () => {
-    board.close();
+    router.close();
     await server.stop();
     lease.release();
   });
@@ -49,7 +49,7 @@ async function scene(os = operatingSystem, isProxied = false) {
   };
   if (isProxied) await post("", { name: "link", listen: textOf(proxy), upstream: textOf(link.address) });
   const routeFrom = (caller: string): Address => (caller === n1 ? direct.address : isProxied ? proxy : link.address);
-  await board.open([{ node: n1, address, routeFrom }], server.switchboard);
+  await router.open([{ node: n1, address, routeFrom }], server.router);
   return { direct, link, address, state, post };
 }
 

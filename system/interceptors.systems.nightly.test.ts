@@ -1,6 +1,6 @@
-// Real servers behind their gates: confined, with their companions, on disks that can lose power.
+// Real servers behind their interceptors: confined, with their companions, on disks that can lose power.
 import { expect, onTestFinished, test } from "vitest";
-import { nodeName, partOf, type CapabilityName, type GateEvent } from "../cluster/index.js";
+import { nodeName, partOf, type CapabilityName, type InterceptorEvent } from "../cluster/index.js";
 import { BenchCluster, type CreateCluster } from "../cluster/testing/bench-cluster.js";
 import { until } from "../cluster/testing/until.js";
 import { createLocalCluster } from "../cluster/local/index.js";
@@ -14,7 +14,7 @@ import { entry as zookeeper } from "./zookeeper/index.js";
 
 const node = nodeName("n1");
 
-function testGates(name: string, usual: RegExp, ...more: readonly CapabilityName[]): void {
+function testInterceptors(name: string, usual: RegExp, ...more: readonly CapabilityName[]): void {
   const create: CreateCluster = (options) =>
     createLocalCluster({ ...options, prepare: ["crash-points", "power-cut", ...more] });
   describeWithPowerCuts(name, () =>
@@ -25,13 +25,13 @@ function testGates(name: string, usual: RegExp, ...more: readonly CapabilityName
         expect((await cluster.teardown()).leftBehind).toEqual([]);
         await bench.removeDirectory();
       });
-      const [gates, events] = [partOf(cluster, "gates"), [] as GateEvent[]];
-      gates.listen((event) => events.push(event));
+      const [interceptors, events] = [partOf(cluster, "interceptors"), [] as InterceptorEvent[]];
+      interceptors.listen((event) => events.push(event));
       await cluster.boot(AbortSignal.timeout(120_000));
       await until("its usual point is seen", () => events.some(({ point }) => usual.test(point)));
 
       await cluster.processes.kill(node);
-      await gates.arm(node, { point: "write *", skip: 0, act: "hang" });
+      await interceptors.arm(node, { point: "write *", skip: 0, act: "hang" });
       await cluster.processes.start(node);
       await until("a write is held", () => events.some(({ type }) => type === "reached"));
       await cluster.processes.pause(node);
@@ -47,8 +47,10 @@ function testGates(name: string, usual: RegExp, ...more: readonly CapabilityName
   );
 }
 
-testGates("store", /^sync /, "clock");
-await describeInstalled(etcd, "Go", () => testGates("etcd", /^sync etcd\/member\/wal\/#-#\.wal$/));
-await describeInstalled(nats, "Go", () => testGates("nats", /^write .*\/S-R#F-#\//));
-await describeInstalled(zookeeper, "Java", () => testGates("zookeeper", /^rename version-#\/currentEpoch$/, "clock"));
-await describeInstalled(patroni, "C and Python", () => testGates("patroni", /^sync postgresql\/pg_wal\/#$/));
+testInterceptors("store", /^sync /, "clock");
+await describeInstalled(etcd, "Go", () => testInterceptors("etcd", /^sync etcd\/member\/wal\/#-#\.wal$/));
+await describeInstalled(nats, "Go", () => testInterceptors("nats", /^write .*\/S-R#F-#\//));
+await describeInstalled(zookeeper, "Java", () =>
+  testInterceptors("zookeeper", /^rename version-#\/currentEpoch$/, "clock"),
+);
+await describeInstalled(patroni, "C and Python", () => testInterceptors("patroni", /^sync postgresql\/pg_wal\/#$/));

@@ -1,4 +1,4 @@
-// Minos' side of one node's gate, across the node's restarts. program/gate.c has the protocol.
+// Minos' side of one node's interceptor, across the node's restarts. program/interceptor.c has the protocol.
 import { once } from "node:events";
 import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
@@ -8,13 +8,13 @@ import { ClusterError, type ClusterEvent } from "../../cluster.js";
 import { within } from "../../common/limit.js";
 import type { LogFollower } from "../log-follower.js";
 import type { NodeName } from "../../names.js";
-import type { GateEvent, GateOrder, Point } from "./contract.js";
-import { complaintIn, gateFailureCode, gateProgram } from "./program.js";
+import type { InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
+import { complaintIn, interceptorFailureCode, interceptorProgram } from "./program.js";
 
 const answerWithinMs = 10_000;
 const mostLineLength = 1_000;
 
-/** A signal can interrupt a call that the gate has not received yet. No local disk does that. */
+/** A signal can interrupt a call that the interceptor has not received yet. No local disk does that. */
 const interrupted = /\bEINTR\b|interrupted system call/i;
 
 function lastWordsOf(event: ClusterEvent): readonly string[] {
@@ -22,49 +22,49 @@ function lastWordsOf(event: ClusterEvent): readonly string[] {
   return event.type === "exited" && !event.expected ? event.logTail : [];
 }
 
-/** Where a container mounts the `folder` of its gate. */
-export const gateInside = "/.minos-gate";
+/** Where a container mounts the `folder` of its interceptor. */
+export const interceptorInside = "/.minos-interceptor";
 
-export interface NodeGateOptions {
+export interface NodeInterceptorOptions {
   readonly node: NodeName;
-  /** The gate creates this folder, and removes it. */
+  /** The interceptor creates this folder, and removes it. */
   readonly directory: string;
-  readonly report: (event: GateEvent) => void;
+  readonly report: (event: InterceptorEvent) => void;
   readonly emit: (event: ClusterEvent) => void;
 }
 
-/** The connection to one process of the gate. */
+/** The connection to one process of the interceptor. */
 interface Session {
   readonly socket: Socket;
-  /** By the number of a request. Each learns whether the gate has obeyed before its end. */
+  /** By the number of a request. Each learns whether the interceptor has obeyed before its end. */
   readonly waiting: Map<number, (hasObeyed: boolean) => void>;
-  order: { readonly number: number; readonly act: GateOrder["act"] } | null;
+  order: { readonly number: number; readonly act: InterceptorOrder["act"] } | null;
   /** It pauses with its node, and cannot answer then. */
   isPaused: boolean;
   hasEnded: boolean;
 }
 
-export class NodeGate {
+export class NodeInterceptor {
   /** Holds the program and its sockets. It is open to all users, and the folder above it is not. */
   readonly folder: string;
-  readonly #program = readFileSync(gateProgram());
+  readonly #program = readFileSync(interceptorProgram());
   readonly #descriptor: number;
   readonly #servers: Server[] = [];
   #session: Session | null = null;
   /** Holds a copy of the seccomp listener as long as Minos does not read it. */
   #safe: Socket | null = null;
-  #forNextStart: GateOrder | null = null;
+  #forNextStart: InterceptorOrder | null = null;
   #requests = 0;
   #isEndExpected = false;
   #hasToldDenial = false;
   /** Why this incarnation may end or panic. */
   #excuse: string | null = null;
 
-  constructor(private readonly options: NodeGateOptions) {
+  constructor(private readonly options: NodeInterceptorOptions) {
     this.folder = join(options.directory, "shared");
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
-    writeFileSync(join(this.folder, "minos-gate"), this.#program);
-    for (const name of [".", "minos-gate"]) chmodSync(join(this.folder, name), 0o755);
+    writeFileSync(join(this.folder, "minos-interceptor"), this.#program);
+    for (const name of [".", "minos-interceptor"]) chmodSync(join(this.folder, name), 0o755);
     this.#descriptor = openSync(this.folder, "r");
   }
 
@@ -76,7 +76,7 @@ export class NodeGate {
     });
   }
 
-  /** Lets a local node of another group reach the gate. */
+  /** Lets a local node of another group reach the interceptor. */
   admit(group: number): void {
     chownSync(this.options.directory, -1, group);
     chmodSync(this.options.directory, 0o710);
@@ -84,13 +84,13 @@ export class NodeGate {
 
   /** Put these words before the node's command. Both paths are those that the node sees. */
   words(dataDirectory: string, folder = this.folder): readonly string[] {
-    return [join(folder, "minos-gate"), folder, dataDirectory];
+    return [join(folder, "minos-interceptor"), folder, dataDirectory];
   }
 
-  async arm(order: GateOrder): Promise<void> {
+  async arm(order: InterceptorOrder): Promise<void> {
     const { point, skip } = order;
     if (/\p{Cc}/u.test(point) || point.length > mostLineLength || !Number.isSafeInteger(skip) || skip < 0)
-      throw new ClusterError(`a gate cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
+      throw new ClusterError(`an interceptor cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
     this.#forNextStart = order;
     const session = this.#session;
     if (session === null) return;
@@ -117,7 +117,7 @@ export class NodeGate {
     }
   }
 
-  /** Call this before anything that may kill the gate with its node. */
+  /** Call this before anything that may kill the interceptor with its node. */
   expectEnd(signal: string): void {
     this.#isEndExpected = true;
     // From now on, no release may let a held call run.
@@ -135,15 +135,15 @@ export class NodeGate {
     this.#isEndExpected = false;
   }
 
-  /** Keeps the node from being blamed for an injected error, or for its gate. */
+  /** Keeps the node from being blamed for an injected error, or for its interceptor. */
   excuse(event: ClusterEvent): ClusterEvent {
-    if (event.type === "exited" && event.code === gateFailureCode) {
+    if (event.type === "exited" && event.code === interceptorFailureCode) {
       const complaint = complaintIn(event.logTail);
       if (complaint !== null) this.#fail(complaint);
     }
     // The node starts through this program, so it cannot start without it.
     if (this.#excuse === null && event.type === "exited" && !event.expected && !this.#hasProgram())
-      this.#fail(`has lost its program: ${join(this.folder, "minos-gate")} was removed or changed`);
+      this.#fail(`has lost its program: ${join(this.folder, "minos-interceptor")} was removed or changed`);
     if (this.#excuse === null && lastWordsOf(event).some((line) => interrupted.test(line)))
       this.#fail("may have ended its node: a signal has interrupted a call (EINTR)");
     if (this.#excuse === null) return event;
@@ -162,7 +162,7 @@ export class NodeGate {
 
   #hasProgram(): boolean {
     try {
-      return readFileSync(join(this.folder, "minos-gate")).equals(this.#program);
+      return readFileSync(join(this.folder, "minos-interceptor")).equals(this.#program);
     } catch {
       return false;
     }
@@ -193,7 +193,7 @@ export class NodeGate {
       rest = (lines.pop() ?? "").slice(0, mostLineLength);
       for (const line of lines) this.#take(session, line);
     });
-    // A write to a gate that has just ended fails, and discards its last words. So only a read proves its death.
+    // A write to an interceptor that has just ended fails and discards its last lines. Only a read proves its death.
     let isUnread = false;
     socket.once("error", ({ syscall }: NodeJS.ErrnoException) => (isUnread = syscall === "write"));
     socket.resume().once("close", () => {
@@ -218,12 +218,15 @@ export class NodeGate {
       session.waiting.delete(number);
     } else if (word === "denied" && !this.#hasToldDenial) {
       this.#hasToldDenial = true;
-      emit({ type: "notice", detail: `the gate of ${node} may not look into a process, and misses its crash points` });
+      emit({
+        type: "notice",
+        detail: `the interceptor of ${node} may not look into a process, and misses its crash points`,
+      });
     }
   }
 
   /** The call fails only now, so that its excuse comes before any panic. */
-  #reach(session: Session, act: GateOrder["act"], point: Point): void {
+  #reach(session: Session, act: InterceptorOrder["act"], point: Point): void {
     if (act === "EIO" || act === "ENOSPC") {
       this.#excuse = `${act} at ${point}`;
       void this.#ask(session, `fail ${constants.errno[act]}`);
@@ -231,7 +234,7 @@ export class NodeGate {
     this.options.report({ type: "reached", node: this.options.node, point });
   }
 
-  #give(session: Session, order: GateOrder | null): Promise<boolean> {
+  #give(session: Session, order: InterceptorOrder | null): Promise<boolean> {
     const request =
       order === null ? "release" : `${order.act === "hang" ? "hang" : "hold"} ${order.skip} ${order.point}`;
     const obeyed = this.#ask(session, request);
@@ -246,7 +249,7 @@ export class NodeGate {
     return new Promise((resolve) => waiting.set(number, resolve));
   }
 
-  /** False if the gate has ended. A paused gate reads its requests before it answers another call. */
+  /** False if the interceptor has ended. A paused interceptor reads its requests before it answers another call. */
   async #inForce({ isPaused }: Session, obeyed: Promise<boolean>): Promise<boolean> {
     const answer = isPaused || (await within(answerWithinMs, obeyed));
     if (answer === null) throw new ClusterError(this.#fail(`gave no answer within ${answerWithinMs} ms`));
@@ -254,8 +257,8 @@ export class NodeGate {
   }
 
   #fail(what: string): string {
-    const detail = `the gate of ${this.options.node} ${what}`;
-    this.#excuse = "the failure of its gate";
+    const detail = `the interceptor of ${this.options.node} ${what}`;
+    this.#excuse = "the failure of its interceptor";
     this.options.emit({ type: "error", detail, endsRun: true });
     return detail;
   }

@@ -1,6 +1,6 @@
-// Puts the gate of crash points before the command of a container. The image stays as it is.
+// Puts the interceptor of crash points before the command of a container. The image stays as it is.
 import type Docker from "dockerode";
-import { gateInside, type NodeGate } from "../cluster/index.js";
+import { interceptorInside, type NodeInterceptor } from "../cluster/index.js";
 import { ask } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 
@@ -20,16 +20,19 @@ export async function wholeCommand(
   return [...listOf(Config.Entrypoint).map(quote), ...(command.length > 0 ? command : listOf(Config.Cmd).map(quote))];
 }
 
-export async function behindGate(
+export async function behindInterceptor(
   docker: Docker,
   options: Docker.ContainerCreateOptions,
-  gate: NodeGate,
+  interceptor: NodeInterceptor,
 ): Promise<Docker.ContainerCreateOptions> {
   const { HostConfig = {} } = options;
   return {
     ...options,
-    Entrypoint: [...gate.words(dataDirectory, gateInside)],
+    Entrypoint: [...interceptor.words(dataDirectory, interceptorInside)],
     Cmd: [...(await wholeCommand(docker, options))],
-    HostConfig: { ...HostConfig, Binds: [...(HostConfig.Binds ?? []), `${gate.folder}:${gateInside}:ro`] },
+    HostConfig: {
+      ...HostConfig,
+      Binds: [...(HostConfig.Binds ?? []), `${interceptor.folder}:${interceptorInside}:ro`],
+    },
   };
 }

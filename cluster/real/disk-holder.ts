@@ -5,11 +5,11 @@
 // itself. So the kernel removes all three when their last process ends.
 import { findProgram } from "./programs.js";
 
-/** What the keeper runs. */
-export const keeperPrograms = ["perl", "mkfs.ext4", "mknod", "mount", "umount", "sync", "find"] as const;
+/** What the disk holder runs. */
+export const diskHolderPrograms = ["perl", "mkfs.ext4", "mknod", "mount", "umount", "sync", "find"] as const;
 
-/** The keeper reads one request per line, and answers `ok RESULT` or `error REASON`. */
-export type KeeperRequest = "create" | "check" | "flush" | "empty" | "hang" | "thaw" | "cut" | "flush-and-cut";
+/** The disk holder reads one request per line, and answers `ok RESULT` or `error REASON`. */
+export type DiskHolderRequest = "create" | "check" | "flush" | "empty" | "hang" | "thaw" | "cut" | "flush-and-cut";
 
 /** The image is sparse: it takes only the room that the node uses. */
 const diskBytes = 8 * 2 ** 30;
@@ -126,17 +126,23 @@ while (my $request = <STDIN>) {
 `;
 
 /**
- * The command of a keeper that mounts its disk on `folder`.
+ * The command of a disk holder that mounts its disk on `folder`.
  * `deviceName`: the device file that it makes, because a container's /dev shows no new devices.
  */
-export const keeperCommand = (folder: string, deviceName = ""): string[] => ["perl", "-e", script, folder, deviceName];
+export const diskHolderCommand = (folder: string, deviceName = ""): string[] => [
+  "perl",
+  "-e",
+  script,
+  folder,
+  deviceName,
+];
 
 /** Why this machine's programs cannot keep a disk; null if they can. */
-export function whyNoKeeper(morePrograms: readonly string[] = []): string | null {
+export function whyNoDiskHolder(morePrograms: readonly string[] = []): string | null {
   // Other processors number their ioctls differently.
   if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch))
     return "a power cut needs Linux on x64 or arm64";
-  const missing = [...keeperPrograms, ...morePrograms].filter((name) => findProgram(name) === null);
+  const missing = [...diskHolderPrograms, ...morePrograms].filter((name) => findProgram(name) === null);
   if (missing.length === 0) return null;
   return `this machine lacks ${missing.join(", ")} (Debian: perl-base, e2fsprogs, mount, util-linux)`;
 }

@@ -1,10 +1,10 @@
-// gate FOLDER DATA PROGRAM ARGUMENTS...
-// Runs a program as its child, and answers its calls (seccomp_unotify(2)). The gate is the parent,
+// interceptor FOLDER DATA PROGRAM ARGUMENTS...
+// Runs a program as its child, and answers its calls (seccomp_unotify(2)). The interceptor is the parent,
 // because many kernels let only an ancestor read the memory of a process.
 //
-// It exchanges lines with ../node-gate.ts on the socket FOLDER/orders:
-//   Minos: "N hold SKIP PATTERN", "N hang SKIP PATTERN", "N fail ERRNO", "N release", "N rest", "N work"
-//   gate:  "done N", "reached N POINT", "seen 0 POINT", "denied 0", "ended 0"
+// It exchanges lines with ../node-interceptor.ts on the socket FOLDER/orders:
+//   Minos:       "N hold SKIP PATTERN", "N hang SKIP PATTERN", "N fail ERRNO", "N release", "N rest", "N work"
+//   interceptor: "done N", "reached N POINT", "seen 0 POINT", "denied 0", "ended 0"
 #include "base.h"
 #include "names.h"
 #include "calls.h"
@@ -80,8 +80,8 @@ static void release(void) {
   order.stage = NONE;
 }
 
-// Prepares a pause. A thread whose call the gate has received can neither stop nor freeze. So each
-// held thread begins its call anew, and the gate receives nothing. The kernel restarts a call only
+// Prepares a pause. A thread whose call the interceptor has received can neither stop nor freeze. So each
+// held thread begins its call anew, and the interceptor receives nothing. The kernel restarts a call only
 // for a thread that was signalled; the two signals cancel each other.
 static void rest(void) {
   int kept = 0;
@@ -119,7 +119,7 @@ static void take_order(void) {
   cut(&line, 0);
   for (char byte; sys(read, minos, &byte, 1) == 1; add_byte(&line, byte))
     if (byte == '\n') return obey(line.bytes);
-  // Without Minos, the node runs on as if it had no gate.
+  // Without Minos, the node runs on as if it had no interceptor.
   minos = -1;
   is_resting = false;
   release();
@@ -154,7 +154,7 @@ static void take_call(void) {
 
 static void block_signals(unsigned long mask) { sys(rt_sigprocmask, SIG_SETMASK, &mask, NULL, sizeof mask); }
 
-// Ends as the child has ended. If that leaves processes behind, a copy of the gate serves them.
+// Ends as the child has ended. If that leaves processes behind, a copy of the interceptor serves them.
 static void follow_child(int status) {
   child = 0;
   struct pollfd users = {listener, 0, 0};
@@ -209,7 +209,7 @@ static int connect_to(int folder, const char *name) {
 }
 
 // When a listener closes, all calls fail with ENOSYS. So a copy of it lies in a socket that Minos
-// never reads. If the gate dies before the node, the node's calls only wait.
+// never reads. If the interceptor dies before the node, the node's calls only wait.
 static long deposit(int socket, int file) {
   struct {
     size_t length;
@@ -249,7 +249,7 @@ static long execute(char **words, char **inherited) {
   return error;
 }
 
-// The child shares the descriptors until it executes the program, and the gate waits so long.
+// The child shares the descriptors until it executes the program, and the interceptor waits so long.
 static void start_child(char **words, char **environment, int safe) {
   volatile struct {
     long listener, deposit, execution;

@@ -1,4 +1,4 @@
-import { gateConformance } from "../../cluster/testing/gate-conformance.js";
+import { interceptorConformance } from "../../cluster/testing/interceptor-conformance.js";
 import { ComposeCluster } from "./cluster.js";
 import { readProject } from "./file/project.js";
 import { describeWithCompose, writeProject } from "./testing/tiny-project.js";
@@ -13,7 +13,7 @@ server.on("exit", (code) => process.exit(code));`;
 const services = { n1: { init: false, entrypoint: ["node", "-e", changeUser] } };
 
 await describeWithCompose("crash points in services", () =>
-  gateConformance("compose", async (options) => {
+  interceptorConformance("compose", async (options) => {
     const file = await writeProject(options.directory, options.system, options.nodes, { services });
     return new ComposeCluster({ ...options, project: await readProject(file) });
   }),

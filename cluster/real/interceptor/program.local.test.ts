@@ -1,47 +1,47 @@
-// The gate's program around shell scripts, without a cluster.
+// The interceptor's program around shell scripts, without a cluster.
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { nodeName, scratchFolder, whyNoGates, type ClusterEvent, type GateOrder } from "../../index.js";
+import { nodeName, scratchFolder, whyNoInterceptors, type ClusterEvent, type InterceptorOrder } from "../../index.js";
 import { elapse, until } from "../../testing/until.js";
-import { NodeGate } from "./node-gate.js";
+import { NodeInterceptor } from "./node-interceptor.js";
 
-async function behindGate(
+async function behindInterceptor(
   script: string,
-  order?: GateOrder,
+  order?: InterceptorOrder,
   emit = (event: ClusterEvent): void => expect.unreachable(JSON.stringify(event)),
 ) {
-  const folder = scratchFolder("gate");
+  const folder = scratchFolder("interceptor");
   const data = join(folder, "data");
   mkdirSync(data);
   const points = { seen: new Set<string>(), reached: new Set<string>() };
-  const gate = new NodeGate({
+  const interceptor = new NodeInterceptor({
     node: nodeName("n1"),
-    directory: join(folder, "gate"),
+    directory: join(folder, "interceptor"),
     report: ({ type, point }) => void points[type].add(point),
     emit,
   });
   onTestFinished(() => {
-    gate.close();
+    interceptor.close();
     rmSync(folder, { recursive: true });
   });
-  await gate.open();
-  if (order !== undefined) await gate.arm(order);
-  const [program = "", ...words] = gate.words(data);
+  await interceptor.open();
+  if (order !== undefined) await interceptor.arm(order);
+  const [program = "", ...words] = interceptor.words(data);
   const ended = promisify(execFile)(program, [...words, "sh", "-c", script], { cwd: data });
-  return { gate, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
+  return { interceptor, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
 }
 
 async function pointsOf(script: string): Promise<readonly string[]> {
-  const { ended, seen } = await behindGate(`${script}; echo last`);
+  const { ended, seen } = await behindInterceptor(`${script}; echo last`);
   await ended;
   await until("the last line is seen", () => seen.delete("log last"));
   return [...seen];
 }
 
-describe.skipIf(whyNoGates() !== null)("the gate", () => {
+describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
   test("names each kind of change, and no call that leaves the data as they are", async () => {
     const changes = "mkdir d/; echo >d/x; : >d/x; fallocate -l 9 d/x; sync d/x .; mv d/x d/../y; rm y";
     const others = "mkdir -p .; rm -f missing; echo >../data2; echo >/dev/null";
@@ -74,34 +74,38 @@ describe.skipIf(whyNoGates() !== null)("the gate", () => {
 
   test.each(["hold", "hang"] as const)("lets other files run ahead only for hold: %s", async (act) => {
     const script = "touch first & until [ -e ../go ]; do sleep 0.01; done; echo alive; touch second; wait";
-    const { gate, ended, seen, reached, has } = await behindGate(script, { point: "create first", skip: 0, act });
+    const { interceptor, ended, seen, reached, has } = await behindInterceptor(script, {
+      point: "create first",
+      skip: 0,
+      act,
+    });
     await until("the point is reached", () => reached.size > 0);
-    mkdirSync(join(gate.folder, "../../go"));
+    mkdirSync(join(interceptor.folder, "../../go"));
     await until("the second call has begun", () => seen.has("create second"));
     await (act === "hold" ? until("the second file exists", () => has("second")) : elapse(50));
     expect([has("first"), has("second")]).toEqual([false, act === "hold"]);
-    await gate.release();
+    await interceptor.release();
     await ended;
     expect([has("first"), has("second")]).toEqual([true, true]);
   });
 
   test("fails only one call", async () => {
-    const { ended, has } = await behindGate("mkdir x1 x2 x3", { point: "mkdir x#", skip: 1, act: "EIO" });
+    const { ended, has } = await behindInterceptor("mkdir x1 x2 x3", { point: "mkdir x#", skip: 1, act: "EIO" });
     await expect(ended).rejects.toMatchObject({ code: 1 });
     expect(["x1", "x2", "x3"].map(has)).toEqual([true, false, true]);
   });
 
   test("takes the blame for a panic about an interrupted call, and for no other", async () => {
     const events: ClusterEvent[] = [];
-    const { gate, ended } = await behindGate(":", undefined, (event) => void events.push(event));
+    const { interceptor, ended } = await behindInterceptor(":", undefined, (event) => void events.push(event));
     await ended;
-    const typeOf = (line: string) => gate.excuse({ type: "panic", node: nodeName("n1"), line }).type;
+    const typeOf = (line: string) => interceptor.excuse({ type: "panic", node: nodeName("n1"), line }).type;
     expect(["bad index", "fsync: Interrupted system call"].map(typeOf)).toEqual(["panic", "notice"]);
     expect(events).toMatchObject([{ type: "error", endsRun: true }]);
   });
 
   test("ends by the signal of its program, and still serves a daemon", async () => {
-    const { ended, has } = await behindGate("(sleep 0.05; touch late) & kill -USR2 $$");
+    const { ended, has } = await behindInterceptor("(sleep 0.05; touch late) & kill -USR2 $$");
     await expect(ended).rejects.toMatchObject({ signal: "SIGUSR2" });
     expect(has("late")).toBe(true);
   });

@@ -5,7 +5,7 @@ import type { OutputCheck } from "./conversation.js";
 import type { Member, Place, Pool } from "./pool.js";
 import type { Reply, Request } from "./protocol.js";
 
-export class Seat {
+export class Lease {
   #member: Member | null = null;
   #isAsking = false;
   #isClosed = false;
@@ -42,7 +42,7 @@ export class Seat {
     return opened === null ? `${noProcess}: it has not answered open yet` : (opened.error ?? closed);
   }
 
-  /** Writes the request at once. The seat must be ready. */
+  /** Writes the request at once. The lease must be ready. */
   async ask(request: Request, limitMs: number, check?: OutputCheck): Promise<Reply> {
     const member = this.#member;
     if (member === null) throw new Error("a request needs a process");

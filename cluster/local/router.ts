@@ -1,7 +1,7 @@
 // Listens at the addresses that all nodes share, and connects each caller to its own link's proxy.
 // The built-in proxy server carries the bytes. On the runner, its lag would delay heartbeats and cause elections.
 import type { Address, NodeName } from "../index.js";
-import { Relay, type Ends, type SwitchboardLine } from "../toxiproxy/index.js";
+import { Relay, type Ends, type RouterLine } from "../toxiproxy/index.js";
 import type { Caller } from "./callers.js";
 
 export interface SharedAddress {
@@ -11,7 +11,7 @@ export interface SharedAddress {
   readonly routeFrom: (caller: NodeName) => Address;
 }
 
-export interface SwitchboardOptions {
+export interface RouterOptions {
   readonly identify: (accepted: Ends) => Promise<Caller>;
   /** Whether no fault acts on any link from or to the node. */
   readonly isUntouched: (node: NodeName) => boolean;
@@ -20,13 +20,13 @@ export interface SwitchboardOptions {
 
 type Route = (caller: Caller) => Address;
 
-export class Switchboard {
+export class Router {
   readonly #guards = new Relay();
 
-  constructor(private readonly options: SwitchboardOptions) {}
+  constructor(private readonly options: RouterOptions) {}
 
   /** Rejects if an address is taken. The addresses close with the server at the end of `line`. */
-  async open(all: readonly SharedAddress[], line: SwitchboardLine): Promise<void> {
+  async open(all: readonly SharedAddress[], line: RouterLine): Promise<void> {
     const { identify, onError } = this.options;
     const routes = await Promise.all(all.map((shared) => this.#routeTo(shared)));
     const answer = async (id: number, route: Route | undefined, ends: Ends): Promise<void> => {
@@ -36,7 +36,7 @@ export class Switchboard {
       line.onMessage((message) => {
         if (message?.type === "caller") answer(message.id, routes[message.index], message.ends).catch(onError);
         else if (message?.problem === null) resolve();
-        else reject(new Error(message?.problem ?? "the switchboard was closed"));
+        else reject(new Error(message?.problem ?? "the router was closed"));
       });
       line.send({ type: "listen", addresses: all.map(({ address }) => address) });
     });

@@ -1,9 +1,16 @@
-// What the gates of every real cluster promise. One cluster serves all tests in order.
+// What the interceptors of every real cluster promise. One cluster serves all tests in order.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { crashTiny, tinySystem } from "../../test/tiny-system/description.js";
-import { nodeName, partOf, whyNoGates, type GateEvent, type GateOrder, type System } from "../index.js";
+import {
+  nodeName,
+  partOf,
+  whyNoInterceptors,
+  type InterceptorEvent,
+  type InterceptorOrder,
+  type System,
+} from "../index.js";
 import { BenchCluster, type CreateCluster } from "./bench-cluster.js";
 import { elapse, until } from "./until.js";
 
@@ -12,13 +19,14 @@ const rename = "rename registers.json";
 const silenceMs = 100;
 const system: System = { ...tinySystem(), crashPatterns: [/\bpanic\b/, /EIO|ENOSPC|ENOSYS/] };
 
-export function gateConformance(name: string, create: CreateCluster): void {
-  describe.skipIf(whyNoGates() !== null)(`the gates of ${name}`, () => {
+export function interceptorConformance(name: string, create: CreateCluster): void {
+  describe.skipIf(whyNoInterceptors() !== null)(`the interceptors of ${name}`, () => {
     let bench: BenchCluster;
-    const events: GateEvent[] = [];
-    const gates = () => partOf(bench.cluster, "gates");
+    const events: InterceptorEvent[] = [];
+    const interceptors = () => partOf(bench.cluster, "interceptors");
     const processes = () => bench.cluster.processes;
-    const pointsOf = (type: GateEvent["type"]) => events.filter((one) => one.type === type).map(({ point }) => point);
+    const pointsOf = (type: InterceptorEvent["type"]) =>
+      events.filter((one) => one.type === type).map(({ point }) => point);
     const untilReached = () => until("the point is reached", () => pointsOf("reached")[0]);
     const put = (value: number) => bench.operateUntilOk(node, "put", "k", value);
     const get = async () => (await bench.operateUntilOk(node, "get", "k", null)).output;
@@ -26,8 +34,8 @@ export function gateConformance(name: string, create: CreateCluster): void {
       bench.events.filter((one) => ["panic", "error"].includes(one.type) || (one.type === "exited" && !one.expected));
 
     /** Stores 1, and returns when the put of 2 has reached the point. */
-    async function strike(act: GateOrder["act"]) {
-      await gates().arm(node, { point: "rename *.json", skip: 1, act });
+    async function strike(act: InterceptorOrder["act"]) {
+      await interceptors().arm(node, { point: "rename *.json", skip: 1, act });
       await put(1);
       const reply = bench.operate(node, "put", "k", 2);
       expect(await untilReached()).toBe(rename);
@@ -35,9 +43,9 @@ export function gateConformance(name: string, create: CreateCluster): void {
     }
 
     beforeAll(async () => {
-      const gated: CreateCluster = (options) => create({ ...options, prepare: ["crash-points"] });
-      bench = await BenchCluster.create(gated, system, { nodes: 2, replication: 2 });
-      gates().listen((event) => events.push(event));
+      const intercepted: CreateCluster = (options) => create({ ...options, prepare: ["crash-points"] });
+      bench = await BenchCluster.create(intercepted, system, { nodes: 2, replication: 2 });
+      interceptors().listen((event) => events.push(event));
       await bench.cluster.boot(AbortSignal.timeout(120_000));
     }, 120_000);
 
@@ -52,7 +60,7 @@ export function gateConformance(name: string, create: CreateCluster): void {
       await bench.removeDirectory();
     });
 
-    test("a gate sees each change of a file, and no socket", async () => {
+    test("an interceptor sees each change of a file, and no socket", async () => {
       await put(0);
       await until("the rename is seen", () => pointsOf("seen").includes(rename));
       const ofFiles = new Set(pointsOf("seen").filter((point) => !point.startsWith("log ")));
@@ -65,7 +73,7 @@ export function gateConformance(name: string, create: CreateCluster): void {
       await bench.untilState(node, "paused");
       await processes().resume(node);
       expect(await Promise.race([reply.then(({ outcome }) => outcome), elapse(silenceMs)])).not.toBe("ok");
-      await gates().release(node);
+      await interceptors().release(node);
       expect(await get()).toBe(2);
       expect(pointsOf("reached")).toHaveLength(1);
       expect(alarms()).toEqual([]);
@@ -74,7 +82,7 @@ export function gateConformance(name: string, create: CreateCluster): void {
     test("a paused node takes an order", async () => {
       await processes().suspendNow?.(node);
       await processes().pause(node);
-      await gates().arm(node, { point: rename, skip: 0, act: "hold" });
+      await interceptors().arm(node, { point: rename, skip: 0, act: "hold" });
       await processes().resume(node);
       void bench.operate(node, "put", "k", 2);
       expect(await untilReached()).toBe(rename);
@@ -93,7 +101,7 @@ export function gateConformance(name: string, create: CreateCluster): void {
     test("a stop signal reaches the server, and a stopped node is armed for its start", async () => {
       await processes().terminate(node);
       expect(await bench.untilExitEvent(node, 0)).toMatchObject({ expected: true, code: 0 });
-      await gates().arm(node, { point: "*", skip: 0, act: "hold" });
+      await interceptors().arm(node, { point: "*", skip: 0, act: "hold" });
       await processes().start(node);
       expect(await untilReached()).toBe("create incarnation.json.new");
       expect(alarms()).toEqual([]);
@@ -112,13 +120,14 @@ export function gateConformance(name: string, create: CreateCluster): void {
       expect(new Set(alarms().map(({ type }) => type))).toEqual(new Set(["panic", "exited"]));
     });
 
-    test("a dead gate ends the run, and the node is not blamed", async ({ skip }) => {
+    test("a dead interceptor ends the run, and the node is not blamed", async ({ skip }) => {
       await strike("hold");
       const pids = (await processes().pids?.(node)) ?? [];
-      const gate = pids.find((pid) => readFileSync(`/proc/${pid}/comm`, "utf8") === "minos-gate\n");
-      if (gate === undefined) throw new Error("the gate is none of the node's processes");
+      // The kernel keeps 15 characters of a name.
+      const interceptor = pids.find((pid) => readFileSync(`/proc/${pid}/comm`, "utf8") === "minos-intercept\n");
+      if (interceptor === undefined) throw new Error("the interceptor is none of the node's processes");
       try {
-        process.kill(gate, "SIGKILL");
+        process.kill(interceptor, "SIGKILL");
       } catch {
         skip("this user may not signal the processes of a container");
       }
@@ -126,7 +135,9 @@ export function gateConformance(name: string, create: CreateCluster): void {
       await elapse(silenceMs);
       await processes().kill(node);
       expect((await bench.untilExitEvent(node, 0)).logTail.join()).not.toContain("ENOSYS");
-      expect(alarms()).toEqual([{ type: "error", detail: "the gate of n1 has ended before its node", endsRun: true }]);
+      expect(alarms()).toEqual([
+        { type: "error", detail: "the interceptor of n1 has ended before its node", endsRun: true },
+      ]);
     });
   });
 }

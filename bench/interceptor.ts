@@ -1,4 +1,4 @@
-// Measures what an armed gate costs one etcd, for puts as fast as they go: `npm run bench:gate`.
+// Measures what an armed interceptor costs one etcd, for puts as fast as they go: `npm run bench:interceptor`.
 // Two clusters take turns, so that a change in the machine's load hits both. Prints Markdown.
 //
 //   --rounds N      seconds of load for each cell (default 7)
@@ -47,22 +47,23 @@ async function costUs(cluster: Cluster, clients: number): Promise<number> {
   return (((await usedMs()) - beforeMs) * 1000) / puts;
 }
 
-const [plain, gated] = [clusterWith(), clusterWith("crash-points")];
+const [plain, intercepted] = [clusterWith(), clusterWith("crash-points")];
 const rows: string[] = [];
 try {
-  for (const cluster of [plain, gated]) {
+  for (const cluster of [plain, intercepted]) {
     await cluster.boot(AbortSignal.timeout(30_000));
     await costUs(cluster, 1);
   }
   // A pause makes the cluster search for all processes of the node.
-  await gated.processes.pause(node);
-  await gated.processes.resume(node);
-  if ((await gated.processes.pids?.(node))?.length !== 2) throw new Error("the time must be that of etcd and its gate");
-  await partOf(gated, "gates").arm(node, { point: "write *.wal", skip: 1e9, act: "hang" });
+  await intercepted.processes.pause(node);
+  await intercepted.processes.resume(node);
+  if ((await intercepted.processes.pids?.(node))?.length !== 2)
+    throw new Error("the time must be that of etcd and its interceptor");
+  await partOf(intercepted, "interceptors").arm(node, { point: "write *.wal", skip: 1e9, act: "hang" });
   for (const clients of [1, 16]) {
     const rounds: Record<"alone" | "armed" | "ratio", number>[] = [];
     while (rounds.length < Number(flags.rounds)) {
-      const [alone, armed] = [await costUs(plain, clients), await costUs(gated, clients)];
+      const [alone, armed] = [await costUs(plain, clients), await costUs(intercepted, clients)];
       rounds.push({ alone, armed, ratio: armed / alone });
     }
     const all = (field: "alone" | "armed" | "ratio") => rounds.map((round) => round[field]);
@@ -71,17 +72,17 @@ try {
     rows.push(`| ${clients} | ${alone} | ${armed} | ${median} (${least}–${greatest}) |`);
   }
 } finally {
-  await Promise.all([plain.teardown(), gated.teardown()]);
+  await Promise.all([plain.teardown(), intercepted.teardown()]);
 }
 
 const text = [
-  "## The cost of an armed gate",
+  "## The cost of an armed interceptor",
   "",
-  `Command: \`npm run bench:gate\`; one etcd ${system.version}, median (least–greatest) of ${flags.rounds} rounds. Machine: ${machine()}.`,
+  `Command: \`npm run bench:interceptor\`; one etcd ${system.version}, median (least–greatest) of ${flags.rounds} rounds. Machine: ${machine()}.`,
   "",
-  "| clients | processor time for a put, µs | with the gate and its own time, µs | ratio |",
+  "| clients | processor time for a put, µs | with the interceptor and its own time, µs | ratio |",
   "|--:|--:|--:|--:|",
   ...rows,
 ].join("\n");
 console.log(text);
-if (flags.write) await writePart("gate", text);
+if (flags.write) await writePart("interceptor", text);

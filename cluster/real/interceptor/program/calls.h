@@ -87,7 +87,7 @@ static long noting_denial(long result) {
   return result;
 }
 
-// A path below /proc. Thread 0 is the gate itself.
+// A path below /proc. Thread 0 is the interceptor itself.
 static void set_entry(Text *path, int thread, const char *entry) {
   set(path, thread ? "" : "self");
   if (thread) add_number(path, thread);

@@ -22,8 +22,8 @@ export type PointCall = (typeof pointCalls)[number];
  */
 export type Point = string;
 
-/** What a gate does when its node reaches a point. */
-export interface GateOrder {
+/** What an interceptor does when its node reaches a point. */
+export interface InterceptorOrder {
   /** `*` matches any text. */
   readonly point: Point;
   /** So many calls at the point pass first. */
@@ -37,20 +37,20 @@ export interface GateOrder {
 }
 
 /** `seen` comes at most every 20 ms for one point. `reached` confirms an order: the call has had no effect. */
-export interface GateEvent {
+export interface InterceptorEvent {
   readonly type: "seen" | "reached";
   readonly node: NodeName;
   readonly point: Point;
 }
 
-export interface Gates {
+export interface Interceptors {
   /** Calls the listener with each later event. Returns a function that ends this. */
-  listen(listener: (event: GateEvent) => void): () => void;
+  listen(listener: (event: InterceptorEvent) => void): () => void;
   /**
    * Replaces the node's order, and resolves when it is in force. A stopped node gets it before the
    * first call of its next start. An order ends with the process that got it.
    */
-  arm(node: NodeName, order: GateOrder): Promise<void>;
+  arm(node: NodeName, order: InterceptorOrder): Promise<void>;
   /** Ends the order, and lets all waiting calls go on. No `reached` of that order comes afterwards. */
   release(node: NodeName): Promise<void>;
 }

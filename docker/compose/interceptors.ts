@@ -1,21 +1,21 @@
-// Puts the gate of crash points before the command of each node's service.
-import { ClusterError, gateInside, type NodeGate, type NodeName } from "../../cluster/index.js";
+// Puts the interceptor of crash points before the command of each node's service.
+import { ClusterError, interceptorInside, type NodeInterceptor, type NodeName } from "../../cluster/index.js";
 import { wholeCommand } from "../index.js";
 import { dataMountOf } from "./file/derive.js";
 import { literal, type Model } from "./file/model.js";
 import { printedLines } from "./file/project.js";
 import type { Start } from "./start.js";
 
-/** Changes only nodes that have a gate. Rejects with ClusterError if an image cannot be had. */
-export async function behindGates(
+/** Changes only nodes that have an interceptor. Rejects with ClusterError if an image cannot be had. */
+export async function behindInterceptors(
   derived: Model,
-  gateOf: (node: NodeName) => NodeGate | undefined,
+  interceptorOf: (node: NodeName) => NodeInterceptor | undefined,
   { docker, project, signal, tell }: Pick<Start, "docker" | "project" | "signal" | "tell">,
 ): Promise<Model> {
   const services = { ...derived.services };
   for (const node of project.roles.nodes) {
-    const [gate, service] = [gateOf(node), services[node]];
-    if (gate === undefined || service === undefined) continue;
+    const [interceptor, service] = [interceptorOf(node), services[node]];
+    if (interceptor === undefined || service === undefined) continue;
     const { image, entrypoint, command, volumes = [] } = service;
     const read = () => wholeCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, literal);
     // Compose would pull a missing image only at the start.
@@ -27,9 +27,12 @@ export async function behindGates(
     const data = dataMountOf(project.model, node);
     services[node] = {
       ...service,
-      entrypoint: gate.words(typeof data === "string" ? "/" : data.target, gateInside),
+      entrypoint: interceptor.words(typeof data === "string" ? "/" : data.target, interceptorInside),
       command: await read().catch(pullAndRead),
-      volumes: [...volumes, { type: "bind", source: literal(gate.folder), target: gateInside, read_only: true }],
+      volumes: [
+        ...volumes,
+        { type: "bind", source: literal(interceptor.folder), target: interceptorInside, read_only: true },
+      ],
     };
   }
   return { ...derived, services };

@@ -1,29 +1,29 @@
-// The gates of a real cluster. docs/deep.md explains them.
+// The interceptors of a real cluster. docs/deep.md explains them.
 import { join } from "node:path";
 import { allOrFirstError } from "../../common/all-or-first-error.js";
 import { made, type ClusterEvent } from "../../cluster.js";
 import type { NodeName } from "../../names.js";
-import type { GateEvent, GateOrder, Gates, Point } from "./contract.js";
-import { NodeGate } from "./node-gate.js";
+import type { InterceptorEvent, InterceptorOrder, Interceptors, Point } from "./contract.js";
+import { NodeInterceptor } from "./node-interceptor.js";
 
 /** The limit for the points of files, and again for those of log lines. */
 const mostPoints = 512;
 
-export class RealGates implements Gates {
-  readonly #gates = new Map<NodeName, NodeGate>();
-  readonly #listeners = new Set<(event: GateEvent) => void>();
+export class RealInterceptors implements Interceptors {
+  readonly #interceptors = new Map<NodeName, NodeInterceptor>();
+  readonly #listeners = new Set<(event: InterceptorEvent) => void>();
   readonly #known = { files: new Set<Point>(), lines: new Set<Point>() };
   #hasToldLimit = false;
 
   constructor(private readonly emit: (event: ClusterEvent) => void) {}
 
-  listen(listener: (event: GateEvent) => void): () => void {
+  listen(listener: (event: InterceptorEvent) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  async arm(node: NodeName, order: GateOrder): Promise<void> {
-    await made(this.of(node), `a gate for ${node}`).arm(order);
+  async arm(node: NodeName, order: InterceptorOrder): Promise<void> {
+    await made(this.of(node), `an interceptor for ${node}`).arm(order);
   }
 
   async release(node: NodeName): Promise<void> {
@@ -31,15 +31,18 @@ export class RealGates implements Gates {
   }
 
   /** Undefined unless crash points were prepared. */
-  of(node: NodeName): NodeGate | undefined {
-    return this.#gates.get(node);
+  of(node: NodeName): NodeInterceptor | undefined {
+    return this.#interceptors.get(node);
   }
 
   async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string): Promise<void> {
-    const shared = { emit: this.emit, report: (event: GateEvent) => this.#report(event) };
+    const shared = { emit: this.emit, report: (event: InterceptorEvent) => this.#report(event) };
     for (const node of nodes)
-      this.#gates.set(node, new NodeGate({ ...shared, node, directory: join(directoryOf(node), "gate") }));
-    await allOrFirstError([...this.#gates.values()].map((gate) => gate.open()));
+      this.#interceptors.set(
+        node,
+        new NodeInterceptor({ ...shared, node, directory: join(directoryOf(node), "interceptor") }),
+      );
+    await allOrFirstError([...this.#interceptors.values()].map((interceptor) => interceptor.open()));
   }
 
   pausing<T>(node: NodeName, pause: () => Promise<T>): Promise<T> {
@@ -50,18 +53,18 @@ export class RealGates implements Gates {
     return "node" in event ? (this.of(event.node)?.excuse(event) ?? event) : event;
   }
 
-  /** Closes the gates when `removeNodes` is done. Earlier, a held call would run. */
+  /** Closes the interceptors when `removeNodes` is done. Earlier, a held call would run. */
   async closeAfter<T>(removeNodes: () => Promise<T>): Promise<T> {
-    for (const gate of this.#gates.values()) gate.expectEnd("SIGKILL");
+    for (const interceptor of this.#interceptors.values()) interceptor.expectEnd("SIGKILL");
     try {
       return await removeNodes();
     } finally {
-      for (const gate of this.#gates.values()) gate.close();
-      this.#gates.clear();
+      for (const interceptor of this.#interceptors.values()) interceptor.close();
+      this.#interceptors.clear();
     }
   }
 
-  #report(event: GateEvent): void {
+  #report(event: InterceptorEvent): void {
     const kind = event.point.startsWith("log ") ? "lines" : "files";
     const known = this.#known[kind];
     if (known.size < mostPoints) known.add(event.point);

@@ -8,20 +8,20 @@ import { Relay } from "./relay.js";
 /** The two ends of an accepted connection. */
 export type Ends = { readonly [Name in `${"remote" | "local"}${"Address" | "Port"}`]: Socket[Name] };
 
-export type ToSwitchboard =
+export type ToRouter =
   | { readonly type: "listen"; readonly addresses: readonly Address[] }
   | { readonly type: "route"; readonly id: number; readonly target: Address };
 
-export type FromSwitchboard =
+export type FromRouter =
   | { readonly type: "listening"; readonly problem: string | null }
   /** A new connection to the address with this index. */
   | { readonly type: "caller"; readonly id: number; readonly index: number; readonly ends: Ends };
 
 /** Returns the handler of the parent's messages. `adopt` gives a socket to the proxy at `target`, if there is one. */
-export function switchboard(
-  send: (message: FromSwitchboard) => void,
+export function router(
+  send: (message: FromRouter) => void,
   adopt: (socket: Socket, target: Address) => boolean,
-): (message: ToSwitchboard) => void {
+): (message: ToRouter) => void {
   const relay = new Relay();
   const waiting = new Map<number, (target: Address) => void>();
   let lastId = 0;
