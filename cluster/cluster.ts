@@ -1,6 +1,6 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
 import type { Checker } from "../checker/index.js";
-import type { Executor, ExecutorRun } from "../nemesis/index.js";
+import type { Arena, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
 import type { Interceptors } from "./real/interceptor/contract.js";
@@ -30,8 +30,8 @@ export interface Cluster extends Partial<Parts> {
    * explains a missing one.
    */
   refuses?(name: CapabilityName): string | null;
-  /** An executor for a schedule that only this cluster can carry out; null for any other. */
-  executor?(run: ExecutorRun): Executor | null;
+  /** Lets a cluster other than the simulation take overlapping faults and triggers. */
+  faultHost?(run: ExecutorRun): Arena;
 
   /**
    * Starts proxies and nodes, and waits until every node is ready.

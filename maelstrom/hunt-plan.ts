@@ -1,11 +1,10 @@
 // What a hunt of a program draws from a seed: size, pace, latency, load and faults.
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random } from "../history/index.js";
-import { swarmName } from "../nemesis/index.js";
+import { drawRough, roundBeats, swarmName, usualBeatMs } from "../nemesis/index.js";
 import { isolationOf, noFloors, orRefusal, UsageError, type HuntWishes, type Plan } from "../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
-import { drawRough, roundBeats, usualBeatMs } from "./rough/schedule.js";
 import { freezeAfter } from "./workloads/lin-kv.js";
 import { leastCompleted, type ProgramWorkload } from "./workloads/load.js";
 

@@ -1,10 +1,16 @@
 // The faults of a program's run.
 import { createRandom, type Random } from "../history/index.js";
-import { schedule, type Nemesis, type ScheduleLimits } from "../nemesis/index.js";
+import {
+  drawRough,
+  schedule,
+  swarmOptions,
+  usualBeatMs,
+  type Nemesis,
+  type RoughInput,
+  type ScheduleLimits,
+} from "../nemesis/index.js";
 import { unknownWord, UsageError } from "../run/index.js";
 import type { ProgramSettings } from "./cluster/settings.js";
-import { swarmOptions } from "./rough/arena.js";
-import { drawRough, usualBeatMs, type RoughInput } from "./rough/schedule.js";
 
 const oneNode = { by: "random", count: 1 };
 

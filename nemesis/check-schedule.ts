@@ -3,10 +3,10 @@ import type { Capabilities, GroupLayout, NodeName, Operations } from "../cluster
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
-import { groupsDisturbed } from "./groups.js";
-import { partThatNeedsLeader } from "./leaderless.js";
-import { isPaced } from "./pace.js";
-import { isMember } from "./roles.js";
+import { groupsDisturbed } from "./faults/groups.js";
+import { partThatNeedsLeader } from "./faults/leaderless.js";
+import { isPaced } from "./executors/pace.js";
+import { isMember } from "./faults/roles.js";
 
 /** What the rules for a schedule depend on. */
 export interface ScheduleLimits {

@@ -1,12 +1,12 @@
 // docs/faults.md, made from the definitions of faults.
 import { compositions } from "./compositions.js";
-import { defaultExecutorLimits } from "./contract.js";
+import { defaultExecutorLimits } from "./executors/contract.js";
 import { groupTargets } from "./faults/fields.js";
 import { builtInKinds } from "./faults/index.js";
 import { partitionShapes, shapeNamed } from "./faults/partition-shapes.js";
 import { modes } from "./faults/partitions.js";
-import { pacedPresets } from "./nemeses.js";
-import { presets } from "./presets.js";
+import { pacedPresets } from "./generators/nemeses.js";
+import { presets } from "./generators/timetable/presets.js";
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");

@@ -14,7 +14,7 @@ import { choices, defineComposition, length, start, type Item, type Surroundings
 import type { Layer } from "./faults/definition.js";
 import { number, object, oneOf, read, whole } from "./faults/fields.js";
 import { definitionOf, needsOf, type Fault } from "./faults/index.js";
-import { groupsDisturbed } from "./groups.js";
+import { groupsDisturbed } from "./faults/groups.js";
 
 type Around = Omit<Surroundings, "series">;
 

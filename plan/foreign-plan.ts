@@ -2,8 +2,8 @@
 // like a plan file, and runs code that it names only if the user allows it (docs/security.md).
 import * as v from "valibot";
 import { messageOf } from "../history/index.js";
-import { parseFaults, parseTriggers } from "../nemesis/index.js";
-import { parseScenes, parseSettings, settingsOption } from "../cluster/simulation/index.js";
+import { parseFaults, parseTriggers, parseScenes } from "../nemesis/index.js";
+import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { listOption, parseOperations, planSchema, UsageError, type Plan } from "../run/index.js";
 import { planFileOf } from "./plan-file.js";

@@ -3,15 +3,9 @@
 import type { NodeDecisions, Violation } from "../checker/index.js";
 import { DescriptionError, type Cluster, type Driver, type NodeName, type Runtime } from "../cluster/index.js";
 import { createRandom, messageOf, Recorder } from "../history/index.js";
-import {
-  createExecutor,
-  kindsWith,
-  limitsOf,
-  type Executor,
-  type ExecutorRun,
-  type HealReport,
-} from "../nemesis/index.js";
+import { kindsWith, limitsOf, type Executor, type ExecutorRun, type HealReport } from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
+import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
 import { createLoad } from "./listed-load.js";
@@ -360,6 +354,6 @@ export class Execution {
       // A schedule without such floors keeps to its times: a script may count on them.
       ...(inFlight === undefined && leastCalled === 0 ? {} : { load }),
     };
-    return this.cluster.executor?.(options) ?? createExecutor(options);
+    return chooseExecutor(options, system);
   }
 }

@@ -1,6 +1,6 @@
 // Tests minimal and failing system descriptions. The `minos init` scaffold stays valid under kills
 // and pauses, with a moving leader and a start script. A `status()` that throws makes the run
-// unknown. nemesis/nemesis.test.ts covers slow restarts in virtual time.
+// unknown. nemesis/executors/confirming.test.ts covers slow restarts in virtual time.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
 // Tests that lies of the harness itself are caught. Each lie changes a correct run, which must then
 // fail. Lies that need a cluster (a skipped fault, a skipped heal, the wrong link) are in
-// nemesis/nemesis.test.ts and nemesis/nemesis.local.test.ts. Lies of clients are also in
+// nemesis/executors/confirming.test.ts and nemesis/nemesis.local.test.ts. Lies of clients are also in
 // cluster/testing/client-conformance.ts.
 import { describe, expect, test } from "vitest";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

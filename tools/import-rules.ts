@@ -39,11 +39,11 @@ export const rooms: Readonly<Record<string, Room>> = {
   checker: { may: value("history") },
   cluster: { may: { ...value("history"), ...type("checker", "nemesis") } },
   "cluster/toxiproxy": { may: value("cluster") },
-  "cluster/simulation": { may: value("history", "checker", "cluster", "nemesis") },
+  "cluster/simulation": { may: { ...value("history", "checker", "cluster"), ...type("nemesis") } },
   "cluster/local": { may: value("cluster", "cluster/toxiproxy") },
   "cluster/clients/command": { may: value("history", "cluster", "cluster/local") },
   workloads: { may: value("history", "checker", "cluster") },
-  nemesis: { may: { ...value("history", "cluster"), ...type("checker") } },
+  nemesis: { may: value("history", "checker", "cluster", "cluster/simulation") },
   system: { may: value("history", "cluster") },
   docker: { may: value("cluster", "cluster/toxiproxy") },
   "docker/compose": {

@@ -1,19 +1,35 @@
 // The plan of a seed: size, load, faults. The seed alone decides.
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { builtInKinds, parseFaults, swarmName } from "../../nemesis/index.js";
+import {
+  builtInKinds,
+  drawChanges,
+  drawChangeTriggers,
+  drawClocks,
+  drawDamage,
+  drawDuels,
+  drawFileTriggers,
+  drawLateAnswers,
+  drawRests,
+  drawScenes,
+  drawSlowLeaders,
+  drawSpares,
+  drawSplits,
+  drawSwarm,
+  drawTriggers,
+  flakyWorld,
+  isConnectivity,
+  leastFaultsOf,
+  longAbsence,
+  parseFaults,
+  putRests,
+  restMs,
+  swarmName,
+} from "../../nemesis/index.js";
 import { demandFunctions, isolationOf, noFloors, UsageError, type Plan } from "../../run/index.js";
 import { workloadNamed } from "../../plan/index.js";
-import { isConnectivity, drawSettings } from "../../cluster/simulation/index.js";
-import { drawRests, putRests, restMs } from "./calm.js";
-import { drawClocks, drawDuels } from "./draw-clocks.js";
-import { drawLateAnswers } from "./draw-late-answers.js";
-import { drawSlowLeaders, drawSplits, flakyWorld } from "./draw-links.js";
-import { drawChanges, drawChangeTriggers, drawSpares } from "./draw-members.js";
-import { drawScenes } from "./draw-scenes.js";
+import { drawSettings } from "../../cluster/simulation/index.js";
 import { drawShape, pairsOf } from "./draw-shape.js";
-import { drawDamage, drawSwarm, leastFaultsOf, longAbsence } from "./draw-swarm.js";
-import { drawFileTriggers, drawTriggers } from "./draw-triggers.js";
 import { formOf } from "../../workloads/index.js";
 
 /** What the clients of a hunt do. Both default to those of the system, as in a run. */

@@ -29,9 +29,7 @@ import type {
   System,
   TeardownReport,
 } from "../index.js";
-import { isSwarm, SwarmExecutor, type Executor, type ExecutorRun } from "../../nemesis/index.js";
 import { describeSettings } from "./settings.js";
-import { WorldArena } from "./swarm/world-arena.js";
 import type { World } from "./world.js";
 
 const refusals: Refusals = {
@@ -66,14 +64,15 @@ export class SimulatedCluster implements Cluster {
     readonly nodes: readonly NodeName[],
   ) {}
 
-  get #world(): World {
+  /** Throws ClusterError if there is none yet. */
+  get world(): World {
     if (this.made === null) throw new ClusterError("the cluster has not been booted");
     return this.made;
   }
 
   async boot(signal: AbortSignal): Promise<BootReport> {
     signal.throwIfAborted();
-    const world = this.#world;
+    const world = this.world;
     const { nodes, replication, systemSettings } = world.options;
     const refusal = this.system.refuses(nodes, replication, systemSettings);
     if (refusal !== null) throw new ClusterError(refusal);
@@ -93,7 +92,7 @@ export class SimulatedCluster implements Cluster {
   }
 
   onEvent(listener: (event: ClusterEvent) => void): void {
-    this.#world.onEvent(listener);
+    this.world.onEvent(listener);
   }
 
   clientAddress(node: NodeName): Address {
@@ -105,7 +104,7 @@ export class SimulatedCluster implements Cluster {
   }
 
   async status(name: NodeName): Promise<NodeStatus> {
-    const node = this.#world.nodeNamed(name);
+    const node = this.world.nodeNamed(name);
     if (node.node === null || node.state !== "running") throw new Error(`${name} does not answer: ${node.state}`);
     const { wallMs, monotonicMs } = node.machine;
     return { ...node.node.status(), clock: { wallMs, monotonicMs } };
@@ -117,46 +116,46 @@ export class SimulatedCluster implements Cluster {
 
   readonly processes: Processes = {
     start: async (node) => {
-      const { state } = this.#world.nodeNamed(node);
+      const { state } = this.world.nodeNamed(node);
       if (state === "running" || state === "paused") throw new ClusterError(`${node} runs already`);
-      this.#world.start(node);
+      this.world.start(node);
     },
     kill: async (node) => this.#with(node, ["running", "paused"], "killed").stop(node, "SIGKILL"),
     terminate: async (node) => this.#with(node, ["running"], "terminated").stop(node, "SIGTERM"),
     pause: async (node) => this.#with(node, ["running"], "paused").pause(node),
     resume: async (node) => this.#with(node, ["paused"], "resumed").resume(node),
-    observe: async (node) => this.#world.observeProcess(node),
+    observe: async (node) => this.world.observeProcess(node),
   };
 
   readonly links: Links = {
     cut: async (links, mode) => {
-      const cutAlready = links.filter((link) => this.#world.link(link).cut !== null).map(linkName);
+      const cutAlready = links.filter((link) => this.world.link(link).cut !== null).map(linkName);
       if (cutAlready.length > 0) throw new ClusterError(`${cutAlready.join(", ")}: cut already`);
-      for (const link of links) this.#world.cut(link, mode);
+      for (const link of links) this.world.cut(link, mode);
     },
     shape: async (links, shape) => {
       demand(this, this.system, ...neededForShape(shape));
-      for (const link of links) this.#world.shape(link, shape);
+      for (const link of links) this.world.shape(link, shape);
     },
     heal: async (links) => {
-      for (const link of links) this.#world.heal(link);
+      for (const link of links) this.world.heal(link);
     },
-    observe: async () => this.#world.observeLinks(),
-    attempt: async (link) => (this.#world.link(link).cut === "reset" ? "refused" : "accepted"),
+    observe: async () => this.world.observeLinks(),
+    attempt: async (link) => (this.world.link(link).cut === "reset" ? "refused" : "accepted"),
   };
 
-  readonly clocks: Clocks = { set: async (node, trouble) => this.#world.setClock(node, trouble) };
+  readonly clocks: Clocks = { set: async (node, trouble) => this.world.setClock(node, trouble) };
 
   readonly disks: Disks = {
     wipe: async (node, isReplaced = false) => this.#with(node, ["exited"], "wiped").wipeDisk(node, isReplaced),
     dataFiles: () => this.system.dataFiles,
     read: async (node, isWanted) =>
-      this.#world
+      this.world
         .nodeNamed(node)
         .disk.read()
         .filter(({ path }) => isWanted(path)),
     overwrite: async (node, file) => this.#with(node, ["exited"], "damaged").overwrite(node, file),
-    keepCache: (node) => void (this.#world.nodeNamed(node).disk.keepsCache = true),
+    keepCache: (node) => void (this.world.nodeNamed(node).disk.keepsCache = true),
     breakSector: async (node) => this.#with(node, ["exited"], "damaged").breakSector(node),
   };
 
@@ -170,7 +169,7 @@ export class SimulatedCluster implements Cluster {
     // A simulated client keeps its own time limit.
     limited: (_, work) => work(new AbortController().signal),
     invoke: async (through, { timeoutMs, ...request }) => {
-      const world = this.#world;
+      const world = this.world;
       const client = world.createClient(through, nemesisThread);
       const reply = await new Promise<ClientReply>((resolve) => {
         // After a delay, the world lets promises continue at once.
@@ -182,18 +181,14 @@ export class SimulatedCluster implements Cluster {
     },
   };
 
-  executor(run: ExecutorRun): Executor | null {
-    return isSwarm(run.plan.nemesis) ? new SwarmExecutor(new WorldArena(this.#world, this.system, run), run) : null;
-  }
-
   async healEverything(): Promise<void> {
-    for (const { from, to } of this.#world.network.links)
-      this.#world.heal({ from: this.#world.node(from).name, to: this.#world.node(to).name });
-    for (const { name, state, machine, lost } of this.#world.nodes) {
+    for (const { from, to } of this.world.network.links)
+      this.world.heal({ from: this.world.node(from).name, to: this.world.node(to).name });
+    for (const { name, state, machine, lost } of this.world.nodes) {
       machine.setClock(null);
-      this.#world.healDisk(name);
-      if (state === "paused") this.#world.resume(name);
-      else if (state === "exited" && lost === null) this.#world.start(name);
+      this.world.healDisk(name);
+      if (state === "paused") this.world.resume(name);
+      else if (state === "exited" && lost === null) this.world.start(name);
     }
   }
 
@@ -204,8 +199,8 @@ export class SimulatedCluster implements Cluster {
 
   /** The world, if the node is in one of these states. */
   #with(node: NodeName, states: readonly ProcessObservation["state"][], what: string): World {
-    const { state } = this.#world.nodeNamed(node);
+    const { state } = this.world.nodeNamed(node);
     if (!states.includes(state)) throw new ClusterError(`${node} is ${state} and cannot be ${what}`);
-    return this.#world;
+    return this.world;
   }
 }

@@ -33,7 +33,6 @@ const sampleEveryNs = 100e6;
 const graceNs = 600e9;
 
 export class WorldCluster extends SimulatedCluster {
-  readonly world: World;
   readonly #snapshots = new Map<NodeName, number>();
   #onSnapshot: Parameters<Required<Inside>["onSnapshot"]>[0] | null = null;
   #onViolation: Parameters<Required<Inside>["onViolation"]>[0] | null = null;
@@ -43,7 +42,7 @@ export class WorldCluster extends SimulatedCluster {
     const { system, nodes, replication, plan, deterministic, invariants = true, trace } = options;
     super(system, nodes);
     const needsFiles = plan?.nemesis.faults.some(({ kind }) => kind === "damage-file") === true;
-    this.world = new World({
+    this.made = new World({
       seed: plan?.seed ?? 0,
       nodes: nodes.length,
       replication,
@@ -61,7 +60,6 @@ export class WorldCluster extends SimulatedCluster {
         this.#onSnapshot(name, group);
       },
     });
-    this.made = this.world;
   }
 
   override refuses(name: CapabilityName): string | null {

@@ -18,9 +18,9 @@ import {
   type TeardownReport,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { isSwarm, SwarmExecutor, type Executor, type ExecutorRun } from "../../nemesis/index.js";
+import type { Arena, ExecutorRun } from "../../nemesis/index.js";
 import { programChecker } from "../checkers/checkers.js";
-import { ProgramArena, type ProgramsInside } from "../rough/arena.js";
+import { ProgramArena, type ProgramsInside } from "../rough/fault-host.js";
 import type { ProgramWorkload } from "../workloads/load.js";
 import { acknowledged } from "./calls.js";
 import type { Caller } from "./callers.js";
@@ -195,14 +195,14 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     observe: async () => this.router.network.observePackets(),
   };
 
-  executor(run: ExecutorRun): Executor | null {
+  faultHost(run: ExecutorRun): Arena {
     const inside: ProgramsInside = {
       traffic: this.router.traffic,
       faultsOn: (link) => this.router.network.faultsOn(link),
       stateFile: () => [...this.programs.values()].map((program) => program.stateFile()).find(Boolean),
       isOver: () => this.#isOver,
     };
-    return isSwarm(run.plan.nemesis) ? new SwarmExecutor(new ProgramArena(inside, run), run) : null;
+    return new ProgramArena(inside, run);
   }
 
   async healEverything(): Promise<void> {

@@ -2,12 +2,12 @@
 // because a plan cannot know when a change begins, or which nodes stay.
 import type { Cluster, GroupLayout, NodeName } from "../../cluster/index.js";
 import { messageOf, type Random } from "../../history/index.js";
-import type { FaultAction } from "../actions.js";
-import type { NodeControl } from "../node-control.js";
-import { linksAround, planProcessFault, type PlannedFault } from "../planning.js";
-import { watchUsed } from "../unused-links.js";
-import type { ClusterView } from "../view.js";
-import { notYet, sightOfAll, type Sight } from "../watcher.js";
+import type { FaultAction } from "./actions.js";
+import type { NodeControl } from "./node-control.js";
+import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";
+import { watchUsed } from "./unused-links.js";
+import type { ClusterView } from "./view.js";
+import { notYet, sightOfAll, type Sight } from "./watcher.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { planCut } from "./partitions.js";
 import { stop } from "./processes.js";

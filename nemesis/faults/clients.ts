@@ -1,10 +1,10 @@
 // Faults of the clients that are connected to a node. The load's own counters confirm them.
 import type { NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { ClientCounts, ClientTrouble } from "../client-control.js";
-import type { Sample } from "../observe.js";
-import { strikeNodes } from "../planning.js";
-import { watchNodes, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { ClientCounts, ClientTrouble } from "./client-control.js";
+import type { Sample } from "./observe.js";
+import { strikeNodes } from "./planning.js";
+import { watchNodes, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 

@@ -1,10 +1,10 @@
 // Faults of clocks. The clock inside the node confirms them: how far its time of day has moved
 // against its own monotonic clock, which no fault touches. The runner's clock plays no part.
 import { partOf, type ClockTrouble, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { strikeNodes } from "../planning.js";
-import { notYet, once, watchNodes, type Sight, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { strikeNodes } from "./planning.js";
+import { notYet, once, watchNodes, type Sight, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { eitherWay, whole } from "./fields.js";
 

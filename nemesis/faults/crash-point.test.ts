@@ -8,9 +8,9 @@ import {
   type NodeName,
 } from "../../cluster/index.js";
 import { createRandom, type JsonValue } from "../../history/index.js";
-import type { FaultRecord } from "../contract.js";
-import { createExecutor } from "../executor.js";
-import type { Pace } from "../pace.js";
+import type { FaultRecord } from "../executors/contract.js";
+import { createExecutor } from "../executors/confirming.js";
+import type { Pace } from "../executors/pace.js";
 import { createFakeCluster } from "../testing/fake-cluster.js";
 import { n1, never } from "../testing/fake-executor.js";
 import { parseBuiltIn } from "../testing/schedule-limits.js";

@@ -1,10 +1,10 @@
 // Strikes a node just before it changes a file or writes a log line. Its interceptor confirms the point.
 import * as v from "valibot";
 import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import { planProcessFault } from "../planning.js";
-import { Ambush, heldMs, isNamed, usualReleaseMs, type Aim } from "../points/ambush.js";
-import { watchAll, watchNodes, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import { planProcessFault } from "./planning.js";
+import { Ambush, heldMs, isNamed, usualReleaseMs, type Aim } from "./points/wait-at-point.js";
+import { watchAll, watchNodes, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfOperation } from "./operation.js";

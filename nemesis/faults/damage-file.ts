@@ -2,12 +2,12 @@
 import * as v from "valibot";
 import { allOrFirstError, partOf, type Cluster, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import type { Action } from "../actions.js";
-import type { Damage } from "../damage/damager.js";
-import type { NodeControl } from "../node-control.js";
-import { strikeNodes } from "../planning.js";
-import { unlessThreeMembers } from "../view.js";
-import { watchNodes } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Damage } from "./damage/damager.js";
+import type { NodeControl } from "./node-control.js";
+import { strikeNodes } from "./planning.js";
+import { unlessThreeMembers } from "./view.js";
+import { watchNodes } from "./watcher.js";
 import { point } from "./crash-point.js";
 import { defineKind } from "./definition.js";
 import { corrupting } from "./disk-damage.js";

@@ -4,9 +4,9 @@ import * as v from "valibot";
 import type { CapabilityName, CutMode, NodeName, Operations } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
-import type { PlannedFault } from "../planning.js";
-import { resolveTarget } from "../targets.js";
-import type { ClusterView } from "../view.js";
+import type { PlannedFault } from "./planning.js";
+import { resolveTarget } from "./targets.js";
+import type { ClusterView } from "./view.js";
 import type { PartitionShape } from "./partition-shapes.js";
 import { flag, name, number, object, optional, target, type Frozen, type Target } from "./fields.js";
 

@@ -1,9 +1,9 @@
 // Faults that cost a node its whole disk. They hit at most a minority of each group.
 import { partOf, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { strikeNodes } from "../planning.js";
-import { watchNodes, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { strikeNodes } from "./planning.js";
+import { watchNodes, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { isRenewed, watchStopped } from "./processes.js";
 

@@ -1,10 +1,10 @@
 // Disks that are full or slow for a while. The free space of the file system and the time that a
 // write takes confirm them.
 import { partOf, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { strikeNodes } from "../planning.js";
-import { watchNodes, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { strikeNodes } from "./planning.js";
+import { watchNodes, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 

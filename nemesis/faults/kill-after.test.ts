@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ClientControl } from "../client-control.js";
+import type { ClientControl } from "./client-control.js";
 import { fourStages, n1, n2, never, setUp, timed } from "../testing/fake-executor.js";
 
 async function strike(result: () => Promise<number>) {

@@ -1,9 +1,9 @@
 // Kills a node at the moment when the leader has finished an operation, so the node may be in its last steps.
 // The writes rest meanwhile, because a later write can repair what the operation has left on the disk.
 import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { NodeControl } from "../node-control.js";
-import { planProcessFault } from "../planning.js";
+import type { Action } from "./actions.js";
+import type { NodeControl } from "./node-control.js";
+import { planProcessFault } from "./planning.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
 import { problemsOfOperation } from "./operation.js";

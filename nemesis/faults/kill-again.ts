@@ -2,9 +2,9 @@
 import * as v from "valibot";
 import { allOrFirstError, type NodeName, type NodeStatus } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
-import type { Action } from "../actions.js";
-import { strikeNodes } from "../planning.js";
-import { watchAll } from "../watcher.js";
+import type { Action } from "./actions.js";
+import { strikeNodes } from "./planning.js";
+import { watchAll } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";

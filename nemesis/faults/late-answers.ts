@@ -1,12 +1,12 @@
 // Answers that reach a leader after the others have replaced it. They were true when they left, so the
 // leader must know which question each one answers. Each step waits for what it sees, not for a clock.
 import { linkName, partOf, type Cluster, type GroupLayout, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { NodeControl } from "../node-control.js";
-import { statusesOf } from "../observe.js";
-import { linksAround, linksFrom, planLinkFault } from "../planning.js";
-import { agreedLeader } from "../view.js";
-import { watchFlowing } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { NodeControl } from "./node-control.js";
+import { statusesOf } from "./observe.js";
+import { linksAround, linksFrom, planLinkFault } from "./planning.js";
+import { agreedLeader } from "./view.js";
+import { watchFlowing } from "./watcher.js";
 import { defineKind } from "./definition.js";
 
 /** The longest wait for a read at the leader. A workload may have none, and a leader may close its port. */

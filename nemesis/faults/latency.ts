@@ -1,10 +1,10 @@
 // Delays every byte on a link. Byte counts at two moments prove how long some byte was under way.
 import * as v from "valibot";
 import { linkName, partOf, type DirectedLink } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { linksAround, strikeLinks } from "../planning.js";
-import { notYet, once, sightOfAll, sightOfLinks, watchLinks, type LinkSight, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { linksAround, strikeLinks } from "./planning.js";
+import { notYet, once, sightOfAll, sightOfLinks, watchLinks, type LinkSight, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { hasCarried, lastOver, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { checkSchedule } from "../check-schedule.js";
-import type { ClientControl } from "../client-control.js";
+import type { ClientControl } from "./client-control.js";
 import { n2, never, setUp, timed } from "../testing/fake-executor.js";
 import { limitsOf, unable } from "../testing/schedule-limits.js";
 

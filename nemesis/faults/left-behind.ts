@@ -2,10 +2,10 @@
 // Many systems keep a long log in memory, whatever their thresholds say. They forget it when they restart.
 import * as v from "valibot";
 import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import { linksAround, planLinkFault } from "../planning.js";
-import { unlessThreeMembers } from "../view.js";
-import { watchFlowing } from "../watcher.js";
+import type { Action } from "./actions.js";
+import { linksAround, planLinkFault } from "./planning.js";
+import { unlessThreeMembers } from "./view.js";
+import { watchFlowing } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 

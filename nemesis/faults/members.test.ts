@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { nodeNames, type NodeName, type Members, type RemovedNode } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { checkSchedule } from "../check-schedule.js";
-import { MemberChanges, seeChange } from "../member-changes.js";
-import { whyNotHarmed, withClaims } from "../planning.js";
+import { MemberChanges, seeChange } from "./member-changes.js";
+import { whyNotHarmed, withClaims } from "./planning.js";
 import { limitsOf } from "../testing/schedule-limits.js";
-import type { Changing, ClusterView } from "../view.js";
+import type { Changing, ClusterView } from "./view.js";
 import { planMembers } from "./members.js";
 
 const nodes = nodeNames(4);

@@ -1,12 +1,12 @@
 // Faults that change the members of a group, and undo that at their end. The nodes' lists of members confirm both.
 import type { CapabilityName, Cluster, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import type { Action } from "../actions.js";
+import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
-import type { NodeControl } from "../node-control.js";
-import { planProcessFault, type PlannedFault } from "../planning.js";
-import { stayingIn, unlessThreeMembers, whyNoMajority, type Changing, type ClusterView } from "../view.js";
-import { notYet, watchAll, type Sight, type Watcher } from "../watcher.js";
+import type { NodeControl } from "./node-control.js";
+import { planProcessFault, type PlannedFault } from "./planning.js";
+import { stayingIn, unlessThreeMembers, whyNoMajority, type Changing, type ClusterView } from "./view.js";
+import { notYet, watchAll, type Sight, type Watcher } from "./watcher.js";
 import { amidFields, planAmid, problemsOfAmid, strikeAmid, type Amid, type AmidFields } from "./amid.js";
 import { defineKind, oneNode, type Draw } from "./definition.js";
 import { watchRenewed } from "./processes.js";

@@ -1,10 +1,10 @@
 // Limits the bandwidth of links. A link with little traffic shows nothing of the limit. So the
 // proof needs one link on which bytes waited, and no link may exceed the rate.
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { linksAround, strikeLinks } from "../planning.js";
-import { notYet, once, sightOfLinks, watchLinks, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { linksAround, strikeLinks } from "./planning.js";
+import { notYet, once, sightOfLinks, watchLinks, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { lastOver, LinkReadings, shaping, waitingBefore } from "./shaping.js";

@@ -1,10 +1,10 @@
 // Asks the system for one of its own operations, such as a compaction. Its description confirms it.
 import { allOrFirstError, needsLeader, partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
-import type { Action } from "../actions.js";
+import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
-import { strikeNodes } from "../planning.js";
-import { watchNodes } from "../watcher.js";
+import { strikeNodes } from "./planning.js";
+import { watchNodes } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { name, type Target } from "./fields.js";
 

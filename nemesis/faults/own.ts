@@ -3,10 +3,10 @@
 import * as v from "valibot";
 import type { Cluster, NodeName } from "../../cluster/index.js";
 import { fieldOf, messageOf, type JsonValue } from "../../history/index.js";
-import type { Action } from "../actions.js";
-import type { NodeControl } from "../node-control.js";
-import { strikeNodes } from "../planning.js";
-import { notYet, type Sight, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { NodeControl } from "./node-control.js";
+import { strikeNodes } from "./planning.js";
+import { notYet, type Sight, type Watcher } from "./watcher.js";
 import { defineKind, timed, type FaultDefinition } from "./definition.js";
 import { groupTargetNames, listOf, object, oneOf, read, whole } from "./fields.js";
 

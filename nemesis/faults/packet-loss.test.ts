@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { linkName, nodeName, type PacketCounts } from "../../cluster/index.js";
 import { watchPacketsDropped } from "./packet-loss.js";
-import type { Sample } from "../observe.js";
+import type { Sample } from "./observe.js";
 
 const link = { from: nodeName("n1"), to: nodeName("n2") };
 

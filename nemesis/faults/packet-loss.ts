@@ -1,8 +1,8 @@
 // Drops packets below TCP. The kernel's rule counters and the links' byte counts confirm it.
 import { partOf, type DirectedLink } from "../../cluster/index.js";
-import type { Sample } from "../observe.js";
-import { linksFrom, strikeLinks } from "../planning.js";
-import { deliveredSince, watchLinks, type Watcher } from "../watcher.js";
+import type { Sample } from "./observe.js";
+import { linksFrom, strikeLinks } from "./planning.js";
+import { deliveredSince, watchLinks, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 

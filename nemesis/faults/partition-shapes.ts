@@ -1,7 +1,7 @@
 // Partition shapes: which directed links each one cuts. Pure.
 import { nodeName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import { linksAmong, linksBetween, majoritySize, uniqueLinks } from "../view.js";
+import { linksAmong, linksBetween, majoritySize, uniqueLinks } from "./view.js";
 
 interface Cut {
   readonly members: readonly NodeName[];

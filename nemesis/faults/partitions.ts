@@ -2,11 +2,11 @@
 import * as v from "valibot";
 import { linkName, nodeNamePattern, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import type { Sample } from "../observe.js";
-import { planLinkFault, type PlannedFault } from "../planning.js";
-import { resolveGroup, resolveLeader } from "../targets.js";
-import type { ClusterView } from "../view.js";
-import { notYet, watchFlowing, watchLinks, type Watcher } from "../watcher.js";
+import type { Sample } from "./observe.js";
+import { planLinkFault, type PlannedFault } from "./planning.js";
+import { resolveGroup, resolveLeader } from "./targets.js";
+import type { ClusterView } from "./view.js";
+import { notYet, watchFlowing, watchLinks, type Watcher } from "./watcher.js";
 import { timed, type FaultDefinition } from "./definition.js";
 import { group, names, object, oneOf, type Frozen } from "./fields.js";
 import { customLinks, needsLeader, partitionShapes, shapeLinks } from "./partition-shapes.js";

@@ -2,12 +2,12 @@
 import { expect, test } from "vitest";
 import { nodeNames, type Marker, type NodeName } from "../../cluster/index.js";
 import { checkSchedule } from "../check-schedule.js";
-import { presetNames } from "../nemeses.js";
+import { presetNames } from "../generators/nemeses.js";
 import { drawn as drawSchedule } from "../testing/schedule-limits.js";
 import { builtInKinds } from "./index.js";
 import { allCapabilities } from "../testing/fake-cluster.js";
 import { fourStages, n1, n2, never, setUp, timed } from "../testing/fake-executor.js";
-import { blindSpots } from "../words.js";
+import { blindSpots } from "./describe.js";
 
 const members = nodeNames(3);
 const timing = { electionTimeoutMs: 5_000, bootTimeoutMs: 25_000 };

@@ -1,8 +1,8 @@
 // Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
 import { allOrFirstError, partOf, type Marker, type NodeName, type PowerCut } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import { planProcessFault } from "../planning.js";
-import { watchAll, watchNodes } from "../watcher.js";
+import type { Action } from "./actions.js";
+import { planProcessFault } from "./planning.js";
+import { watchAll, watchNodes } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { flag, optional, whole } from "./fields.js";
 import { endsWithRestart, missingFsyncs, recoveryFromDisk, watchRestarted, watchStopped } from "./processes.js";

@@ -2,10 +2,10 @@
 // process is known by its pid and its incarnation.
 import * as v from "valibot";
 import type { NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { strikeNodes } from "../planning.js";
-import { watchNodes, type Sight, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { strikeNodes } from "./planning.js";
+import { watchNodes, type Sight, type Watcher } from "./watcher.js";
 import { defineKind, type BlindSpot, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 

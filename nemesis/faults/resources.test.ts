@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { watchCpuFree, watchCpuHeld } from "./resources.js";
-import type { Watcher } from "../watcher.js";
-import type { Sample } from "../observe.js";
+import type { Watcher } from "./watcher.js";
+import type { Sample } from "./observe.js";
 
 const [n1 = expect.fail("no node")] = nodeNames(1);
 

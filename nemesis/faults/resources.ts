@@ -1,9 +1,9 @@
 // Limits a node's memory or CPU time. The kernel's exit reason and CPU counters confirm it.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
-import type { Sample } from "../observe.js";
-import { strikeNodes } from "../planning.js";
-import { notYet, once, watchNodes, type Sight, type Watcher } from "../watcher.js";
+import type { Sample } from "./observe.js";
+import { strikeNodes } from "./planning.js";
+import { notYet, once, watchNodes, type Sight, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";

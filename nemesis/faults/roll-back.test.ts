@@ -6,8 +6,8 @@ import { planFault } from "../testing/schedule-limits.js";
 import type { Fault } from "./index.js";
 import { watchStopped } from "./processes.js";
 import { watchRolledBack, type RolledBack } from "./roll-back.js";
-import type { Sample } from "../observe.js";
-import type { ClusterView } from "../view.js";
+import type { Sample } from "./observe.js";
+import type { ClusterView } from "./view.js";
 
 const nodes = nodeNames(3);
 const n1 = nodes[0] ?? expect.fail("no node");

@@ -1,9 +1,9 @@
 // Rolls a disk back to an earlier state. The files on the disk confirm it.
 import * as v from "valibot";
 import { partOf, sameContents, type DiskContents, type NodeName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import { strikeNodes } from "../planning.js";
-import { watchAll, watchNodes, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import { strikeNodes } from "./planning.js";
+import { watchAll, watchNodes, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";

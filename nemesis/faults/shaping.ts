@@ -1,7 +1,7 @@
 // Shared by faults that shape traffic: their action, and the link readings that confirm them.
 import { linkName, partOf, type DirectedLink, type LinkShape } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
 
 export const shaping = (
   links: readonly DirectedLink[],

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { nodeNames, type LinkObservation, type NodeName } from "../../cluster/index.js";
 import { watchChurning, watchSettled } from "./short-connections.js";
-import type { Sample } from "../observe.js";
+import type { Sample } from "./observe.js";
 
 const [n1 = expect.fail("no node"), n2 = expect.fail("no node")] = nodeNames(2);
 const link = { from: n1, to: n2 };

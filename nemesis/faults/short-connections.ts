@@ -1,10 +1,10 @@
 // Ends a link's connections repeatedly, each after a few bytes or none. Many new connections with
 // few bytes confirm it, because no other fault causes both.
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import type { Sample } from "../observe.js";
-import { linksAround, strikeLinks } from "../planning.js";
-import { notYet, once, watchLinks, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import type { Sample } from "./observe.js";
+import { linksAround, strikeLinks } from "./planning.js";
+import { notYet, once, watchLinks, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";

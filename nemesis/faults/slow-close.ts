@@ -1,9 +1,9 @@
 // Delays the close of connections. Healthy nodes rarely close one. So Minos opens and closes a test
 // connection on each link, from the dialling node's side, and checks that it lingers.
 import { linkName, type DirectedLink } from "../../cluster/index.js";
-import type { Sample } from "../observe.js";
-import { linksAround, strikeLinks } from "../planning.js";
-import { notYet, sightOfAll, type Watcher } from "../watcher.js";
+import type { Sample } from "./observe.js";
+import { linksAround, strikeLinks } from "./planning.js";
+import { notYet, sightOfAll, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";

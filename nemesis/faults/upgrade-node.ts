@@ -1,9 +1,9 @@
 // Replaces nodes with another version. The running node confirms its version.
 import { allOrFirstError, partOf, type NodeName, type Versions } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
-import type { Action } from "../actions.js";
-import { strikeNodes } from "../planning.js";
-import { notYet, type Sight, type Watcher } from "../watcher.js";
+import type { Action } from "./actions.js";
+import { strikeNodes } from "./planning.js";
+import { notYet, type Sight, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
 import { missingFsyncs, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";

@@ -2,8 +2,8 @@
 // strike, so that the group must rely on the struck node.
 import { allOrFirstError, type Cluster, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import type { NodeControl } from "../node-control.js";
-import { majoritySize, type ClusterView } from "../view.js";
+import type { NodeControl } from "./node-control.js";
+import { majoritySize, type ClusterView } from "./view.js";
 
 /** The other members of the struck nodes' groups. */
 export interface Witnesses {

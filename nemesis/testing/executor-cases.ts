@@ -21,8 +21,8 @@ import { parseBuiltIn } from "./schedule-limits.js";
 import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
 import type { Fault } from "../faults/index.js";
 import { builtInKinds, definitionOf, needsOf } from "../faults/index.js";
-import type { FaultRecord } from "../contract.js";
-import { createExecutor } from "../executor.js";
+import type { FaultRecord } from "../executors/contract.js";
+import { createExecutor } from "../executors/confirming.js";
 import { lying, type LyingParts } from "./lying-cluster.js";
 import { nodes, timed, partition, faults, resourceFaults, resourceFault, oneForEachAction } from "./executor-faults.js";
 

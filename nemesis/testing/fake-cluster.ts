@@ -11,7 +11,7 @@ import {
   type NodeName,
   type ProcessObservation,
 } from "../../cluster/index.js";
-import { linksAmong } from "../view.js";
+import { linksAmong } from "../faults/view.js";
 
 export type Call = "kill" | "terminate" | "start" | "pause" | "resume" | "cut" | "heal" | "shape" | "healEverything";
 

@@ -2,9 +2,9 @@
 import { nodeNames, type NodeName, type SystemTiming } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { builtInKinds, type Fault } from "../faults/index.js";
-import type { ClientControl } from "../client-control.js";
-import { limitsOf, type FaultRecord } from "../contract.js";
-import { createExecutor } from "../executor.js";
+import type { ClientControl } from "../faults/client-control.js";
+import { limitsOf, type FaultRecord } from "../executors/contract.js";
+import { createExecutor } from "../executors/confirming.js";
 import { createFakeCluster, type Lies } from "./fake-cluster.js";
 import { createVirtualTime } from "./virtual-time.js";
 

@@ -16,9 +16,9 @@ import {
 import { askOnce } from "../../cluster/testing/ask-once.js";
 import { createRandom } from "../../history/index.js";
 import { copyingSystem } from "../../test/tiny-system/copying.js";
-import type { FaultRecord } from "../contract.js";
+import type { FaultRecord } from "../executors/contract.js";
 import { builtInKinds, type Fault } from "../faults/index.js";
-import { createExecutor } from "../executor.js";
+import { createExecutor } from "../executors/confirming.js";
 import { lying } from "./lying-cluster.js";
 
 const nodes = nodeNames(3);

@@ -3,9 +3,9 @@ import { nodeNames, type Capabilities } from "../../cluster/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import { builtInKinds, definitionOf, type BuiltInFault, type Fault } from "../faults/index.js";
-import { faults } from "../nemeses.js";
+import { faults } from "../generators/nemeses.js";
 import { parseFaults, type Drawing } from "../parse.js";
-import type { ClusterView } from "../view.js";
+import type { ClusterView } from "../faults/view.js";
 import { allCapabilities } from "./fake-cluster.js";
 
 export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): ScheduleLimits {

@@ -8,7 +8,7 @@ import type { Fault } from "../../nemesis/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../plan.js";
-import { drawDamage } from "../../campaign/hunt/draw-swarm.js";
+import { drawDamage } from "../../nemesis/generators/hunt/random-faults.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../system/index.js";
 import { jsonLines } from "../stored-runs/store.js";

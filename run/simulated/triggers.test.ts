@@ -5,7 +5,7 @@ import { createRandom } from "../../history/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
-import { drawTriggers } from "../../campaign/hunt/draw-triggers.js";
+import { drawTriggers } from "../../nemesis/generators/hunt/triggers.js";
 import { parseTriggers, type Trigger } from "../../nemesis/index.js";
 
 const names = ["Prepare", "Promise", "Accept"];

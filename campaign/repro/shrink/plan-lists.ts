@@ -1,9 +1,16 @@
 // Reads and replaces the lists of a plan that shrinking can shorten.
 import { nodeNames } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import { parseTriggers, type Fault, type Trigger } from "../../../nemesis/index.js";
+import {
+  parseTriggers,
+  type Fault,
+  type Trigger,
+  isConnectivity,
+  parseScenes,
+  type HandOverStep,
+  type Scene,
+} from "../../../nemesis/index.js";
 import { listOption, parseOperations, type ListedOperation, type Plan } from "../../../run/index.js";
-import { isConnectivity, parseScenes, type HandOverStep, type Scene } from "../../../cluster/simulation/index.js";
 
 export interface ListIn<T> {
   of(plan: Plan): readonly T[];

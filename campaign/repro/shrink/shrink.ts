@@ -7,7 +7,8 @@
 //
 // A program has no world. Its faults are pinned instead, and `simpler-plans.ts` has its further candidates.
 import { finalReadsOption, listOperations, type ListedOperation, type Plan } from "../../../run/index.js";
-import { isConnectivity, settingsOption } from "../../../cluster/simulation/index.js";
+import { settingsOption } from "../../../cluster/simulation/index.js";
+import { isConnectivity } from "../../../nemesis/index.js";
 import { workloadNamed } from "../../../plan/index.js";
 import { withGuard } from "../../batch/guard.js";
 import {

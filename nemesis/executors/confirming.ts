@@ -1,0 +1,400 @@
+// Executes a schedule on a cluster and confirms each step. The timetable decides when a fault
+// starts, `compile.ts` resolves its targets, and each action's watchers judge the evidence.
+import { setMaxListeners } from "node:events";
+import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
+import { fieldOf, type FaultStage, type JsonValue } from "../../history/index.js";
+import { bringBack } from "./bring-back.js";
+import type { FaultAction, Seen } from "../faults/actions.js";
+import { Planner } from "./planner.js";
+import { confirm, type Patience } from "../faults/confirm.js";
+import { withClaims, type PlannedFault } from "../faults/planning.js";
+import {
+  defaultExecutorLimits,
+  type ActiveFault,
+  type HealReport,
+  type LoadWatch,
+  type Executor,
+  type ExecutorLimits,
+  type ExecutorOptions,
+  type RefusedNode,
+} from "./contract.js";
+import { NodeControl } from "../faults/node-control.js";
+import { delayWithTimer } from "./delay.js";
+import type { Fault } from "../faults/index.js";
+import { groupsDisturbed } from "../faults/groups.js";
+import { bounded, type Looks, type Observer, type Sample } from "../faults/observe.js";
+import { keepPace } from "./pace.js";
+import { pointsChecker } from "../faults/points/checker.js";
+import { keepTimetable, type TimetableOptions } from "./timetable.js";
+import { watchFlowing, type Sight, type Watcher } from "../faults/watcher.js";
+import { watchUsed } from "../faults/unused-links.js";
+import type { ClusterView } from "../faults/view.js";
+import { wordsOf } from "../faults/describe.js";
+
+/** How often the load is polled. Many operations take hardly longer. */
+const loadPollMs = 1;
+
+const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
+
+/** A fault that was requested and is not over. */
+interface OpenFault {
+  readonly fault: number;
+  spec: Fault;
+  readonly targets: readonly string[];
+  readonly action: FaultAction;
+  readonly before: readonly Sample[];
+  stage: ActiveFault["stage"];
+  /** Operations called before it was confirmed. */
+  calledBefore: number;
+  /** The error of the call that was to start it. */
+  problem?: string | null;
+}
+
+class ConfirmingExecutor implements Executor {
+  tally: Executor["tally"];
+  checker: Executor["checker"];
+  readonly #options: ExecutorOptions;
+  readonly #cluster: Cluster;
+  readonly #limits: ExecutorLimits;
+  readonly #nowMs: () => number;
+  readonly #delay: (ms: number, signal: AbortSignal) => Promise<void>;
+  readonly #patience: Patience;
+  readonly #observer: Observer;
+  readonly #open = new Map<number, OpenFault>();
+  /** The action of each fault, from its plan to its end. */
+  readonly #claims = new Map<number, FaultAction>();
+  /** Links that any fault has touched: each must deliver in the end. */
+  readonly #touched = new Map<string, DirectedLink>();
+  readonly #stillOn: string[] = [];
+  readonly #control: NodeControl;
+  readonly #planner: Planner;
+  /** A failed history write, or a bug. The schedule stops, faults are healed, `run` rejects. */
+  #failure: Error | null = null;
+  /** Ends the waits of the schedule. */
+  readonly #stop = new AbortController();
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+    this.#cluster = options.cluster;
+    this.#limits = { ...defaultExecutorLimits, ...options.limits };
+    this.#nowMs = options.nowMs ?? (() => performance.now());
+    this.#delay = options.delay ?? delayWithTimer;
+    const clients = options.clients ?? null;
+    this.#planner = new Planner(options.kinds, options.random);
+    this.#patience = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
+    this.#control = new NodeControl({ cluster: this.#cluster, clients, ...this.#limits, ...this.#patience });
+    this.#observer = this.#control.observer;
+  }
+
+  active(): readonly ActiveFault[] {
+    return [...this.#open.values()].map(({ fault, spec, targets, stage }) => ({
+      fault,
+      kind: spec.kind,
+      targets,
+      stage,
+    }));
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { faults, groups, pace } = this.#options;
+    const [originMs, stopped] = [this.#nowMs(), this.#stop.signal];
+    const nowMs = (): number => this.#nowMs() - originMs;
+    const sleepUntil = async (atMs: number): Promise<void> => {
+      while (!stopped.aborted && nowMs() < atMs) await this.#delay(atMs - nowMs(), stopped);
+    };
+    const pending = new Map(faults.entries());
+    const carryOut = async (spec: Fault, index: number): Promise<void> => {
+      if (stopped.aborted) return;
+      pending.delete(index);
+      this.#control.points.allServe();
+      const open = await this.#begin(spec, index, signal);
+      if (open?.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
+      if (open !== null) await this.#heal(open, signal);
+    };
+    const stop = (): void => this.#stop.abort();
+    // All faults of a schedule may wait on this signal at once.
+    setMaxListeners(0, stopped);
+    signal.addEventListener("abort", stop, { once: true });
+    if (signal.aborted) stop();
+    if (faults.some(({ kind }) => kind === "crash-point")) this.checker = pointsChecker(this.#control.points);
+    const options: TimetableOptions = {
+      groupsOf: (fault) => groupsDisturbed(fault, groups()),
+      gapMs: this.#limits.gapMs,
+      nowMs,
+      sleepUntil,
+      carryOut: (spec, index) => carryOut(spec, index).catch((error: unknown) => this.#fail(error)),
+    };
+    await (pace === undefined ? keepTimetable(faults, options) : keepPace(faults, options, pace, stopped));
+    signal.removeEventListener("abort", stop);
+    if (this.#failure !== null) {
+      await Promise.all([...this.#open.values()].map((open) => this.#healOpen(open, signal)));
+      throw this.#failure;
+    }
+    if (pace !== undefined) this.tally = { faults: faults.length - pending.size, skipped: 0 };
+    else
+      for (const [fault, spec] of pending)
+        this.#record({ fault, spec, targets: [] }, "void", { reason: "load ended before it could start" });
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= asError(error);
+    this.#stop.abort();
+  }
+
+  #record(
+    { fault, spec, targets, action }: Pick<OpenFault, "fault" | "spec" | "targets"> & Partial<OpenFault>,
+    stage: FaultStage,
+    evidence: JsonValue,
+  ): void {
+    const { kinds, record } = this.#options;
+    const isNew =
+      stage === "requested" || stage === "void" || (stage === "confirmed-on" && action?.chosen !== undefined);
+    const words = isNew ? { words: wordsOf(spec, targets, kinds) } : {};
+    try {
+      record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
+    } catch (error) {
+      // A failed write must not prevent healing, so `run` rejects only at its end.
+      this.#fail(error);
+    }
+  }
+
+  /** Starts a due fault and waits for its confirmation. Null: it found no target. */
+  async #begin(spec: Fault, index: number, signal: AbortSignal): Promise<OpenFault | null> {
+    const planned = await this.#resolve(spec, index, signal);
+    if (planned.type === "void") {
+      this.#record({ fault: index, spec, targets: [] }, "void", { reason: planned.reason });
+      return null;
+    }
+    const { action, targets } = planned;
+    const before = await this.#lookBefore(action, signal);
+    await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
+    const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
+    this.#open.set(index, open);
+    for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
+    this.#record(open, "requested", null);
+    const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
+    if (action.chosen !== undefined) open.spec = { ...spec, ...action.chosen() };
+    const watched = await this.#confirm(
+      this.#watchLinks(action, false, action.watchOn(this.#seen(before))),
+      new AbortController().signal,
+      action.beginsSlowly === true ? this.#limits.stopMs : 0,
+    );
+    const isUndone = action.callMustSucceed === true && problem !== null;
+    const sight = isUndone ? { ...watched, confirmed: false } : watched;
+    open.problem = problem;
+    if (sight.confirmed) open.stage = "confirmed-on";
+    open.calledBefore = this.#options.load?.called() ?? 0;
+    this.#record(open, sight.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, sight.evidence));
+    return open;
+  }
+
+  /** Plans a fault, and waits a bounded time for a missing target. */
+  async #resolve(spec: Fault, index: number, signal: AbortSignal): Promise<PlannedFault> {
+    const giveUpMs = this.#nowMs() + this.#limits.resolveMs;
+    for (;;) {
+      // Nothing may wait between reading the claims and adding one.
+      const view = withClaims(await this.#view(), [...this.#claims.values()]);
+      const planned = this.#planner.plan(spec, `fault ${index}`, view);
+      if (planned.type === "planned") this.#claims.set(index, planned.action);
+      if (planned.type === "planned" || !planned.transient || this.#nowMs() >= giveUpMs) return planned;
+      if (signal.aborted) return { ...planned, reason: `load ended; ${planned.reason}` };
+      await this.#delay(this.#limits.pollMs, signal);
+    }
+  }
+
+  /** Waits for the load, but no longer than `forMs`. */
+  async #untilLoad(isReached: (load: LoadWatch) => boolean, forMs: number, signal: AbortSignal): Promise<void> {
+    const { load } = this.#options;
+    if (load === undefined) return;
+    const giveUpMs = this.#nowMs() + forMs;
+    while (!isReached(load) && this.#nowMs() < giveUpMs && !signal.aborted) await this.#delay(loadPollMs, signal);
+  }
+
+  async #view(): Promise<ClusterView> {
+    const { nodes } = this.#cluster;
+    const groups = this.#options.groups();
+    const damaged = [...this.#control.damaged.keys()];
+    const sample = await this.#observer.look({ processes: nodes, ready: damaged });
+    const links = [...this.#open.values()].flatMap(({ action }) => linksOf(action));
+    return {
+      nodes,
+      groups,
+      leaders: new Map(groups.map(({ group }) => [group, this.#options.leaderOf(group)])),
+      processes: new Map(nodes.map((node) => [node, sample.processes.get(node)?.state ?? "never-started"])),
+      busyLinks: new Set(links.map(linkName)),
+      lost: new Set([...this.#control.corrupt, ...damaged.filter((node) => !sample.ready.get(node))]),
+      changing: this.#control.members.changing,
+    };
+  }
+
+  async #lookBefore(action: FaultAction, signal: AbortSignal): Promise<readonly Sample[]> {
+    const samples = [await this.#observer.look(looksBefore(action))];
+    while (samples.length < (action.looksBeforeTimes ?? 1)) {
+      await this.#delay(this.#limits.pollMs, signal);
+      samples.push(await this.#observer.look(looksBefore(action)));
+    }
+    return samples;
+  }
+
+  #seen(before: readonly Sample[]): Seen {
+    const last = before.at(-1);
+    if (last === undefined) throw new Error("a fault is confirmed against a sample from before it");
+    return { before, last, observationMs: this.#limits.observationMs };
+  }
+
+  /** Returns the error of a failed or hung call as evidence. Only observation confirms a fault. */
+  async #call(what: string, action: () => Promise<unknown>, hasSteps = false): Promise<string | null> {
+    try {
+      await bounded(action(), this.#control.callLimitMs(hasSteps), what);
+      return null;
+    } catch (error) {
+      return asError(error).message;
+    }
+  }
+
+  /** Waits for a confirmation. `patienceMs` extends the limit for a slow system. */
+  #confirm(watcher: Watcher, signal: AbortSignal, patienceMs = 0): Promise<Sight> {
+    return confirm(watcher, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, patienceMs), signal);
+  }
+
+  #watchLinks(action: FaultAction, healed: boolean, watcher: Watcher): Watcher {
+    if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return watcher;
+    return watchUsed(action.links, watcher, { unusedMs: this.#limits.unusedMs, healed });
+  }
+
+  /** Heals a fault and waits for its confirmation. */
+  async #heal(open: OpenFault, loading: AbortSignal): Promise<void> {
+    const { spec, stage, calledBefore, action } = open;
+    const hasSeenCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.leastCalled;
+    // If all clients wait for another group that is down, a short fault may see no calls, so
+    // prolong it. The faults of a series are short on purpose, and count as one.
+    if (stage === "confirmed-on" && spec.series === undefined)
+      await this.#untilLoad(hasSeenCalls, this.#limits.prolongMs, loading);
+    // Clients get no more answers if the load ended early.
+    await this.#healOpen(open, action.endsWithLoad === true ? loading : new AbortController().signal);
+  }
+
+  async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {
+    const beforeHeal = await this.#observer.look(looksBefore(open.action));
+    open.stage = "heal-requested";
+    this.#record(open, "heal-requested", null);
+    const { action } = open;
+    const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
+    const off = action.watchOff(this.#seen(open.before), beforeHeal);
+    const watcher: Watcher = {
+      looks: () => off.looks(),
+      see: (one) => off.see({ ...one, corrupt: this.#control.corrupt }),
+    };
+    const sight = await this.#confirm(
+      // After a heal that failed, a silent link may well be a cut one.
+      problem === null ? this.#watchLinks(action, true, watcher) : watcher,
+      signal,
+      action.startsNodes === true ? this.#limits.bootMs : 0,
+    );
+    this.#open.delete(open.fault);
+    this.#claims.delete(open.fault);
+    this.#record(open, sight.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, sight.evidence));
+    if (sight.confirmed) return null;
+    const sentence = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
+    const why = open.problem ?? problem ?? sight.evidence;
+    if (action.outlastsFinalHeal?.() === true)
+      this.#stillOn.push(`${sentence}, and may still be on: ${typeof why === "string" ? why : JSON.stringify(why)}`);
+    return sentence;
+  }
+
+  async finalHeal(signal: AbortSignal): Promise<HealReport> {
+    const problems: string[] = [];
+    const note = (problem: string | null): void => {
+      if (problem !== null) problems.push(problem);
+    };
+    await Promise.all([...this.#open.values()].map(async (open) => note(await this.#healOpen(open, signal))));
+    const links = [...this.#touched.values()].filter(
+      ({ from, to }) => !this.#control.damaged.has(from) && !this.#control.damaged.has(to),
+    );
+    const beforeHeal = await this.#observer.look({ links: links.length > 0 });
+    const problem = await this.#call("healing everything", () => this.#cluster.healEverything());
+    note(problem === null ? null : `healing everything: ${problem}`);
+    note(await this.#control.settleMembers());
+    const whole = this.#cluster.nodes.filter((node) => !this.#control.damaged.has(node));
+    const { unusedMs } = this.#limits;
+    const watcher = watchWhole(whole, watchUsed(links, watchFlowing(links, beforeHeal), { unusedMs, healed: true }));
+    const seen = new AbortController();
+    const back = bringBack(this.#cluster, whole, this.#delay, seen.signal);
+    const sight = await this.#confirm(watcher, signal, this.#limits.bootMs);
+    seen.abort();
+    await back;
+    if (!sight.confirmed) note(`the cluster is not whole: ${JSON.stringify(sight.evidence)}`);
+    if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
+    const [refused, stillOn] = [await this.#refused(), this.#stillOn];
+    const linksHealed = problem === null && fieldOf(sight.evidence, "links") === undefined;
+    return {
+      healed: problems.length === 0,
+      problems,
+      linksHealed,
+      refused,
+      ...(this.#control.corrupt.length === 0 ? {} : { corrupt: this.#control.corrupt }),
+      ...(stillOn.length === 0 ? {} : { stillOn }),
+    };
+  }
+
+  /** Finds the nodes with damaged disks that exit or never get ready after their restart. */
+  async #refused(): Promise<readonly RefusedNode[]> {
+    const giveUpMs = this.#nowMs() + this.#limits.settleMs;
+    const refused: RefusedNode[] = [];
+    const open = new Set(this.#control.damaged.keys());
+    while (open.size > 0) {
+      const nodes = [...open];
+      const sample = await this.#observer.look({ processes: nodes, ready: nodes });
+      const late = this.#nowMs() >= giveUpMs;
+      for (const node of nodes) {
+        const seen = sample.processes.get(node);
+        const after = `after ${this.#control.damaged.get(node) ?? "damage"} of its disk`;
+        if (sample.ready.get(node)) open.delete(node);
+        else if (seen?.state === "exited" && ((seen.exitCode ?? 0) !== 0 || this.#control.corrupt.includes(node))) {
+          open.delete(node);
+          refused.push({
+            node,
+            reason: `it refused to start ${after}, with ${seen.exitSignal ?? `exit code ${seen.exitCode}`}`,
+          });
+        } else if (late) {
+          open.delete(node);
+          if (seen?.state === "running")
+            refused.push({ node, reason: `${after} it runs and was not ready for ${this.#limits.settleMs} ms` });
+        }
+      }
+      if (open.size > 0) await this.#delay(this.#limits.pollMs, new AbortController().signal);
+    }
+    const { nodes } = this.#cluster;
+    return refused.toSorted((one, other) => nodes.indexOf(one.node) - nodes.indexOf(other.node));
+  }
+}
+
+/** What to observe before an action begins, for comparison. */
+const looksBefore = (action: FaultAction): Looks =>
+  action.looksBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
+
+const withProblem = (problem: string | null, seen: JsonValue): JsonValue =>
+  problem === null ? seen : { error: problem, seen };
+
+function linksOf(action: FaultAction): readonly DirectedLink[] {
+  return "links" in action ? action.links : [];
+}
+
+/** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
+function watchWhole(nodes: readonly NodeName[], links: Watcher): Watcher {
+  return {
+    looks: () => ({ ...links.looks(), processes: nodes, ready: nodes }),
+    see: (sample) => {
+      const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
+      const { confirmed, evidence } = links.see(sample);
+      return {
+        confirmed: down.length === 0 && confirmed,
+        evidence: { not_running_or_not_ready: down, ...(confirmed ? {} : { links: evidence }) },
+      };
+    },
+  };
+}
+
+export function createExecutor(options: ExecutorOptions): Executor {
+  return new ConfirmingExecutor(options);
+}

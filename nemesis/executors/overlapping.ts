@@ -1,0 +1,252 @@
+// The executor of overlapping faults and triggers, for hunts and for rough faults on either clock.
+//
+// It uses the actions of the confirming executor, but not its timetable or its watchers. Those keep
+// faults apart, and need a part of a second to see one. A swarm's faults may last a millisecond.
+import { ClusterError, type NodeName, type Plan } from "../../cluster/index.js";
+import { messageOf, type FaultStage, type JsonValue } from "../../history/index.js";
+import type { FaultAction } from "../faults/actions.js";
+import { Planner } from "./planner.js";
+import { confirm, type Patience } from "../faults/confirm.js";
+import {
+  defaultExecutorLimits,
+  type ActiveFault,
+  type Executor,
+  type ExecutorRun,
+  type HealReport,
+} from "./contract.js";
+import { builtInKinds, type Fault } from "../faults/index.js";
+import { NodeControl } from "../faults/node-control.js";
+import { createObserver } from "../faults/observe.js";
+import { whyNotHarmed } from "../faults/planning.js";
+import type { Sight } from "../faults/watcher.js";
+import { wordsOf } from "../faults/describe.js";
+import { isChangeOfMembers as isChange, type Arena, type BeginStrike, type Strike } from "./fault-host.js";
+import { parseTriggers, watchTriggers, type Trigger } from "../triggers.js";
+
+/** The name of a hunt's nemesis in a plan. */
+export const swarmName = "swarm";
+
+/** Whether the faults of a plan need this executor. */
+export const isSwarm = ({ name, options }: Pick<Plan["nemesis"], "name" | "options">): boolean =>
+  name === swarmName || "triggers" in options;
+
+interface OpenFault extends Strike {
+  readonly fault: number;
+  stage: ActiveFault["stage"];
+}
+
+/** Backoff while a fault waits for a target. */
+const retryMs = 20;
+const retryMaxMs = 250;
+const never = new AbortController().signal;
+
+const unseen = ({ fault, spec }: OpenFault): string => `fault ${fault} (${spec.kind}) was not seen to end`;
+
+export class SwarmExecutor implements Executor {
+  readonly tally = { faults: 0, skipped: 0 };
+  readonly #open = new Set<OpenFault>();
+  readonly #stillOn: string[] = [];
+  readonly #planner: Planner;
+  readonly #control: NodeControl;
+  readonly #patience: Patience;
+  /** For each trigger with `until_next`: the node that it holds now. */
+  readonly #held = new Map<Trigger, { readonly node: NodeName; release(): Promise<void> }>();
+  #originNs = 0;
+  /** Ends the load. Null once the final heal has begun. */
+  #loading: AbortSignal | null = never;
+
+  constructor(
+    private readonly arena: Arena,
+    private readonly options: ExecutorRun,
+  ) {
+    const { cluster, kinds, random, nowMs, delay, clients = null } = options;
+    this.#patience = { nowMs, delay, pollMs: defaultExecutorLimits.pollMs };
+    this.#planner = new Planner(kinds, random);
+    const deadline = () => this.#deadline();
+    const control = { cluster, clients, ...defaultExecutorLimits, ...this.#patience, deadline };
+    this.#control = arena.control?.(control) ?? new NodeControl(control);
+  }
+
+  get checker(): Executor["checker"] {
+    return this.arena.checker;
+  }
+
+  active(): readonly ActiveFault[] {
+    return [...this.#open].map(({ fault, spec, targets, stage }) => ({ fault, kind: spec.kind, targets, stage }));
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { faults, plan } = this.options;
+    const triggers = parseTriggers(plan.nemesis.options["triggers"]);
+    const unfit = triggers.findIndex((trigger) => !this.arena.takes(trigger));
+    if (unfit >= 0)
+      throw new ClusterError(`this cluster cannot carry out triggers[${unfit}]`, "remove it from the plan");
+    [this.#originNs, this.#loading] = [this.arena.nowNs(), signal];
+    const timed = Promise.all([...faults.map((fault) => this.#one(fault, signal)), this.#playScenes(signal)]);
+    const triggered: Promise<void>[] = [];
+    if (triggers.length > 0) {
+      const strike = (trigger: Trigger, node: NodeName, message: string): void => {
+        if (!signal.aborted) triggered.push(this.#trigger(trigger, node, message, signal));
+      };
+      this.arena.listen(watchTriggers(triggers, () => this.arena.nowNs(), strike));
+      await this.options.delay(plan.time_limit_ms, signal);
+      this.arena.listen(null);
+    }
+    await timed;
+    await Promise.all(triggered);
+  }
+
+  /** The time since the load began, and until it ends. */
+  get #nowMs(): number {
+    return (this.arena.nowNs() - this.#originNs) / 1e6;
+  }
+
+  get #leftMs(): number {
+    return (this.#originNs + this.options.plan.time_limit_ms * 1e6 - this.arena.nowNs()) / 1e6;
+  }
+
+  /** A change of members may take until the load ends. After the heal, each half gets the bound of recovery. */
+  #deadline(): () => boolean {
+    const [loading, giveUpMs] = [this.#loading, this.#nowMs + this.options.plan.recovery_bound_ms];
+    return loading === null ? () => this.#nowMs >= giveUpMs : () => loading.aborted || this.#leftMs <= 0;
+  }
+
+  async #playScenes(signal: AbortSignal): Promise<void> {
+    const begin: BeginStrike = async (strike, cause) => {
+      const open = strike && (await this.#begin(strike, cause));
+      return async () => void (open && (await this.#end(open)));
+    };
+    const skipped = (await this.arena.play?.(begin, signal)) ?? 0;
+    this.tally.skipped += skipped;
+  }
+
+  /** Injects a trigger's fault at the given node. */
+  async #trigger(trigger: Trigger, node: NodeName, message: string, signal: AbortSignal): Promise<void> {
+    await this.options.delay(trigger.delay_ms, signal);
+    for (let held = this.#held.get(trigger); held !== undefined; held = this.#held.get(trigger)) {
+      if (held.node === node) return;
+      await held.release();
+    }
+    if (signal.aborted || this.#leftMs <= 0) return;
+    const forMs = Math.min(trigger.for_ms, Math.ceil(this.#leftMs));
+    const strike = this.arena.strikeOf(trigger, node, { nowMs: this.#nowMs, forMs }, this.#open);
+    if (strike === null) return;
+    const cause = {
+      triggered_by: `${message} ${trigger.what}, ${trigger.delay_ms} ms before; strikes its ${trigger.strikes}`,
+    };
+    if (trigger.until_next !== true) return this.#carryOut(strike, signal, cause);
+    const early = new AbortController();
+    const over = this.#carryOut(strike, AbortSignal.any([signal, early.signal]), cause).finally(() =>
+      this.#held.delete(trigger),
+    );
+    const release = (): Promise<void> => {
+      early.abort();
+      return over;
+    };
+    this.#held.set(trigger, { node, release });
+    await over;
+  }
+
+  /** Waits for a target for as long as the fault was to last, and strikes in the step in which it finds one. */
+  async #one(listed: Fault, signal: AbortSignal): Promise<void> {
+    await this.options.delay(listed.at_ms, signal);
+    const spec = this.arena.insteadOf?.(listed) ?? listed;
+    const giveUpNs = this.arena.nowNs() + spec.for_ms * 1e6;
+    for (let attempt = 0; !signal.aborted; attempt += 1) {
+      const view = { ...this.arena.view(spec, this.#open), ...(isChange(spec) ? this.#harmed : {}) };
+      // Fork by time, not by index, so that the draws survive the removal of other faults.
+      const planned = this.#planner.plan(spec, `swarm ${spec.kind} at ${spec.at_ms}/try ${attempt}`, view);
+      if (planned.type === "planned" && this.#allows(spec, planned.action))
+        return this.#carryOut({ ...planned, spec }, signal, null);
+      if (planned.type === "planned" || !planned.transient || this.arena.nowNs() >= giveUpNs) break;
+      await this.options.delay(Math.min(retryMaxMs, retryMs * 1.5 ** attempt), signal);
+    }
+    this.tally.skipped += 1;
+  }
+
+  get #harmed() {
+    return { lost: new Set(this.#control.damaged.keys()), changing: this.#control.members.changing };
+  }
+
+  #allows(spec: Fault, action: FaultAction): boolean {
+    if (!("nodes" in action)) return true;
+    if (this.arena.allows?.(spec, action.nodes) === false) return false;
+    if (action.harmsDisks !== true) return true;
+    // Damage may hit only a minority of each group in one run.
+    if (action.nodes.some((node) => this.#control.damaged.has(node))) return false;
+    return whyNotHarmed(action.nodes, { groups: this.options.groups(), ...this.#harmed }) === null;
+  }
+
+  async #carryOut(strike: Strike, signal: AbortSignal, cause: JsonValue): Promise<void> {
+    const open = await this.#begin(strike, cause);
+    const canWait = isChange(open.spec);
+    if (canWait && open.stage === "requested") return;
+    await this.options.delay(Math.min(open.spec.for_ms, canWait ? this.#leftMs : Infinity), signal);
+    if (!canWait || !this.#deadline()()) await this.#end(open);
+  }
+
+  async #begin(strike: Strike, cause: JsonValue): Promise<OpenFault> {
+    const open: OpenFault = { ...strike, fault: this.tally.faults++, stage: "requested" };
+    this.#open.add(open);
+    this.#record(open, "requested", cause);
+    await this.#step(open, "begin");
+    return open;
+  }
+
+  async #end(open: OpenFault): Promise<boolean> {
+    if (open.stage !== "heal-requested") this.#record(open, "heal-requested", null);
+    open.stage = "heal-requested";
+    return this.#step(open, "end");
+  }
+
+  /** Calls the action, and records what is seen. The final heal goes on with a change that is not done. */
+  async #step(open: OpenFault, step: "begin" | "end"): Promise<boolean> {
+    const { confirmed, evidence } = await this.#see(open, step, open.action[step](this.options.cluster, this.#control));
+    if (!confirmed && isChange(open.spec) && this.#loading !== null) return false;
+    if (step === "end" && !confirmed && "watchOn" in open.action && open.action.outlastsFinalHeal?.() === true)
+      this.#stillOn.push(`${unseen(open)}, and may still be on: ${JSON.stringify(evidence)}`);
+    if (step === "end") this.#open.delete(open);
+    else if (confirmed) open.stage = "confirmed-on";
+    this.#record(open, !confirmed ? "unconfirmed" : step === "end" ? "confirmed-off" : "confirmed-on", evidence);
+    return confirmed;
+  }
+
+  async #see(strike: Strike, step: "begin" | "end", call: Promise<unknown>): Promise<Sight> {
+    const { spec, action } = strike;
+    const isOwn = "watchOn" in action && !builtInKinds.has(spec.kind);
+    try {
+      const result = await call;
+      if (isChange(spec)) return { confirmed: true, evidence: result as JsonValue };
+    } catch (error) {
+      if (!(isOwn || isChange(spec) || error instanceof ClusterError)) throw error;
+      // Another fault may have started or resumed a node already, and that is no failure.
+      if (isOwn || isChange(spec) || step === "begin")
+        return { confirmed: false, evidence: { error: messageOf(error) } };
+    }
+    if (!isOwn) return this.arena.see(strike, step);
+    // An arena does not show a user's fault.
+    const observer = createObserver(this.options.cluster, this.#patience.nowMs);
+    const last = await observer.look({});
+    const seen = { before: [last], last, observationMs: 0 };
+    const watcher = step === "begin" ? action.watchOn(seen) : action.watchOff(seen, last);
+    return confirm(watcher, observer, this.#patience, defaultExecutorLimits.confirmMs, never);
+  }
+
+  #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: JsonValue): void {
+    const words = stage === "requested" ? { words: wordsOf(spec, targets, this.options.kinds) } : {};
+    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
+  }
+
+  async finalHeal(): Promise<HealReport> {
+    this.#loading = null;
+    await this.options.cluster.healEverything();
+    const unhealed = this.arena.problemsAfterHeal();
+    const left = [...this.#open].map(async (open) => {
+      const isOn = open.stage !== "requested" || !isChange(open.spec) || (await this.#step(open, "begin"));
+      return isOn && (await this.#end(open)) ? [] : [unseen(open)];
+    });
+    const problems = [...(await unhealed), ...(await Promise.all(left)).flat()];
+    this.#open.clear();
+    return { healed: problems.length === 0, problems, linksHealed: true, refused: [], stillOn: this.#stillOn };
+  }
+}

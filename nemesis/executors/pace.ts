@@ -1,0 +1,34 @@
+// A paced schedule has no timetable: each fault begins as soon as the system has served again.
+import type { Fault } from "../faults/index.js";
+import type { TimetableOptions } from "./timetable.js";
+
+export const isPaced = (faults: readonly Pick<Fault, "paced">[]): boolean => faults.some(({ paced }) => paced === true);
+
+/** What a run tells a paced schedule. */
+export interface Pace {
+  /** No droppable fault begins later than this after the start of the load. */
+  readonly timeLimitMs: number;
+  /** Waits until the system has served. False: it has not within its bound, or the run is to end. */
+  untilServed(signal: AbortSignal): Promise<boolean>;
+}
+
+/** Load before the first fault, so that the keys are written, the busy points are known, and a bug that needs no fault shows alone. */
+const warmUpMs = 3_000;
+
+/** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
+export async function keepPace(
+  faults: readonly Fault[],
+  { nowMs, sleepUntil, carryOut }: Pick<TimetableOptions, "nowMs" | "sleepUntil" | "carryOut">,
+  pace: Pace,
+  signal: AbortSignal,
+): Promise<void> {
+  const lastOwed = faults.findLastIndex(({ droppable }) => droppable !== true);
+  await sleepUntil(warmUpMs);
+  if (!(await pace.untilServed(signal))) return;
+  for (const [index, fault] of faults.entries()) {
+    await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
+    if (index > lastOwed && nowMs() >= pace.timeLimitMs) return;
+    await carryOut(fault, index);
+    if (!(await pace.untilServed(signal))) return;
+  }
+}

@@ -1,0 +1,64 @@
+// Turns a fault into an action on concrete targets, given the cluster's current state. Pure.
+import type { Random } from "../../history/index.js";
+import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";
+import type { Planned, PlannedFault } from "../faults/planning.js";
+import { castRoles, groupOfRoles, played, type Cast } from "../faults/roles.js";
+import { resolveGroup, resolveLeader } from "../faults/targets.js";
+import type { ClusterView } from "../faults/view.js";
+
+/** Aims a fault at the targets of an earlier one of its series, unless it names its own. */
+function aimedLike(fault: Fault, { action, targets, aimedAt }: Planned): Fault {
+  if ("scope" in fault) {
+    const { group: _group, scope: _scope, ...rest } = fault;
+    return "links" in action ? { ...rest, shape: "custom", links: targets } : fault;
+  }
+  if ("links" in fault || fault.target.by === "name" || aimedAt === undefined) return fault;
+  return { ...fault, target: { by: "name", nodes: aimedAt } };
+}
+
+/** Plans the faults of a schedule, and remembers what those of one series have in common. */
+export class Planner {
+  readonly #kinds: FaultKinds;
+  readonly #random: Random;
+  /** The nodes behind the roles of each series. */
+  readonly #casts = new Map<string, Cast>();
+  /** What the first fault of each series did. */
+  readonly #first = new Map<string, Planned>();
+
+  constructor(kinds: FaultKinds, random: Random) {
+    this.#kinds = kinds;
+    this.#random = random;
+  }
+
+  /**
+   * Resolves a fault's targets against the view, or says why it cannot start now. Its random choices
+   * depend only on `label`, not on when it is planned.
+   */
+  plan(fault: Fault, label: string, view: ClusterView): PlannedFault {
+    const cast = this.#castOf(fault, view);
+    if ("type" in cast) return cast;
+    const { series = null } = fault;
+    const first = series === null ? undefined : this.#first.get(series);
+    const named = played(fault, cast);
+    const aimed = first === undefined ? named : aimedLike(named, first);
+    const planned = definitionOf(fault, this.#kinds).plan(aimed, view, this.#random.fork(label));
+    if (planned.type === "planned" && series !== null) this.#first.set(series, planned);
+    return planned;
+  }
+
+  /** Assigns roles when the first fault that names a role begins. */
+  #castOf(fault: Fault, view: ClusterView): Cast | Extract<PlannedFault, { readonly type: "void" }> {
+    const group = groupOfRoles(fault);
+    if (group === null) return new Map();
+    const name = `${group} ${fault.series ?? ""}`;
+    const known = this.#casts.get(name);
+    if (known !== undefined) return known;
+    const layout = resolveGroup(group, view, this.#random);
+    if (layout.type === "void") return layout;
+    const leader = resolveLeader(layout.value, view);
+    if (leader.type === "void") return leader;
+    const cast = castRoles(layout.value, leader.value, this.#random.fork(`roles ${name}`));
+    this.#casts.set(name, cast);
+    return cast;
+  }
+}

@@ -1,0 +1,62 @@
+// What a trigger or a scene does, as a fault of the swarm. It strikes at once, whatever else is on.
+import { linkName, type CutMode, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
+import { createRandom } from "../../../history/index.js";
+import type { DiskTrouble, World } from "../../../cluster/simulation/index.js";
+import { builtInKinds, definitionOf, type Fault } from "../../faults/index.js";
+import type { ClusterView } from "../../faults/view.js";
+import type { Strike } from "../fault-host.js";
+import type { Trigger } from "../../triggers.js";
+
+/** A view in which nothing stands in the way of a fault. */
+export const openView = ({ names }: World, groups: readonly GroupLayout[] = []): ClusterView => ({
+  nodes: names,
+  groups,
+  leaders: new Map(),
+  processes: new Map(names.map((name) => [name, "running"])),
+  busyLinks: new Set(),
+});
+
+/** Plans a built-in fault that names its targets, and so draws nothing. Null if it has none. */
+function planNamed(world: World, fault: Fault): Omit<Strike, "spec"> | null {
+  const planned = definitionOf(fault, builtInKinds).plan(fault, openView(world), createRandom(0, "unused"));
+  return planned.type === "planned" ? planned : null;
+}
+
+/** A failing or slow disk, which exists only in simulation. */
+const troubleDisk = (world: World, node: NodeName, how: DiskTrouble): Strike["action"] => ({
+  nodes: [node],
+  begin: async () => world.troubleDisk(node, how),
+  async end() {
+    world.healDisk(node);
+    // Only a crash shows what a node has lost by going on after an error.
+    if (world.nodeNamed(node).disk.hasFailedUnderNode) world.stop(node, "SIGKILL");
+    // Also restarts a node that died of a disk error.
+    if (!world.nodeNamed(node).alive) world.start(node);
+  },
+});
+
+/** Cuts these links, in the name of `spec`. Null if there are none. */
+export function cutLinks(world: World, spec: Fault & { mode: CutMode }, links: readonly DirectedLink[]): Strike | null {
+  const { at_ms, for_ms, mode } = spec;
+  const custom = { kind: "partition", at_ms, for_ms, mode, shape: "custom", links: links.map(linkName) } as const;
+  const planned = planNamed(world, custom);
+  return planned && { ...planned, spec };
+}
+
+/** Builds a strike against one node. `links` matters only for `cut`. */
+export function strikeNode(
+  world: World,
+  node: NodeName,
+  { do: asked, mode }: Pick<Trigger, "do" | "mode">,
+  { nowMs, forMs, group, links }: { nowMs: number; forMs: number; group: number; links: readonly DirectedLink[] },
+): Strike | null {
+  // A simulated kill loses what was not synced.
+  const kind = asked === "power-cut" ? "kill" : asked;
+  const timed = { at_ms: Math.round(nowMs), for_ms: forMs, glitch: true };
+  if (kind === "cut")
+    return cutLinks(world, { ...timed, kind: "partition", shape: "isolate-one", mode, group, scope: "group" }, links);
+  const spec = { ...timed, kind, target: { by: "name", nodes: [node] } } as const;
+  if (kind !== "kill" && kind !== "pause") return { spec, targets: [node], action: troubleDisk(world, node, kind) };
+  const planned = planNamed(world, spec);
+  return planned && { ...planned, spec };
+}

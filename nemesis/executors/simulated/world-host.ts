@@ -1,0 +1,139 @@
+// A simulated world as the arena of a swarm. It adds scenes, and reads the effect of each fault at once.
+import { linkName, type NodeName, type System } from "../../../cluster/index.js";
+import type { JsonValue } from "../../../history/index.js";
+import { ScenePlayer, ServingWatch } from "./play-scenes.js";
+import { parseScenes } from "../../scenes.js";
+import { strikeNode } from "./injections.js";
+import { diskTroubles, linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
+import type { World } from "../../../cluster/simulation/index.js";
+import { definitionOf, type Fault } from "../../faults/index.js";
+import { isChangeOfMembers, type Arena, type BeginStrike, type Moment, type Strike } from "../fault-host.js";
+import { NodeControl, type NodeControlOptions } from "../../faults/node-control.js";
+import type { ClusterView } from "../../faults/view.js";
+import type { ExecutorRun } from "../contract.js";
+import type { Sight } from "../../faults/watcher.js";
+
+/** A world acts at once, so one node is back before the next one stops. */
+class WorldControl extends NodeControl {
+  override async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
+    await Promise.all([this.stop(node, how), this.cluster.processes.start(node)]);
+  }
+}
+
+export class WorldArena implements Arena {
+  constructor(
+    private readonly world: World,
+    private readonly system: Pick<System, "groupOfKey">,
+    private readonly options: ExecutorRun,
+  ) {}
+
+  nowNs(): number {
+    return this.world.queue.nowNs;
+  }
+
+  control(options: NodeControlOptions): NodeControl {
+    return new WorldControl(options);
+  }
+
+  listen(notice: Notice | null): void {
+    const { world } = this;
+    const { nameOf } = world.options.system;
+    if (notice === null) return world.watchMessages(null);
+    for (const { name, disk } of world.nodes)
+      disk.onNewFile = () => notice("sent", name, name, (awaited) => (awaited === newFile ? newFile : null));
+    if (nameOf === undefined) return;
+    world.watchMessages((what, from, to, messages) =>
+      notice(what, from.name, to.name, (on) =>
+        typeof on === "string" && messages.some((message) => nameOf(message) === on) ? on : null,
+      ),
+    );
+  }
+
+  async play(begin: BeginStrike, signal: AbortSignal): Promise<number> {
+    const { plan, random, groups, subscribe } = this.options;
+    const scenes = parseScenes(plan.nemesis.options["scenes"]);
+    const serving = new ServingWatch((key) => this.system.groupOfKey(key, groups()));
+    if (scenes.length > 0) subscribe((event) => serving.feed(event));
+    const stage = { world: this.world, originNs: this.nowNs(), endMs: plan.time_limit_ms, groups, serving };
+    const player = new ScenePlayer({ ...stage, begin, random: random.fork("scenes") });
+    const played = await Promise.all(scenes.map((scene, at) => player.play(scene, at, signal)));
+    return played.filter((done) => !done).length;
+  }
+
+  takes(trigger: Trigger): boolean {
+    return typeof trigger.on === "string" && (trigger.do === "cut" || trigger.companions === undefined);
+  }
+
+  strikeOf(trigger: Trigger, name: NodeName, moment: Moment): Strike | null {
+    const { world } = this;
+    const node = world.nodeNamed(name);
+    // A node that joins or leaves is struck too.
+    const reported = node.node?.inspect()?.group;
+    const group = this.options.groups().find((one) => one.members.includes(name) || one.group === reported);
+    if (group === undefined) return null;
+    const links = linksCutBy(trigger, name, group.members);
+    const isStruck =
+      trigger.do === "cut"
+        ? links.some((link) => world.link(link).cut !== null)
+        : node.state !== "running" || (diskTroubles.some((how) => how === trigger.do) && node.disk.troubled !== null);
+    return isStruck ? null : strikeNode(world, name, trigger, { ...moment, group: group.group, links });
+  }
+
+  view(spec: Fault): ClusterView {
+    const { world } = this;
+    const { groups, leaderOf, askStatuses, kinds } = this.options;
+    // Links of a dead node may be cut too, to test what it misses after its return.
+    const ofLinks = definitionOf(spec, kinds).layer === "links";
+    // Skip nodes that permanently refuse to serve, so that faults hit the others. But a change must
+    // count all members, to leave a majority of whole disks.
+    const there = (name: NodeName): boolean =>
+      ofLinks || isChangeOfMembers(spec) || world.nodeNamed(name).lost === null;
+    const layouts = groups().map((layout) => ({ ...layout, members: layout.members.filter(there) }));
+    askStatuses();
+    return {
+      nodes: world.names.filter(there),
+      groups: layouts,
+      leaders: new Map(layouts.map(({ group }) => [group, leaderOf(group)])),
+      processes: new Map(world.nodes.map(({ name, state }) => [name, ofLinks ? "running" : state])),
+      busyLinks: new Set(
+        world.network.links
+          .filter((link) => link.cut !== null || link.shape !== null)
+          .map((link) => linkName({ from: world.node(link.from).name, to: world.node(link.to).name })),
+      ),
+    };
+  }
+
+  /** A clock takes one fault at a time, because the end of one would end the other too. */
+  allows(spec: Fault, nodes: readonly NodeName[]): boolean {
+    const isOfClocks = definitionOf(spec, this.options.kinds).layer === "clocks";
+    return !isOfClocks || nodes.every((node) => this.world.nodeNamed(node).machine.trouble === null);
+  }
+
+  see({ action }: Strike): Sight {
+    return { confirmed: true, evidence: this.#stateOf(action) };
+  }
+
+  /** The state of a fault's targets in the world. */
+  #stateOf(action: Strike["action"]): JsonValue {
+    const { world } = this;
+    if ("links" in action)
+      return Object.fromEntries(
+        action.links.map((link) => {
+          const { cut, shape } = world.link(link);
+          return [linkName(link), cut ?? (shape === null ? "whole" : "slow")];
+        }),
+      );
+    const ofNode = (node: NodeName): JsonValue => {
+      const { state, incarnation, disk, lost, machine } = world.nodeNamed(node);
+      const troubles = Object.entries({ disk: disk.troubled, clock: machine.trouble?.how ?? null, refused: lost });
+      return { state, incarnation, ...Object.fromEntries(troubles.filter(([, how]) => how !== null)) };
+    };
+    return Object.fromEntries(action.nodes.map((node) => [node, ofNode(node)]));
+  }
+
+  async problemsAfterHeal(): Promise<readonly string[]> {
+    return this.world.nodes.flatMap(({ name, alive, lost }) =>
+      !alive && lost === null ? `${name} cannot be started` : [],
+    );
+  }
+}

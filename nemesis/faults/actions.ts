@@ -1,0 +1,56 @@
+// An action changes a cluster or its clients for a fault. It defines how the change begins and
+// ends, and what confirms both at the targets. A successful call confirms nothing.
+import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
+import type { NodeControl } from "./node-control.js";
+import type { Looks, Sample } from "./observe.js";
+import type { Changing } from "./view.js";
+import type { Watcher } from "./watcher.js";
+
+/** What a watcher knows when it starts. */
+export interface Seen {
+  /** Samples from before the fault was requested; at least one. */
+  readonly before: readonly Sample[];
+  /** The last of them. */
+  readonly last: Sample;
+  /** How long a target must be seen unchanged. */
+  readonly observationMs: number;
+}
+
+/** What one fault does to its targets. A call throws if the cluster does not support it. */
+export interface Action {
+  begin(cluster: Cluster, control: NodeControl): Promise<unknown>;
+  end(cluster: Cluster, control: NodeControl): Promise<unknown>;
+  /** The fields that `begin` has chosen. The history adds them to the fault, so that a plan can repeat it. */
+  chosen?(): Readonly<Record<string, string>>;
+  /** What to observe beforehand, for comparison. Default: the processes or the links. */
+  readonly looksBefore?: Looks;
+  /** Default: once. */
+  readonly looksBeforeTimes?: number;
+  /** Confirms the start. */
+  watchOn(seen: Seen): Watcher;
+  /** Confirms the end. `beforeHeal` is a sample from just before the heal. */
+  watchOff(seen: Seen, beforeHeal: Sample): Watcher;
+
+  /** Its start may take as long as the system needs to stop. */
+  readonly beginsSlowly?: boolean;
+  /** Its end may take as long as a node needs to boot. */
+  readonly startsNodes?: true;
+  /** Its calls take several steps, and may wait for a boot and an election between them. */
+  readonly hasSteps?: true;
+  /** Its end can be seen only while there is load. */
+  readonly endsWithLoad?: true;
+  /** A node may never serve again, or forget what it acknowledged. */
+  readonly harmsDisks?: true;
+  /** Its nodes join or leave a group. */
+  readonly changes?: Changing;
+  /** It is confirmed only if the call succeeded. */
+  readonly callMustSucceed?: true;
+  /** The final heal cannot undo it. So the system owes no recovery unless it is seen to end. */
+  readonly outlastsFinalHeal?: () => boolean;
+  /** Whether its start, or its end, can be confirmed on unused links too. */
+  isSeenOnUnusedLinks?(healed: boolean): boolean;
+}
+
+/** An action with the nodes or the links that it strikes. */
+export type FaultAction = Action &
+  ({ readonly nodes: readonly NodeName[] } | { readonly links: readonly DirectedLink[] });

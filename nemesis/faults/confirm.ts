@@ -1,0 +1,48 @@
+// Polls targets until a watcher confirms, or the time is up.
+import { ReasonTally, type JsonValue } from "../../history/index.js";
+import type { Observer } from "./observe.js";
+import type { Sight, Watcher } from "./watcher.js";
+
+export interface Patience {
+  readonly nowMs: () => number;
+  readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
+  /** Time between two samples. */
+  readonly pollMs: number;
+}
+
+/** Samples at least once. On failure the evidence adds read errors and why nodes were not ready. */
+export async function confirm(
+  watcher: Watcher,
+  observer: Observer,
+  { nowMs, delay, pollMs }: Patience,
+  forMs: number,
+  signal: AbortSignal,
+): Promise<Sight> {
+  const giveUpMs = nowMs() + forMs;
+  const reasons = new Map<string, ReasonTally>();
+  for (;;) {
+    const sample = await observer.look(watcher.looks());
+    const sight = watcher.see(sample);
+    if (sight.confirmed || sight.isFinal === true) return sight;
+    for (const [node, why] of sample.notReady ?? []) {
+      const tally = reasons.get(node) ?? new ReasonTally();
+      reasons.set(node, tally);
+      tally.add(why);
+    }
+    if (nowMs() >= giveUpMs || signal.aborted) {
+      const late = [...(sample.notReady?.keys() ?? [])].map((node) => [node, reasons.get(node)?.text() ?? ""]);
+      const more = {
+        ...(late.length === 0 ? {} : { not_ready: Object.fromEntries(late) as JsonValue }),
+        ...(sample.failures.length === 0 ? {} : { failures: sample.failures }),
+      };
+      return { confirmed: false, evidence: withMore(sight.evidence, more) };
+    }
+    await delay(pollMs, signal);
+  }
+}
+
+function withMore(evidence: JsonValue, more: Readonly<Record<string, JsonValue>>): JsonValue {
+  if (Object.keys(more).length === 0) return evidence;
+  if (typeof evidence !== "object" || evidence === null || Array.isArray(evidence)) return { ...more, seen: evidence };
+  return Object.fromEntries([...Object.entries(more), ...Object.entries(evidence)]);
+}

@@ -1,0 +1,85 @@
+// Tests the pieces, the choice of files and the preset, without a cluster.
+import { expect, test } from "vitest";
+import { nodeName, type Disks } from "../../../cluster/index.js";
+import { createRandom } from "../../../history/index.js";
+import { checkSchedule } from "../../check-schedule.js";
+import { damageWays } from "../damage-file.js";
+import type { Fault } from "../index.js";
+import { n1, n2, never, setUp, timed } from "../../testing/fake-executor.js";
+import { drawn, limitsOf, parseBuiltIn } from "../../testing/schedule-limits.js";
+import { Damager, namesFile } from "./damager.js";
+import { damagePiece } from "./pieces.js";
+
+const data = Buffer.from(Array.from({ length: 96 }, (_, at) => at + 1));
+
+test.each(damageWays)("%s changes the data of a file, and not the zeros that it has reserved", (how) => {
+  const [file, random] = [Buffer.concat([data], 20_000), createRandom(1, how)];
+  for (let times = 0; times < 30; times += 1) {
+    const { after } = damagePiece(file, how, 16, random) ?? expect.fail("no damage");
+    const changed = data.filter((byte, at) => after[at] !== byte).length;
+    expect(changed).toBe({ flip: 1, zero: 16, swap: 32, truncate: Math.max(1, data.length - after.length) }[how]);
+    expect(after.length === file.length).toBe(how !== "truncate");
+  }
+  expect(damagePiece(Buffer.alloc(5_000), how, 16, random)).toBeNull();
+});
+
+test("the file of a crash point is a pattern", () => {
+  const paths = ["wal/00a-01.wal", "wal/00a-01.wal.tmp", "wal/old/0-1.wal"];
+  expect(paths.map((path) => namesFile("wal/#-#.wal", path))).toEqual([true, false, false]);
+});
+
+test("patterns take turns, and damage is taken back only from a file that has not changed since", async () => {
+  const files = new Map<string, Buffer>(["1.log", "2.log", "3.log", "meta"].map((path) => [path, data]));
+  const disks: Pick<Disks, "read" | "overwrite"> = {
+    read: async (_, isWanted) => [...files].flatMap(([path, bytes]) => (isWanted(path) ? { path, bytes } : [])),
+    overwrite: async (_, { path, after }) => void files.set(path, after),
+  };
+  const [damager, node] = [new Damager({ disks: disks as Disks }), nodeName("n1")];
+  const flip = () => damager.damage(node, ["*.log", "meta", "absent"], { how: "flip", bytes: 1 }, createRandom(1, ""));
+  const first = await flip();
+  expect(files.get(first.path)).not.toEqual(data);
+  await damager.undo(node);
+  expect(files.get(first.path)).toEqual(data);
+  const second = await flip();
+  expect(second.pattern).not.toBe(first.pattern);
+  files.set(second.path, Buffer.from("newer"));
+  await damager.undo(node);
+  expect(String(files.get(second.path))).toBe("newer");
+});
+
+const limits = limitsOf(6, 3);
+const faults = drawn({ ...limits, seed: 1, nemesis: "damage" });
+
+test("the preset damages the same minority of each group throughout", () => {
+  const targets = faults.flatMap((one) => ("undo" in one && one.target.by === "name" ? one.target.nodes : []));
+  for (const { members } of limits.groups) expect(members.filter((node) => targets.includes(node))).toHaveLength(1);
+});
+
+test("a system that needs survivors gets no other fault beside damage", () => {
+  const frail = { ...limits, needsSurvivor: true };
+  expect(checkSchedule(faults, frail).join()).toContain("needs survivors");
+  expect(drawn({ ...frail, seed: 1, nemesis: "damage" }).every(({ kind }) => kind === "damage-file")).toBe(true);
+});
+
+const flipOn = (node: typeof n1) =>
+  ({ kind: "damage-file", how: "flip", target: { by: "name", nodes: [node] }, ...timed }) satisfies Fault;
+
+test("two damages that are due at once do not take a majority", async () => {
+  const { nemesis, time, stages } = setUp([flipOn(n1), flipOn(n2)]);
+  await time.drive(nemesis.run(never));
+  expect(stages()).toEqual(expect.arrayContaining(["0 confirmed-on", "1 void"]));
+});
+
+test("one node that gets clients keeps its files", () => {
+  const narrow = { ...limitsOf(3, 3), servers: [n2] };
+  expect(checkSchedule([flipOn(n2)], narrow).join()).toContain("all nodes that get clients");
+  for (let seed = 1; seed <= 10; seed += 1)
+    expect(checkSchedule(drawn({ ...narrow, seed, nemesis: "damage" }), narrow)).toEqual([]);
+});
+
+test.each(["/var/lib/db/*", "../n2/*", "./wal/*", "wal/"])(
+  "the pattern %s is refused, because no file can match",
+  (file) => {
+    expect(() => parseBuiltIn([{ ...flipOn(n1), file }])).toThrow("below the data directory");
+  },
+);

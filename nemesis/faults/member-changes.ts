@@ -1,0 +1,171 @@
+// Carries out changes of members, for the nemesis of any cluster and for a swarm.
+//
+// A change of unknown outcome may still take effect at any time. So none is ever given up: it is
+// asked for until it is acknowledged, and only then undone. What a fault owes stays on a list, which
+// the final heal works off.
+import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
+import { messageOf } from "../../history/index.js";
+import type { Changing } from "./view.js";
+import { sightOfAll, type Sight } from "./watcher.js";
+
+export interface MemberChangesOptions {
+  /** The statuses of the nodes that answer now. */
+  readonly statuses: () => Promise<readonly NodeStatus[]>;
+  readonly members: () => Members;
+  /** Kills the node if it runs, and waits until it has ended. */
+  readonly stop: (node: NodeName) => Promise<void>;
+  readonly wipe: (node: NodeName) => Promise<void>;
+  readonly start: (node: NodeName) => Promise<void>;
+  readonly wait: (ms: number) => Promise<void>;
+}
+
+/** `renew` restarts a node on an empty disk. `enlist` makes a stopped node ready to join. */
+type Step = MemberChange["how"] | "renew" | "stop" | "enlist";
+type Steps = Readonly<Record<"begin" | "end", readonly Step[]>>;
+
+const stepsIfServing: Readonly<Record<Changing["how"], Steps>> = {
+  add: { begin: ["add"], end: ["remove"] },
+  remove: { begin: ["remove"], end: ["add"] },
+  replace: { begin: ["remove", "renew"], end: ["add"] },
+};
+const stepsIfStopping: Steps = { begin: ["remove", "stop"], end: ["enlist", "add"] };
+
+interface Owed extends Changing {
+  readonly steps: Step[];
+  /** So many of the last steps end the fault. */
+  readonly ending: number;
+}
+
+/** A change that waits for a boot takes seconds, and each attempt asks all nodes. */
+const retryMs = { serving: 50, stopping: 200 } as const;
+
+/** At first it is short, because the asked node may be cut off. It grows, because all may be slow. */
+const timeoutAfter = (failures: number): number => Math.min(4_000, 500 * 2 ** Math.floor(failures / 3));
+
+/** Whether to stop trying for now. */
+export type IsLate = () => boolean;
+
+export class MemberChanges {
+  readonly #owed = new Map<NodeName, Owed>();
+  #asked = 0;
+  /** The node whose change is under way, if changes must not overlap. */
+  #turn: NodeName | null = null;
+
+  constructor(private readonly options: MemberChangesOptions) {}
+
+  /** The nodes whose changes are not undone yet. */
+  get changing(): ReadonlyMap<NodeName, Changing> {
+    return this.#owed;
+  }
+
+  get stopsNodes(): boolean {
+    return this.options.members().removedNode !== "serves";
+  }
+
+  /** Makes the change, or goes on with it. If that is not confirmed, the evidence says which step is open, and why. */
+  begin({ how, group, nodes }: Changing & { readonly nodes: readonly NodeName[] }, isLate: IsLate): Promise<Sight> {
+    const { begin, end } = this.stopsNodes ? stepsIfStopping : stepsIfServing[how];
+    for (const node of nodes)
+      if (!this.#owed.has(node)) this.#owed.set(node, { how, group, steps: [...begin, ...end], ending: end.length });
+    return this.#workOff(nodes, "begin", isLate);
+  }
+
+  /** Completes the changes of these nodes, and undoes them. */
+  end(nodes: readonly NodeName[], isLate: IsLate): Promise<Sight> {
+    return this.#workOff(nodes, "end", isLate);
+  }
+
+  async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isLate: IsLate): Promise<Sight> {
+    const sights = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isLate)] as const);
+    return sightOfAll(await Promise.all(sights));
+  }
+
+  async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<Sight> {
+    const owed = this.#owed.get(node);
+    let sight: Sight = { confirmed: true, evidence: null };
+    if (owed === undefined) return sight;
+    const leaving = upTo === "begin" ? owed.ending : 0;
+    let failures = 0;
+    for (let [step] = owed.steps; step !== undefined && owed.steps.length > leaving; [step] = owed.steps) {
+      try {
+        if (this.stopsNodes && (this.#turn ??= node) !== node) throw new Error(`it waits for ${this.#turn}`);
+        if (step === "add" || step === "remove")
+          sight = await this.#change({ how: step, node }, owed.group, timeoutAfter(failures));
+        else await this.#prepare(step, node, owed);
+        if (step === "stop" || step === "add") this.#turn = null;
+        owed.steps.shift();
+      } catch (error) {
+        if (isLate()) return { confirmed: false, evidence: { open_step: step, why: messageOf(error) } };
+        failures += 1;
+        await this.options.wait(this.stopsNodes ? retryMs.stopping : retryMs.serving);
+      }
+    }
+    if (owed.steps.length === 0) this.#owed.delete(node);
+    return sight;
+  }
+
+  async #prepare(step: Exclude<Step, MemberChange["how"]>, node: NodeName, { how }: Changing): Promise<void> {
+    const { members, stop, wipe, start } = this.options;
+    // Another fault or the final heal may have started the node again.
+    await stop(node);
+    if (step === "stop") return members().mark(node, "removed");
+    if (how === "replace" || members().removedNode === "loses-disk") await wipe(node);
+    if (step === "renew") await start(node);
+    else members().mark(node, "joining");
+  }
+
+  /** One attempt. Throws unless the change is acknowledged and the members list it. */
+  async #change(change: MemberChange, group: number, timeoutMs: number): Promise<Sight> {
+    const members = this.options.members();
+    const ready = (await this.#reports(group)).filter(({ node }) => !this.stopsNodes || node !== change.node);
+    const through = ready[this.#asked++ % ready.length]?.node;
+    if (through === undefined) throw new Error(`no node of group ${group} is ready`);
+    if (this.stopsNodes && change.how === "remove") members.mark(change.node, "leaving");
+    await members.change(change, through, timeoutMs).catch((error: unknown) => {
+      throw new Error(`through ${through}: ${messageOf(error)}`);
+    });
+    const lists = (await this.#reports(group)).map(async (one) => ({
+      ...one,
+      members: (await members.list(one.node).catch(() => [])) ?? one.members,
+    }));
+    // After a wipe, a group may have added the disk that it remembers. Then this must be repeated.
+    const sight = seeChange(change, await Promise.all(lists));
+    if (!sight.confirmed) throw new Error(`acknowledged, but the nodes list ${JSON.stringify(sight.evidence)}`);
+    if (change.how === "add") members.mark(change.node, "member");
+    return sight;
+  }
+
+  async #reports(group: number): Promise<readonly Report[]> {
+    return (await this.options.statuses()).flatMap(({ node, ready, groups }) =>
+      groups.filter((one) => ready && one.group === group).map(({ epoch, members }) => ({ node, epoch, members })),
+    );
+  }
+}
+
+/** The members as one node knows them. */
+export interface Report {
+  readonly node: NodeName;
+  readonly epoch?: number | undefined;
+  readonly members: readonly NodeName[];
+}
+
+/**
+ * Confirms that a list of members has the change, and that a majority of them report this list. An added
+ * node must be among them. If the system has epochs, only the newest counts.
+ */
+export function seeChange({ how, node }: MemberChange, reports: readonly Report[]): Sight {
+  const newest = Math.max(...reports.map(({ epoch = 0 }) => epoch));
+  const current = reports.filter(({ epoch = 0 }) => epoch === newest);
+  for (const { epoch, members } of current) {
+    const reporters = current
+      .filter((one) => members.includes(one.node) && one.members.toSorted().join() === members.toSorted().join())
+      .map((one) => one.node);
+    const isChanged = how === "add" ? reporters.includes(node) : !members.includes(node);
+    if (isChanged && 2 * reporters.length > members.length)
+      return {
+        confirmed: true,
+        evidence: { ...(epoch === undefined ? {} : { epoch }), members, reported_by: reporters },
+      };
+  }
+  return { confirmed: false, evidence: Object.fromEntries(current.map((one) => [one.node, one.members])) };
+}

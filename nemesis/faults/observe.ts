@@ -1,0 +1,196 @@
+// Samples targets. Reads take time, so a sample records when they began and ended. Code that
+// measures an interval must use the end that weakens its claim.
+import { messageOf } from "../../history/index.js";
+import {
+  linkName,
+  partOf,
+  whyNotReady,
+  type Cluster,
+  type DirectedLink,
+  type DiskContents,
+  type DiskSpace,
+  type PacketCounts,
+  type WriteProbe,
+  type LinkObservation,
+  type NodeName,
+  type NodeStatus,
+  type ProcessObservation,
+} from "../../cluster/index.js";
+import type { ClientControl, ClientCounts } from "./client-control.js";
+import type { Sight } from "./watcher.js";
+
+/** What a watcher wants to see next. */
+export interface Looks {
+  readonly processes?: readonly NodeName[];
+  readonly ready?: readonly NodeName[];
+  readonly links?: boolean;
+  /** Nodes whose own clocks are read. */
+  readonly clocks?: readonly NodeName[];
+  /** Nodes that get a probe write, and its size. */
+  readonly writes?: { readonly nodes: readonly NodeName[]; readonly bytes: number };
+  /** Packet counters of the links with a drop rule. */
+  readonly packets?: boolean;
+  /** Nodes whose free disk space is read. */
+  readonly disks?: readonly NodeName[];
+  /** Stopped nodes whose files are read. */
+  readonly files?: readonly NodeName[];
+  /** Nodes whose client counters are read. */
+  readonly clients?: readonly NodeName[];
+  /** A look that a user's fault brings. It is bounded, and never rejects. */
+  readonly own?: () => Promise<Sight>;
+  /** Fresh connection attempts: they cost the most, so they are asked for last. */
+  readonly attempts?: readonly DirectedLink[];
+}
+
+export interface Sample {
+  /** The nodes whose files were damaged. Only the watcher of a heal gets them. */
+  readonly corrupt?: readonly NodeName[];
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly processes: ReadonlyMap<NodeName, ProcessObservation>;
+  readonly ready: ReadonlyMap<NodeName, boolean>;
+  /** The reason for each node that is not ready. */
+  readonly notReady?: ReadonlyMap<NodeName, string>;
+  readonly links: ReadonlyMap<string, LinkObservation>;
+  readonly attempts: ReadonlyMap<string, "accepted" | "refused">;
+  /** The clocks as the nodes see them. */
+  readonly clocks?: ReadonlyMap<NodeName, NonNullable<NodeStatus["clock"]>>;
+  readonly clients?: ReadonlyMap<NodeName, ClientCounts>;
+  readonly disks?: ReadonlyMap<NodeName, DiskSpace>;
+  readonly files?: ReadonlyMap<NodeName, DiskContents>;
+  readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
+  /** By link name. Absent if not requested or unreadable. */
+  readonly packets?: ReadonlyMap<string, PacketCounts>;
+  readonly own?: Sight | undefined;
+  /** One sentence for each failed read. */
+  readonly failures: readonly string[];
+}
+
+export interface Observer {
+  look(looks: Looks): Promise<Sample>;
+}
+
+/** Timeout of one read. */
+const lookTimeoutMs = 2_000;
+/** A probe may have to start a program in a container, or to write to a slow disk. */
+const probeTimeoutMs = 6_000;
+
+/** The statuses of the nodes that answer. */
+export async function statusesOf(
+  cluster: Pick<Cluster, "nodes" | "status">,
+  nodes = cluster.nodes,
+): Promise<readonly NodeStatus[]> {
+  const signal = AbortSignal.timeout(lookTimeoutMs);
+  const answers = await Promise.allSettled(nodes.map((node) => cluster.status(node, signal)));
+  return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+}
+
+/** Rejects when `promise` takes longer than `limitMs`; the late result is ignored. */
+export function bounded<T>(promise: Promise<T>, limitMs: number, what: string): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`${what} took longer than ${limitMs} ms`)), limitMs);
+  });
+  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+}
+
+/**
+ * Lets concurrent callers share a read. A caller that arrives during a read shares the next one,
+ * because the running read may have begun before its fault.
+ */
+function shared<T>(read: () => Promise<T>): () => Promise<T> {
+  let running: Promise<unknown> | null = null;
+  let next: Promise<T> | null = null;
+  const start = (): Promise<T> => {
+    next = null;
+    const started = read();
+    const ended = started
+      .catch(() => undefined)
+      .finally(() => {
+        if (running === ended) running = null;
+      });
+    running = ended;
+    return started;
+  };
+  return () => (running === null ? start() : (next ??= running.then(start)));
+}
+
+export function createObserver(cluster: Cluster, nowMs: () => number, clients: ClientControl | null = null): Observer {
+  // A late read stays the running one. New reads would queue up behind it, and all be late too.
+  const readLinks = shared(() => partOf(cluster, "links").observe());
+
+  return {
+    async look(looks) {
+      const failures: string[] = [];
+      /** Reads each name, and records errors in `failures`. */
+      async function read<K extends string, T>(
+        what: string,
+        names: readonly K[] | undefined,
+        one: (name: K) => Promise<T>,
+        limitMs = lookTimeoutMs,
+      ): Promise<ReadonlyMap<K, T>> {
+        const found = new Map<K, T>();
+        const reads = (names ?? []).map(async (name) => {
+          try {
+            found.set(name, await bounded(one(name), limitMs, "looking"));
+          } catch (error) {
+            failures.push(`${what} of ${name}: ${messageOf(error)}`);
+          }
+        });
+        await Promise.all(reads);
+        return found;
+      }
+      const status = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(lookTimeoutMs));
+      const dialled = new Map(looks.attempts?.map((link) => [linkName(link), link]));
+      const startedMs = nowMs();
+      const [processes, reasons, clocks, packets, writes, disks, files, links, attempts] = await Promise.all([
+        read("process", looks.processes, (node) => cluster.processes.observe(node)),
+        // A node that does not answer is not ready. That is not a failed read.
+        Promise.all((looks.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
+        read("clock", looks.clocks, async (node) => {
+          const clock = (await status(node)).clock ?? (await cluster.clocks?.observe?.(node));
+          if (clock === undefined) throw new Error("its status has no clock");
+          return clock;
+        }),
+        read("packets", looks.packets === true ? ["links"] : [], () => partOf(cluster, "packets").observe()),
+        read(
+          "writes",
+          looks.writes?.nodes,
+          (node) => partOf(cluster, "resources").probeWrites(node, looks.writes?.bytes ?? 0),
+          probeTimeoutMs,
+        ),
+        read("disk", looks.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
+        read("files", looks.files, (node) => partOf(cluster, "backups").observeFiles(node), probeTimeoutMs),
+        read("bytes", looks.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
+        read(
+          "attempt",
+          [...dialled.keys()],
+          (name) => {
+            const link = dialled.get(name);
+            return link === undefined ? Promise.reject(new Error("no link")) : partOf(cluster, "links").attempt(link);
+          },
+          probeTimeoutMs,
+        ),
+      ]);
+      const own = looks.own === undefined ? undefined : await looks.own();
+      const counts = packets.get("links");
+      return {
+        startedMs,
+        endedMs: nowMs(),
+        processes,
+        ready: new Map(reasons.map(([node, why]) => [node, why === null])),
+        notReady: new Map(reasons.flatMap(([node, why]) => (why === null ? [] : [[node, why] as const]))),
+        links: new Map(links.get("links")?.map((one) => [linkName(one.link), one])),
+        clocks,
+        attempts,
+        clients: new Map(clients === null ? [] : looks.clients?.map((node) => [node, clients.counts(node)])),
+        disks,
+        files,
+        writes,
+        own,
+        failures,
+        ...(counts === undefined ? {} : { packets: new Map(counts.map((one) => [linkName(one.link), one])) }),
+      };
+    },
+  };
+}

@@ -1,0 +1,96 @@
+// Plans a fault's action in the cluster's current state, or gives the reason why it cannot. Pure.
+import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
+import type { Action, FaultAction } from "./actions.js";
+import { linksBetween, uniqueLinks, whyNoMajority, type ClusterView } from "./view.js";
+
+export interface Planned {
+  readonly type: "planned";
+  /** The nodes or links that the action strikes. */
+  readonly targets: readonly string[];
+  readonly action: FaultAction;
+  /** The nodes that the fault's `target` meant. */
+  readonly aimedAt?: readonly NodeName[];
+}
+export type PlannedFault = Planned | { readonly type: "void"; readonly reason: string; readonly transient: boolean };
+
+/** Plans a fault on running processes. A target that is down makes the fault void. */
+export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, action: Action): PlannedFault {
+  if (nodes.length === 0) return { type: "void", reason: "the target names no node", transient: false };
+  const down = nodes.filter((node) => view.processes.get(node) !== "running");
+  if (down.length > 0) {
+    const states = down.map((node) => `${node} is ${view.processes.get(node) ?? "unknown"}`);
+    return { type: "void", reason: `${states.join(", ")}: not running`, transient: true };
+  }
+  return { type: "planned", targets: nodes, action: { ...action, nodes } };
+}
+
+/** Counts planned actions as done. Otherwise two faults that are due at once could each take a minority. */
+export function withClaims(view: ClusterView, actions: readonly FaultAction[]): ClusterView {
+  const [lost, changing] = [new Set(view.lost), new Map(view.changing)];
+  for (const action of actions)
+    for (const node of "nodes" in action ? action.nodes : []) {
+      if (action.harmsDisks === true) lost.add(node);
+      if (action.changes !== undefined) changing.set(node, action.changes);
+    }
+  return { ...view, lost, changing };
+}
+
+/** Why the disks of these nodes must not be harmed now; null if they may. */
+export function whyNotHarmed(
+  nodes: readonly NodeName[],
+  { groups, lost = new Set(), changing = new Map() }: Pick<ClusterView, "groups" | "lost" | "changing">,
+): string | null {
+  const moving = nodes.find((node) => changing.has(node));
+  if (moving !== undefined) return `${moving} joins or leaves its group`;
+  const harmed = new Set([...lost, ...nodes]);
+  const struck = groups.filter(({ members }) => nodes.some((node) => members.includes(node)));
+  return struck.map((layout) => whyNoMajority(layout, changing, harmed)).find((why) => why !== null) ?? null;
+}
+
+/**
+ * Plans a link fault. It is void if a link has another fault, or is idle because an end is down.
+ */
+export function planLinkFault(links: readonly DirectedLink[], view: ClusterView, action: Action): PlannedFault {
+  if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };
+  const ends = new Set(links.flatMap((link) => [link.from, link.to]));
+  const down = [...ends].filter((node) => view.processes.get(node) !== "running");
+  if (down.length > 0)
+    return { type: "void", reason: `${down.join(", ")}: not running, so the links are idle`, transient: true };
+  const targets = links.map(linkName);
+  const busy = targets.filter((name) => view.busyLinks.has(name));
+  if (busy.length > 0)
+    return { type: "void", reason: `${busy.join(", ")}: another fault is on there`, transient: true };
+  return { type: "planned", targets, action: { ...action, links } };
+}
+
+/**
+ * Builds the `plan` of a kind that strikes nodes. Harm to disks stays with a minority of each group.
+ * No system has to serve after losing more, so such a run would show nothing.
+ */
+export const strikeNodes =
+  <F>(actionOf: (nodes: readonly NodeName[], fault: F) => Action) =>
+  (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
+    const plan = planProcessFault(nodes, view, actionOf(nodes, fault));
+    const reason = plan.type === "planned" && plan.action.harmsDisks === true ? whyNotHarmed(nodes, view) : null;
+    return reason === null ? plan : { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
+  };
+
+/** Builds the `plan` of a kind that strikes links of its target. */
+export const strikeLinks =
+  <F>(
+    linksOf: (node: NodeName, members: readonly NodeName[]) => readonly DirectedLink[],
+    actionOf: (links: readonly DirectedLink[], fault: F, nodes: readonly NodeName[]) => Action,
+  ) =>
+  (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
+    const links = uniqueLinks(
+      nodes.flatMap((node) => linksOf(node, view.groups.find((group) => group.members.includes(node))?.members ?? [])),
+    );
+    return planLinkFault(links, view, actionOf(links, fault, nodes));
+  };
+
+/** The links between a node and its group's other members, both ways. */
+export const linksAround = (node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
+  linksBetween([node], members);
+/** What a node sends to its group's other members. */
+export const linksFrom = (from: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
+  members.filter((to) => to !== from).map((to) => ({ from, to }));

@@ -1,0 +1,147 @@
+// Learns the crash points of a system while it runs, and chooses the least tried one.
+import type { Cluster, NodeName, Point } from "../../../cluster/index.js";
+
+/** What a node did when it came to a point. A point of one occasion may never come in another. */
+export type Occasion = "serving" | "start" | `operation ${string}`;
+
+export interface KnownPoint {
+  readonly point: Point;
+  /** How often it was reported on each occasion. An interceptor reports a busy point only now and then. */
+  readonly sightings: Map<Occasion, number>;
+  strikes: number;
+}
+
+export interface Wish {
+  /** `*` matches any text. Absent: any point of a file. */
+  readonly pattern?: string | undefined;
+  readonly occasion: Occasion;
+  /** Tries are counted apart for each manner of striking. */
+  readonly manner: string;
+  /** Points that were struck in other manners wait longer for their turn. */
+  readonly prefersFresh?: boolean;
+}
+
+/** A point that came less often while nodes served is not worth a wait. */
+const leastSightings = 3;
+/** A wait in vain counts as so many tries. */
+const triesPerMiss = 3;
+
+export const isOfLog = (point: Point): boolean => point.startsWith("log ");
+const isUsual = ({ sightings }: KnownPoint): boolean => (sightings.get("serving") ?? 0) >= leastSightings;
+const isOnlyOfOperations = ({ sightings }: KnownPoint): boolean => !sightings.has("serving") && !sightings.has("start");
+const fileOf = (point: Point): string => point.slice(point.indexOf(" ") + 1);
+
+/** The regular expression of a pattern in which `*` matches any text. */
+export const sourceOfPattern = (pattern: string): string =>
+  pattern.replaceAll(/[\\^$.+?()[\]{}|]/g, String.raw`\$&`).replaceAll("*", ".*");
+
+const matches = (point: Point, pattern: string | undefined): boolean =>
+  pattern === undefined ? !isOfLog(point) : new RegExp(`^${sourceOfPattern(pattern)}$`).test(point);
+
+function add<Key>(counts: Map<Key, number>, key: Key): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1);
+}
+
+export class PointLedger {
+  /** The ways in which faults have aimed, by their words. */
+  readonly aims = new Map<string, { readonly isAtFile: boolean; readonly hasHit: boolean }>();
+  readonly #points = new Map<Point, KnownPoint>();
+  /** A node without an entry serves. */
+  readonly #occasions = new Map<NodeName, Occasion>();
+  /** The points of each occasion, in the order in which they first came there. */
+  readonly #watched = new Map<Occasion, Set<KnownPoint>>([["serving", new Set()]]);
+  readonly #tries = new Map<string, number>();
+  readonly #misses = new Map<string, number>();
+
+  constructor(cluster: Pick<Cluster, "interceptors" | "onEvent">) {
+    if (cluster.interceptors === undefined) return;
+    cluster.onEvent((event) => {
+      if (event.type === "started") this.enter(event.node, "start");
+    });
+    cluster.interceptors.listen(({ type, node, point }) => {
+      if (type !== "seen") return;
+      const [known, occasion] = [this.#known(point), this.#occasions.get(node) ?? "serving"];
+      add(known.sightings, occasion);
+      this.#watched.get(occasion)?.add(known);
+    });
+  }
+
+  /** All points so far, in the order in which they first came. */
+  get points(): readonly Readonly<KnownPoint>[] {
+    return [...this.#points.values()];
+  }
+
+  /** The files of the points so far that match, as their names have them. */
+  filesAt(pattern: string): readonly string[] {
+    const points = [...this.#points.keys()].filter((point) => !isOfLog(point) && matches(point, pattern));
+    return [...new Set(points.map(fileOf))];
+  }
+
+  #known(point: Point): KnownPoint {
+    const known = this.#points.get(point) ?? { point, sightings: new Map(), strikes: 0 };
+    this.#points.set(point, known);
+    return known;
+  }
+
+  /** The node's points belong to this occasion from now on. */
+  enter(node: NodeName, occasion: Occasion): void {
+    this.#occasions.set(node, occasion);
+    if (!this.hasWatched(occasion)) this.#watched.set(occasion, new Set());
+  }
+
+  /** No node says when it has caught up, so an occasion lasts until the next fault. */
+  allServe(): void {
+    this.#occasions.clear();
+  }
+
+  hasWatched(occasion: Occasion): boolean {
+    return this.#watched.has(occasion);
+  }
+
+  /**
+   * Chooses a point, and counts the try. Null if none fits.
+   * Files take turns, and so do the calls of one file. A busy file gets more turns, because it holds the data.
+   */
+  choose({ pattern, occasion, manner, prefersFresh = false }: Wish): Point | null {
+    const keyOf = (name: string): string => `${occasion}, ${manner}, ${name}`;
+    const triesOf = (name: string): number => this.#tries.get(keyOf(name)) ?? 0;
+    const missesOf = (point: Point): number => triesPerMiss * (this.#misses.get(`${occasion}, ${point}`) ?? 0);
+    const use = new Map<string, number>();
+    for (const { point, sightings } of this.#points.values())
+      use.set(fileOf(point), (use.get(fileOf(point)) ?? 0) + (sightings.get("serving") ?? 0));
+    const strikesOf = (point: Point): number => (prefersFresh ? this.#known(point).strikes : 0);
+    // The points of an operation take their turns in the order of its steps.
+    const weightOf = (point: Point): number =>
+      occasion.startsWith("operation") && !isUsual(this.#known(point))
+        ? 1
+        : Math.log10(10 + (use.get(fileOf(point)) ?? 0));
+    const wearOf = (point: Point): number =>
+      (1 + triesOf(fileOf(point)) + strikesOf(point) + missesOf(point)) / weightOf(point);
+    const [chosen] = this.#comeOn(occasion, pattern).toSorted(
+      (one, other) => wearOf(one) - wearOf(other) || triesOf(one) - triesOf(other),
+    );
+    if (chosen === undefined) return null;
+    for (const name of [chosen, fileOf(chosen)]) add(this.#tries, keyOf(name));
+    return chosen;
+  }
+
+  #comeOn(occasion: Occasion, pattern: Wish["pattern"]): readonly Point[] {
+    const on = (when: Occasion): readonly KnownPoint[] =>
+      [...(this.#watched.get(when) ?? [])].filter(({ point }) => matches(point, pattern));
+    // The load goes on during an operation, so only the other points are surely the operation's own.
+    const own = on(occasion).filter((one) => occasion === "start" || isOnlyOfOperations(one));
+    return (own.length === 0 ? on("serving").filter(isUsual) : own).map(({ point }) => point);
+  }
+
+  missed(point: Point, occasion: Occasion): void {
+    add(this.#misses, `${occasion}, ${point}`);
+  }
+
+  /** Counts a strike. Null: it met no point. */
+  struck(how: string, pattern: Wish["pattern"], point: Point | null): void {
+    const words = `${how} at ${pattern ?? "a file"}`;
+    const hasHit = point !== null || this.aims.get(words)?.hasHit === true;
+    this.aims.set(words, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
+    if (point !== null) this.#known(point).strikes += 1;
+  }
+}

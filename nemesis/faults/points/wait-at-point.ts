@@ -1,0 +1,149 @@
+// Waits for one node at a crash point, and brings it to the moment of the strike.
+import { partOf, type Cluster, type InterceptorOrder, type NodeName, type Point } from "../../../cluster/index.js";
+import type { NodeControl } from "../node-control.js";
+import type { Occasion } from "./coverage.js";
+
+export interface Aim {
+  readonly point?: string;
+  readonly skip?: number;
+  readonly how: InterceptorOrder["act"] | "release";
+  readonly starting?: boolean;
+  readonly operation?: string;
+  readonly release_ms?: number;
+  readonly behind_ms?: number;
+  readonly power_cut?: boolean;
+}
+
+/** The node's other threads run ahead for this long. */
+export const heldMs = 200;
+export const usualReleaseMs = 40;
+/** How long to wait for a point that a plan names, and for one that Minos has chosen. */
+const patienceMs = { named: 5_000, chosen: 700 } as const;
+/** So many requests for the operation queue up behind a held call. */
+const queued = 3;
+/** If the operation does not wait for a held call, the node is held at another point, up to this many. */
+const mostReleases = 3;
+const operationGapMs = 50;
+
+export const isNamed = (point: string | undefined): point is Point => point?.includes("*") === false;
+
+export class Ambush {
+  readonly #over = new AbortController();
+  readonly #occasion: Occasion;
+
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly control: NodeControl,
+    private readonly node: NodeName,
+    private readonly aim: Aim,
+  ) {
+    const { starting, operation } = aim;
+    this.#occasion = starting === true ? "start" : operation === undefined ? "serving" : `operation ${operation}`;
+  }
+
+  /**
+   * Calls `strike` at the point, and returns that point. Null: the node did not come, and was struck
+   * elsewhere. With `starting`, the node must be stopped.
+   */
+  async spring(strike: () => Promise<unknown>): Promise<Point | null> {
+    try {
+      const point = await (this.aim.how === "release" ? this.#holdAndRelease() : this.#hold());
+      await strike();
+      this.control.points.struck(this.aim.how, this.aim.point, point);
+      return point;
+    } finally {
+      this.#over.abort();
+      // After an error, the node may live on, and must not wait for ever.
+      await partOf(this.cluster, "interceptors").release(this.node);
+    }
+  }
+
+  async #reach(): Promise<Point | null> {
+    const { point: pattern, how, behind_ms: behindMs, power_cut: cutsPower } = this.aim;
+    const [{ points }, occasion] = [this.control, this.#occasion];
+    const isNew = !points.hasWatched(occasion);
+    points.enter(this.node, occasion);
+    if (isNamed(pattern)) return this.#waitAt(pattern, patienceMs.named);
+    if (isNew) await this.control.atMost(patienceMs.named, () => this.#operate());
+    const anywhere = pattern ?? "write *";
+    // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
+    const prefersFresh = behindMs === undefined && !occasion.startsWith("operation");
+    const manner = `${how} ${cutsPower} ${prefersFresh}`;
+    const chosen = points.choose({ pattern, occasion, manner, prefersFresh }) ?? anywhere;
+    const reached = await this.#waitAt(chosen, patienceMs.chosen);
+    if (reached !== null || chosen === anywhere) return reached;
+    points.missed(chosen, occasion);
+    return occasion === "start" ? null : this.#waitAt(anywhere, patienceMs.chosen);
+  }
+
+  async #waitAt(point: Point, forMs: number): Promise<Point | null> {
+    const { cluster, control, node } = this;
+    const { how, skip = 0, starting = false } = this.aim;
+    const interceptors = partOf(cluster, "interceptors");
+    let stopListening = (): void => undefined;
+    const reached = new Promise<Point>((resolve) => {
+      stopListening = interceptors.listen((event) => {
+        if (event.type === "reached" && event.node === node) resolve(event.point);
+      });
+    });
+    try {
+      await interceptors.arm(node, { point, skip, act: how === "release" ? "hold" : how });
+      if (starting) {
+        await cluster.processes.start(node);
+        await control.untilJoined(node, reached);
+      }
+      return await control.atMost(forMs, (done) => {
+        void this.#keepOperating(done);
+        return reached;
+      });
+    } finally {
+      stopListening();
+    }
+  }
+
+  async #hold(): Promise<Point | null> {
+    const { how, power_cut: cutsPower } = this.aim;
+    const point = await this.#reach();
+    if (point === null) return null;
+    // The next sync would save what a failed one has left out.
+    if ((how === "EIO" || how === "ENOSPC") && cutsPower === true)
+      await partOf(this.cluster, "interceptors").arm(this.node, { point: "sync *", skip: 0, act: "hold" });
+    await this.control.wait(heldMs);
+    return point;
+  }
+
+  /** Threads queue up behind the held call, and then run in an unusual order. */
+  async #holdAndRelease(triesLeft = mostReleases): Promise<Point | null> {
+    const { control } = this;
+    const { operation, release_ms: releaseMs = usualReleaseMs } = this.aim;
+    const point = await this.#reach();
+    if (point === null) return null;
+    const answered = (): Promise<unknown> => Promise.all(Array.from({ length: queued }, () => this.#operate()));
+    const queue = operation === undefined ? new Promise<never>(() => undefined) : answered();
+    const hasQueued = (await control.atMost(heldMs, () => queue)) === null;
+    await partOf(this.cluster, "interceptors").release(this.node);
+    if (!hasQueued && triesLeft > 1 && !isNamed(this.aim.point)) {
+      control.points.missed(point, this.#occasion);
+      return this.#holdAndRelease(triesLeft - 1);
+    }
+    // Later work may repair what that order has left on the disk.
+    await control.atMost(releaseMs, () => queue);
+    return point;
+  }
+
+  async #keepOperating(done: AbortSignal): Promise<void> {
+    while (this.aim.operation !== undefined && !done.aborted) {
+      await this.#operate();
+      await this.control.wait(operationGapMs);
+    }
+  }
+
+  /** The strike is meant to break the operation off, so its error says nothing. */
+  async #operate(): Promise<void> {
+    const { operation } = this.aim;
+    if (operation === undefined) return;
+    await partOf(this.cluster, "operations")
+      .perform(operation, this.node, this.#over.signal)
+      .catch(() => undefined);
+  }
+}

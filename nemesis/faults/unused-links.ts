@@ -1,0 +1,60 @@
+// Some links carry no traffic, such as those between Raft followers, or too little to show a fault.
+// A fault is confirmed on the other links, and its evidence lists the unused ones.
+import { linkName, type DirectedLink } from "../../cluster/index.js";
+import type { JsonValue } from "../../history/index.js";
+import { readLink } from "./shaping.js";
+import type { Sample } from "./observe.js";
+import type { LinkSight, Sight, Watcher } from "./watcher.js";
+
+export interface UnusedOptions {
+  /** A link is unused if it was offered no byte for this long, or too few to show anything. */
+  readonly unusedMs: number;
+  /** After a heal, an unused link must accept a connection and hold no bytes back. */
+  readonly healed: boolean;
+}
+
+/** Confirms when each link is confirmed or unused. A start needs at least one confirmed link. */
+export function watchUsed(
+  links: readonly DirectedLink[],
+  watcher: Watcher,
+  { unusedMs, healed }: UnusedOptions,
+): Watcher {
+  const quiet = new Map<string, { readonly offered: number; readonly sinceMs: number }>();
+  const taking = new Set<string>();
+  let undialled: readonly DirectedLink[] = [];
+
+  function isUnused(link: DirectedLink, sample: Sample, sight: LinkSight | undefined): boolean {
+    const [is, was] = [readLink(sample, link), quiet.get(linkName(link))];
+    if (is === null || sight === undefined) return false;
+    const isQuiet = was !== undefined && (was.offered === is.offered || sight.isTooLittle === true);
+    const sinceMs = isQuiet ? was.sinceMs : sample.endedMs;
+    quiet.set(linkName(link), { offered: is.offered, sinceMs });
+    if (sight.confirmed || sight.isRefuted === true || (healed && is.waiting > 0)) return false;
+    return sample.startedMs - sinceMs >= unusedMs;
+  }
+
+  return {
+    looks: () => {
+      const looks = watcher.looks();
+      return { ...looks, links: links.length > 0, attempts: [...(looks.attempts ?? []), ...undialled] };
+    },
+    see: (sample): Sight => {
+      for (const [name, attempt] of sample.attempts) if (attempt === "accepted") taking.add(name);
+      const { evidence, byLink } = watcher.see(sample);
+      const unused = links.filter((link) => isUnused(link, sample, byLink?.get(linkName(link))));
+      const shown = links.filter((link) => byLink?.get(linkName(link))?.confirmed);
+      undialled = healed ? unused.filter((link) => !taking.has(linkName(link))) : [];
+      const isProved = healed ? undialled.length === 0 : shown.length > 0;
+      return {
+        confirmed: isProved && shown.length + unused.length === links.length,
+        evidence: withUnused(evidence, unused.map(linkName)),
+      };
+    },
+  };
+}
+
+function withUnused(evidence: JsonValue, unused: readonly string[]): JsonValue {
+  if (unused.length === 0 || typeof evidence !== "object" || evidence === null) return evidence;
+  const others = Object.entries(evidence).filter(([name]) => !unused.includes(name));
+  return Object.fromEntries([...others, ["unused_links", unused]]);
+}

@@ -1,0 +1,89 @@
+// A snapshot of the cluster as seen from outside, for resolving targets.
+import {
+  linkName,
+  type DirectedLink,
+  type GroupLayout,
+  type NodeName,
+  type NodeStatus,
+  type ProcessObservation,
+} from "../../cluster/index.js";
+
+export interface ClusterView {
+  readonly nodes: readonly NodeName[];
+  readonly groups: readonly GroupLayout[];
+  /** The leader that a group's members agree on; absent or null where they do not. */
+  readonly leaders: ReadonlyMap<number, NodeName | null>;
+  readonly processes: ReadonlyMap<NodeName, ProcessObservation["state"]>;
+  /** Links ("n1>n2") that an active fault cuts or shapes. */
+  readonly busyLinks: ReadonlySet<string>;
+  /** Nodes with damaged files, and those that have lost a disk and are not ready now. They may be refused for good. */
+  readonly lost?: ReadonlySet<NodeName>;
+  /** Nodes that a fault adds, removes or replaces, until that is undone. */
+  readonly changing?: ReadonlyMap<NodeName, Changing>;
+}
+
+export interface Changing {
+  readonly how: "add" | "remove" | "replace";
+  readonly group: number;
+}
+
+export const majoritySize = (members: number): number => Math.floor(members / 2) + 1;
+
+/** The problem of a fault that needs a group with a minority, if there is none. */
+export const unlessThreeMembers = ({ groups }: Pick<ClusterView, "groups">, why: string): readonly string[] =>
+  groups.some(({ members }) => members.length >= 3) ? [] : [`${why}, so use three nodes or more`];
+
+export const uniqueLinks = (links: readonly DirectedLink[]): readonly DirectedLink[] => [
+  ...new Map(links.map((link) => [linkName(link), link])).values(),
+];
+
+/** Every link between two different nodes of the list. */
+export function linksAmong(nodes: readonly NodeName[]): readonly DirectedLink[] {
+  return nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
+}
+
+/** Every link between a node of `left` and one of `right`, both ways, each once. */
+export function linksBetween(left: readonly NodeName[], right: readonly NodeName[]): readonly DirectedLink[] {
+  const both = left.flatMap((one) =>
+    right
+      .filter((other) => other !== one)
+      .flatMap((other) => [
+        { from: one, to: other },
+        { from: other, to: one },
+      ]),
+  );
+  return uniqueLinks(both);
+}
+
+/** The leader that a majority of the group's members name in their latest status, or null. */
+export function agreedLeader(statuses: Iterable<NodeStatus>, layout: GroupLayout): NodeName | null {
+  const votes = new Map<NodeName, number>();
+  for (const status of statuses) {
+    if (!layout.members.includes(status.node)) continue;
+    const leader = status.groups.find((group) => group.group === layout.group)?.leader;
+    if (leader !== null && leader !== undefined) votes.set(leader, (votes.get(leader) ?? 0) + 1);
+  }
+  for (const [leader, count] of votes) if (count * 2 > layout.members.length) return leader;
+  return null;
+}
+
+/** The members that stay, whatever becomes of the changes under way. */
+export const stayingIn = ({ members, spares = [] }: GroupLayout, changing: ReadonlyMap<NodeName, Changing>) =>
+  members.filter((member) => !changing.has(member) && !spares.includes(member));
+
+/**
+ * Why a group might lose its majority for good; null if it cannot.
+ * A replaced node may be added under its old disk first, and that member never votes.
+ */
+export function whyNoMajority(
+  layout: GroupLayout,
+  changing: ReadonlyMap<NodeName, Changing>,
+  harmed: ReadonlySet<NodeName>,
+): string | null {
+  const { group } = layout;
+  const staying = stayingIn(layout, changing);
+  const replaced = [...changing].flatMap(([node, one]) => (one.group === group && one.how === "replace" ? [node] : []));
+  const silent = [...staying.filter((member) => harmed.has(member)), ...replaced];
+  if (2 * silent.length < staying.length + replaced.length) return null;
+  return `${silent.join(", ")} would be harmed, which is not a minority of group ${group}`;
+}

@@ -1,0 +1,50 @@
+// Rests keep the order of faults, end overlapping ones, and leave short schedules unchanged.
+import { expect, test } from "vitest";
+import { createRandom } from "../../../history/index.js";
+import { drawRests, putRests, restMs } from "./quiet-periods.js";
+import { drawSwarm } from "./random-faults.js";
+
+const at = (at_ms: number, for_ms: number) => ({ at_ms, for_ms });
+
+test("a rest delays later faults and ends overlapping ones", () => {
+  const rests = [
+    { atMs: 100, lastsMs: 1000 },
+    { atMs: 200, lastsMs: 500 },
+  ];
+  expect(putRests([at(10, 20), at(90, 50), at(100, 50), at(150, 900), at(200, 7)], rests)).toEqual([
+    at(10, 20),
+    at(90, 10),
+    at(1100, 50),
+    at(1150, 50),
+    at(1700, 7),
+  ]);
+});
+
+test("a load of less than half a minute has no rest", () => {
+  expect(drawRests(createRandom(1, "rests"), 29_999)).toEqual([]);
+  expect(putRests([at(1, 2)], [])).toEqual([at(1, 2)]);
+});
+
+test("each of 200 one-minute swarms has two rests of ten seconds and at least ten faults", () => {
+  for (let seed = 1; seed <= 200; seed += 1) {
+    const rests = drawRests(createRandom(seed, "rests"), 60_000);
+    expect(restMs(rests)).toBeGreaterThanOrEqual(20_000);
+    const timeLimitMs = 60_000 - restMs(rests);
+    const faults = putRests(
+      drawSwarm({ seed, groups: 2, timeLimitMs, electionTimeoutMs: 500, leastFaults: 10 }),
+      rests,
+    );
+    expect(faults.length).toBeGreaterThanOrEqual(10);
+    let before = 0;
+    for (const { atMs, lastsMs } of rests) {
+      const fromMs = atMs + before;
+      const on = faults.filter(({ at_ms, for_ms }) => at_ms < fromMs + lastsMs && at_ms + for_ms > fromMs);
+      expect([seed, on]).toEqual([seed, []]);
+      before += lastsMs;
+    }
+    for (const { at_ms, for_ms } of faults) {
+      expect(for_ms).toBeGreaterThan(0);
+      expect(at_ms + for_ms).toBeLessThanOrEqual(60_000);
+    }
+  }
+});

@@ -1,0 +1,132 @@
+// Draws a swarm: many overlapping faults, which only a simulation can inject and confirm.
+import { createRandom, type Random } from "../../../history/index.js";
+import type { BuiltInFault, PartitionShape, Target } from "../../faults/index.js";
+
+export interface SwarmInput {
+  readonly seed: number;
+  readonly groups: number;
+  readonly timeLimitMs: number;
+  readonly electionTimeoutMs: number;
+  /** Minimum number of faults; default: ten per full minute. */
+  readonly leastFaults?: number;
+}
+
+const shapes: readonly PartitionShape[] = [
+  "isolate-one",
+  "isolate-leader",
+  "halves",
+  "majorities-ring",
+  "one-way-in",
+  "one-way-out",
+];
+/** More faults than this in one schedule say nothing new. */
+const faultsMax = 400;
+/** Includes faults that find no target. */
+const leastFaultsPerMinute = 10;
+
+export function leastFaultsOf(timeLimitMs: number): number {
+  return Math.floor(timeLimitMs / 60_000) * leastFaultsPerMinute;
+}
+
+/** A number from `low` to `high`. Each order of magnitude is as likely as another. */
+export const logUniform = (random: Random, low: number, high: number): number => low * (high / low) ** random.unit();
+
+/** The times of a fault that ends by `endMs`. */
+export const timedUntil = (endMs: number, atMs: number, lastsMs: number) => ({
+  at_ms: Math.round(atMs),
+  for_ms: Math.max(1, Math.round(Math.min(lastsMs, endMs - atMs))),
+  glitch: true,
+});
+
+/** Draws the schedule. A fault lasts from 0.1 to 20 election timeouts, log-uniformly. */
+export function drawSwarm(input: SwarmInput): readonly BuiltInFault[] {
+  const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
+  const random = createRandom(seed, "swarm");
+  const meanGapMs = electionTimeoutMs * 0.4 * 40 ** random.unit();
+  const weights = [
+    ["kill", random.pick([0, 1, 3])],
+    ["pause", random.pick([0, 1, 2])],
+    ["partition", random.pick([1, 3])],
+    ["latency", random.pick([0, 0, 1])],
+  ] as const;
+  // Some seeds use few targets and modes: a constant mix deposes leaders before they can do harm.
+  const leaderBias = random.pick([0.2, 0.5, 0.8]);
+  const modes = random.pick([["reset", "drop", "stall"], ["stall"], ["drop"], ["reset"]] as const);
+  const faults: BuiltInFault[] = [];
+  function drawFault(timed: ReturnType<typeof timedUntil>): BuiltInFault {
+    const group = random.integer(0, groups - 1);
+    const kind = random.pickWeighted(weights);
+    const others = [
+      [{ by: "random", count: 1 }, 8],
+      [{ by: "follower", group }, 8],
+      [{ by: "minority", group }, 4],
+      [{ by: "majority", group }, 2],
+      [{ by: "all" }, 1],
+    ] as const;
+    const target: Target = random.chance(leaderBias) ? { by: "leader", group } : random.pickWeighted<Target>(others);
+    if (kind === "latency")
+      return { ...timed, kind, target, latency_ms: random.integer(5, 400), jitter_ms: random.integer(0, 100) };
+    if (kind !== "partition") return { ...timed, kind, target };
+    const shape = random.chance(leaderBias) ? "isolate-leader" : random.pick(shapes);
+    return { ...timed, kind, shape, mode: random.pick(modes), group, scope: "group" };
+  }
+  const endMs = timeLimitMs - electionTimeoutMs;
+  let atMs = random.exponential(meanGapMs);
+  for (; atMs < endMs && faults.length < faultsMax; atMs += random.exponential(meanGapMs))
+    faults.push(drawFault(timedUntil(endMs, atMs, logUniform(random, 0.1, 20) * electionTimeoutMs)));
+  // A long run without faults is useless, so add faults at random times up to the minimum.
+  const least = input.leastFaults ?? leastFaultsOf(timeLimitMs);
+  while (faults.length < least) {
+    const forMs = Math.round(electionTimeoutMs * (1 + 2 * random.unit()));
+    const at_ms = random.integer(0, Math.floor(endMs) - forMs);
+    faults.push(drawFault({ at_ms, for_ms: forMs, glitch: true }));
+  }
+  return faults.sort((one, other) => one.at_ms - other.at_ms);
+}
+
+/** One follower misses nearly the whole load, so that it has the most to catch up with. */
+export function longAbsence({ timeLimitMs }: SwarmInput): readonly BuiltInFault[] {
+  const timed = { at_ms: Math.round(0.02 * timeLimitMs), for_ms: Math.ceil(0.9 * timeLimitMs), glitch: true };
+  return [{ ...timed, kind: "kill", target: { by: "follower", group: 0 } }];
+}
+
+/** Most seeds damage no disk, so that all nodes take part. */
+const damageChance = 0.3;
+
+/**
+ * Draws a few disk faults; each can cost a node permanently. A separate random stream keeps the
+ * rest of the seed unchanged.
+ */
+export function drawDamage(
+  { seed, groups, timeLimitMs, electionTimeoutMs }: SwarmInput,
+  hasFiles: boolean,
+): readonly BuiltInFault[] {
+  const random = createRandom(seed, "disk damage");
+  const endMs = timeLimitMs - electionTimeoutMs;
+  if (!random.chance(damageChance) || endMs < 2 * electionTimeoutMs) return [];
+  return Array.from({ length: random.integer(1, 2) }, (): BuiltInFault => {
+    const group = random.integer(0, groups - 1);
+    const target: Target = random.pick([
+      { by: "leader", group },
+      { by: "follower", group },
+      { by: "random", count: 1 },
+    ]);
+    const at_ms = Math.round(endMs * (0.05 + 0.75 * random.unit()));
+    const timed = timedUntil(endMs, at_ms, logUniform(random, 0.1, 10) * electionTimeoutMs);
+    const kind = random.pickWeighted([
+      ["damage-file", 2],
+      ["wipe-disk", 2],
+      ["latent-error", 1],
+    ] as const);
+    if (kind !== "damage-file") return { ...timed, kind, target };
+    const how = random.pick(["flip", "flip", "zero", "truncate", "swap"] as const);
+    return hasFiles ? { ...timed, kind, target, how } : { ...timed, kind: "latent-error", target };
+  });
+}
+
+/** The starts of turns that follow each other through the load; at least one. The first is in its first quarter. */
+export function startsOfTurnsMs(timeLimitMs: number, wantedFirstMs: number, everyMs: number): readonly number[] {
+  const firstMs = Math.min(wantedFirstMs, timeLimitMs / 4);
+  const length = Math.max(1, Math.floor((timeLimitMs - firstMs) / everyMs));
+  return Array.from({ length }, (_, at) => firstMs + at * everyMs);
+}

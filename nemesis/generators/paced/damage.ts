@@ -1,0 +1,88 @@
+// The preset `damage`: rounds of paced faults. Each damages the same minority, and then gives it chances to lead.
+import type { GroupLayout, NodeName } from "../../../cluster/index.js";
+import { createRandom, type Random } from "../../../history/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { damageWays } from "../../faults/damage-file.js";
+import type { BuiltInFault, Fault } from "../../faults/index.js";
+import { countToOutlast, droppableAfter, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+import { majoritySize } from "../../faults/view.js";
+
+/** The system serves for this long before each fault, so that the files have new data. */
+const calmMs = 1_000;
+const paced = { ...pacedFor(1), calm_ms: calmMs } as const;
+
+export const damage = {
+  name: "damage",
+  description:
+    "Flips, zeroes, truncates and swaps pieces of the files of one minority. Restarts of the others then let a damaged node lead. See [damaged files](durability.md#damaged-files).",
+  timeLimitMs: 120_000,
+  drawsThresholds: true,
+  draw: (seed, limits) => drawRounds(limits, createRandom(seed, "nemesis")),
+  floorsBeyond: { ...floorsBeyondPace, node_share: "a damaged node may refuse to serve" },
+} as const satisfies PacedPreset;
+
+/** Draws more faults than the time limit has room for. Throws an Error if the cluster cannot take them. */
+function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
+  const ability = limits.capabilities["damage-file"];
+  if (!ability.able) throw new Error(`--nemesis damage: ${ability.reason}`);
+  const groups = limits.groups
+    .filter(({ members }) => members.length >= 3)
+    .map((layout) => ({
+      ...layout,
+      minority: minorityOf(layout, limits, random),
+    }));
+  if (groups.length === 0) throw new Error("--nemesis damage strikes only a minority: use groups of three or more");
+  const count = countToOutlast("damage", limits, calmMs);
+  const faults: Fault[] = [];
+  for (let round = 0; faults.length < count; round += 1)
+    for (const group of groups)
+      faults.push(
+        ...[...group.minority, ...group.minority].map((node) => damageOf(node, limits, random)),
+        ...restartsOf(group, round, limits),
+      );
+  // A run without any damage must not pass.
+  return droppableAfter(1, faults.slice(0, count));
+}
+
+/** One node that gets clients stays healthy. */
+function minorityOf(
+  { members }: GroupLayout,
+  { servers = members }: ScheduleLimits,
+  random: Random,
+): readonly NodeName[] {
+  const order = random.shuffle(members);
+  const spared = order.find((node) => servers.includes(node));
+  return order.filter((node) => node !== spared).slice(majoritySize(members.length) - members.length);
+}
+
+function damageOf(node: NodeName, { namesDataFiles, capabilities }: ScheduleLimits, random: Random): BuiltInFault {
+  return {
+    kind: "damage-file",
+    ...paced,
+    target: { by: "name", nodes: [node] },
+    how: random.pick(damageWays),
+    bytes: random.pick([16, 512, 4096]),
+    // Many systems write a snapshot when they stop, and trust their files more afterwards.
+    stop: random.pick(["kill", "terminate"] as const),
+    undo: true,
+    ...(namesDataFiles !== true && capabilities["crash-points"].able ? { point: "* *" } : {}),
+  };
+}
+
+/** Gives a damaged node a chance to lead. Each fault ends after a fixed time, so the group recovers even if that node refuses. */
+function restartsOf(
+  { group, members, minority }: GroupLayout & { readonly minority: readonly NodeName[] },
+  round: number,
+  { needsSurvivor, isLeaderless, electionTimeoutMs, timeLimitMs }: ScheduleLimits,
+): readonly BuiltInFault[] {
+  if (needsSurvivor === true) return [];
+  // Some systems tidy up a while after a start, so every third round first leaves the damaged nodes alone.
+  const restMs = round % 3 === 1 ? Math.min(8 * electionTimeoutMs, timeLimitMs / 3) : 0;
+  const away = { ...paced, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };
+  const leader = { kind: "terminate", ...away, target: { by: "leader", group } } as const;
+  const healthy = { by: "name", nodes: members.filter((node) => !minority.includes(node)) } as const;
+  const rested = { calm_ms: Math.max(calmMs, restMs) };
+  return round % 2 === 0 && isLeaderless !== true
+    ? [{ ...leader, ...rested }, leader]
+    : [{ kind: "kill", ...away, ...rested, target: healthy }];
+}

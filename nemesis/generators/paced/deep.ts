@@ -1,0 +1,175 @@
+// The preset `deep`: rounds of paced faults. It knows a system only by its description (docs/deep.md).
+import { needsLeader, type CapabilityName, type GroupLayout } from "../../../cluster/index.js";
+import { createRandom, type Random } from "../../../history/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { needsOf, type BuiltInFault, type Fault, type Target } from "../../faults/index.js";
+import { mostUpMs } from "../../faults/kill-again.js";
+import { withoutLeader } from "../../faults/leaderless.js";
+import { countToOutlast, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+
+type CrashPoint = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
+
+/** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
+const leastMeanMs = 400;
+/** Only few compactions end at the edge of a batch, so the first round has many. */
+const firstCompactions = 24;
+const atOnce = { ...pacedFor(1), droppable: true } as const;
+
+export const deep = {
+  name: "deep",
+  description:
+    "Strikes at crash points, into the system's own operations and during recovery, with small thresholds, late and lost answers. Each fault begins as soon as the system has served again. See [deep](deep.md).",
+  timeLimitMs: 180_000,
+  drawsThresholds: true,
+  draw: (seed, limits) => drawRounds(limits, createRandom(seed, "nemesis")),
+  floorsBeyond: floorsBeyondPace,
+} as const satisfies PacedPreset;
+
+/** Draws more faults than the time limit has room for. Throws without interceptors, or if a plan cannot hold them. */
+function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
+  const interceptors = limits.capabilities["crash-points"];
+  if (!interceptors.able) throw new Error(`--nemesis deep needs crash points: ${interceptors.reason}`);
+  const count = countToOutlast("deep", limits, leastMeanMs);
+  const isAble = (name: CapabilityName): boolean =>
+    limits.capabilities[name].able && (name !== "power-cut" || limits.claimsDurability === true);
+  if (limits.needsSurvivor === true && limits.groups.some(({ members }) => members.length < 3))
+    throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
+  const isAllowed = (one: Fault): boolean =>
+    one.for_ms <= limits.timeLimitMs &&
+    !(limits.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
+  const faults: Fault[] = [];
+  for (let number = 0; faults.length < count; number += 1) {
+    const [place, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
+    const group = limits.groups[place];
+    if (group === undefined) break;
+    const round = new Round(limits, group, lap, random.fork(`round ${number}`)).draw();
+    const able = round.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
+    faults.push(...(limits.isLeaderless === true ? able.flatMap((one) => withoutLeader([one], group, random)) : able));
+  }
+  return faults.slice(0, count);
+}
+
+/** Each way of striking once, against one group. */
+class Round {
+  readonly #leader: Target;
+  readonly #follower: Target;
+  /** The group serves on without one member. */
+  readonly #hasMinority: boolean;
+
+  constructor(
+    private readonly limits: ScheduleLimits,
+    private readonly layout: GroupLayout,
+    private readonly number: number,
+    private readonly random: Random,
+  ) {
+    const { group, members } = layout;
+    this.#leader = members.length === 1 ? { by: "name", nodes: members } : { by: "leader", group };
+    this.#follower = members.length === 1 ? this.#leader : { by: "follower", group };
+    this.#hasMinority = members.length >= 3;
+  }
+
+  /** A slow system may not get through one round, so the faults that end in an election come early in it. */
+  draw(): readonly Fault[] {
+    const quick = [...this.random.shuffle([...this.#atPoints(), ...this.#operations(), this.#lostAnswers()])];
+    const [recovery, absence] = [[this.#killAll(), ...this.#inCatchUp()], this.#pastLease()];
+    // Where safety rests on a lease, that is the first thing to try.
+    const slow = [
+      ...(this.limits.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
+      ...this.#inTurn(),
+    ];
+    return [...this.#atWatchers(), ...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
+  }
+
+  /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */
+  #atWatchers(): readonly Fault[] {
+    const { hasWatchers = false, operations = [] } = this.limits;
+    if (!hasWatchers) return [];
+    const target = this.#follower;
+    const snapshot: readonly Fault[] = this.#hasMinority
+      ? [{ kind: "left-behind", ...atOnce, target, writes: 300 }]
+      : [];
+    if (!operations.some(({ name }) => name === "compact")) return snapshot;
+    const strike: Fault = { kind: "kill-after", ...atOnce, target, operation: "compact" };
+    return [...snapshot, ...Array.from({ length: Math.ceil(firstCompactions / (1 + this.number)) }, () => strike)];
+  }
+
+  /** A system with a lease may serve before it has named a successor. Its leader cannot be replaced until then. */
+  #withSuccessor() {
+    const { leaseMs } = this.limits;
+    return leaseMs === undefined ? atOnce : { ...atOnce, calm_ms: 1.5 * leaseMs };
+  }
+
+  /** An election takes longer than a strike, so most strikes spare the leader. */
+  #member(): Target {
+    return this.random.chance(0.2) ? this.#leader : this.#follower;
+  }
+
+  #strike(how: CrashPoint["how"], more: Partial<CrashPoint> = {}): CrashPoint {
+    const release = how === "release" ? { release_ms: this.random.integer(10, 60) } : {};
+    return { kind: "crash-point", ...atOnce, target: this.#member(), how, ...release, ...more };
+  }
+
+  #atPoints(): readonly Fault[] {
+    const { random } = this;
+    return [
+      ...(["hang", "hold", "release"] as const).map((how) => this.#strike(how, { skip: random.integer(0, 2) })),
+      this.#strike(random.pick(["EIO", "ENOSPC"] as const)),
+      // After a kill, the page cache still has what a held sync was to save.
+      this.#strike("hang", { point: "sync *", power_cut: true }),
+      this.#strike("hang", { starting: true, ...(this.number % 2 === 1 ? { point: "log *" } : {}) }),
+    ];
+  }
+
+  /** Operations join two in each round, in the order of the description. So an early find has few possible causes. */
+  #operations(): readonly Fault[] {
+    const { operations = [] } = this.limits;
+    const fresh = operations.slice(2 * this.number, 2 * this.number + 2);
+    return (fresh.length > 0 ? fresh : this.random.shuffle(operations).slice(0, 2)).flatMap(({ name, on }) => {
+      const target = needsLeader[on] ? this.#leader : this.#follower;
+      const ways = needsLeader[on] ? (["hang"] as const) : (["hang", "release", "release"] as const);
+      return [
+        { kind: "operation", ...this.#withSuccessor(), target, name },
+        ...ways.map((how) => this.#strike(how, { target, operation: name })),
+      ];
+    });
+  }
+
+  #lostAnswers(): Fault {
+    return { kind: "lost-answers", ...atOnce, for_ms: 300, target: this.#leader };
+  }
+
+  #killAll(): Fault {
+    const upMs = Math.min(mostUpMs, Math.ceil((this.limits.electionTimeoutMs * this.random.integer(50, 75)) / 100));
+    return { kind: "kill-again", ...atOnce, target: { by: "name", nodes: this.layout.members }, times: 2, up_ms: upMs };
+  }
+
+  #inCatchUp(): readonly Fault[] {
+    if (!this.#hasMinority) return [];
+    // After a short absence, a node catches up from the log. After a long one, it may need a snapshot.
+    const behindMs = this.number % 3 === 2 ? this.random.integer(2_000, 4_000) : this.random.integer(200, 600);
+    return [this.#strike("hold", { target: this.#follower, starting: true, behind_ms: behindMs })];
+  }
+
+  /** The leader is away until another one has written. If it holds a lease, it gets both kinds of absence. */
+  #pastLease(): readonly Fault[] {
+    if (!this.#hasMinority) return [];
+    const { leaseMs, electionTimeoutMs } = this.limits;
+    const long = { ...this.#withSuccessor(), for_ms: 2 * Math.max(leaseMs ?? 0, electionTimeoutMs) };
+    const mode = this.random.pick(["stall", "drop"] as const);
+    const both: readonly Fault[] = [
+      { kind: "pause", ...long, target: this.#leader },
+      { kind: "partition", ...long, shape: "isolate-leader", mode, group: this.layout.group, scope: "group" },
+    ];
+    return leaseMs === undefined ? [this.random.pick(both)] : this.random.shuffle(both);
+  }
+
+  /** Two slow faults share one place. */
+  #inTurn(): readonly Fault[] {
+    if (this.number % 2 === 1)
+      return this.#hasMinority && this.limits.isLeaderless !== true
+        ? [{ kind: "late-answers", ...this.#withSuccessor(), for_ms: 100, target: this.#leader }]
+        : [];
+    const around = this.#hasMinority ? { behind_ms: 300 } : {};
+    return [this.#strike("EIO", { target: this.#follower, point: "sync *", power_cut: true, ...around })];
+  }
+}

@@ -1,0 +1,95 @@
+// The preset `members`: rounds of paced changes, with kills and partitions between and during them.
+import type { GroupLayout } from "../../../cluster/index.js";
+import { createRandom, type Random } from "../../../history/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { mostAmidMs } from "../../faults/amid.js";
+import type { Fault } from "../../faults/index.js";
+import { withoutLeader } from "../../faults/leaderless.js";
+import { canDo, countToOutlast, droppableAfter, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+import { keepsLeaders } from "../timetable/presets.js";
+
+/** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
+const leastMeanMs = 300;
+/** The time limit does not drop the first faults of a run. They replace the leader, leave one member, and strike amid a change. */
+const owedFaults = 3;
+/** A system may refuse changes until its members have been connected for a while. An earlier strike would miss the change. */
+const mostCalmMs = 5_000;
+
+export const members = {
+  name: "members",
+  description:
+    "Members are removed, replaced and added: also the leader, and down to one. Kills and partitions come between and during the changes. See [changes of members](#changes-of-members).",
+  timeLimitMs: 120_000,
+  draw: (seed, limits) => drawRounds(limits, createRandom(seed, "nemesis")),
+  floorsBeyond: {
+    ...floorsBeyondPace,
+    ...keepsLeaders("a removed leader may hand over, and stops"),
+    cut_links_proved: "the time limit may drop each partition between the changes",
+  },
+} as const satisfies PacedPreset;
+
+/** Throws an Error if the members cannot change. */
+function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
+  const { capabilities, timeLimitMs } = limits;
+  const changes = capabilities["change-members"];
+  if (!changes.able) throw new Error(`--nemesis members: the cluster cannot do it: ${changes.reason}`);
+  const groups = limits.groups.filter((group) => group.members.length >= 3);
+  const count = Math.max(owedFaults, countToOutlast("members", limits, leastMeanMs));
+  const faults: Fault[] = [];
+  for (let number = 0; faults.length < count; number += 1) {
+    const group = groups[number % groups.length];
+    if (group === undefined) break;
+    const round = drawRound(limits, group, random.fork(`round ${number}`))
+      .filter((one) => canDo(one, limits))
+      .map((one) => ({ ...one, for_ms: Math.min(one.for_ms, timeLimitMs) }));
+    faults.push(
+      ...(limits.isLeaderless === true ? round.flatMap((one) => withoutLeader([one], group, random)) : round),
+    );
+  }
+  return droppableAfter(owedFaults, faults.slice(0, count));
+}
+
+function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random): readonly Fault[] {
+  const { group } = layout;
+  const electedMs = Math.min(mostAmidMs, 2 * limits.electionTimeoutMs);
+  const anyone = () => ({ by: random.pick(["leader", "follower"] as const), group });
+  const [kill, cut] = [{ amid: "kill" }, { amid: "partition", amid_ms: electedMs }] as const;
+  const disturbed = random
+    .shuffle([kill, cut, { ...kill, amid_end: true }, { ...cut, amid_end: true }])
+    .map((amid): Fault => ({
+      kind: random.pick(["member-remove", "member-replace"] as const),
+      ...pacedFor(500),
+      target: anyone(),
+      calm_ms: Math.min(mostCalmMs, 5 * limits.electionTimeoutMs),
+      ...amid,
+    }));
+  const between = random.shuffle<Fault>([
+    { kind: "kill", ...pacedFor(200), target: anyone() },
+    // After that, the members are known only from the disks.
+    {
+      kind: "kill",
+      ...pacedFor(200),
+      target: limits.needsSurvivor === true ? anyone() : { by: "name", nodes: layout.members },
+    },
+    {
+      kind: "partition",
+      ...pacedFor(electedMs),
+      shape: random.pick(["isolate-leader", "halves"] as const),
+      mode: "drop",
+      group,
+      scope: "group",
+    },
+  ]);
+  const grow: Fault = {
+    kind: "member-add",
+    ...pacedFor(500),
+    target: { by: "spare", group },
+    ...random.pick([kill, cut]),
+  };
+  return [
+    { kind: "member-replace", ...pacedFor(500), target: { by: "leader", group } },
+    { kind: "member-shrink", ...pacedFor(electedMs), target: anyone() },
+    ...(layout.spares === undefined ? [] : [grow]),
+    ...disturbed.flatMap((fault, at) => [fault, ...between.slice(at, at + 1)]),
+  ];
+}

@@ -1,0 +1,105 @@
+// A card draws one disturbance of one group. Each kind says how its fields are drawn, so a card only
+// chooses the kinds, their times, and the features that they may draw from.
+import type { CapabilityName, NodeName } from "../../../cluster/index.js";
+import type { Random } from "../../../history/index.js";
+import { confirmationMs } from "../../check-schedule.js";
+import { repeated } from "../../compositions.js";
+import { oneNode, type Draw, type Role } from "../../faults/definition.js";
+import { definitionOf, type Fault, type FaultKinds, type PartitionShape } from "../../faults/index.js";
+import { partitionShapes } from "../../faults/partition-shapes.js";
+import { cutModes } from "../../faults/partitions.js";
+
+/** Where in a schedule a card is played. */
+export interface Place {
+  readonly kinds: FaultKinds;
+  readonly operations?: Draw["operations"] | undefined;
+  /** The lane that it is played on. */
+  readonly group: number;
+  readonly members: readonly NodeName[];
+  readonly atMs: number;
+  readonly forMs: number;
+  /** How long a fault must last unless it is a glitch. At most `forMs`. */
+  readonly shortestMs?: number;
+  readonly random: Random;
+  /** A name for the faults that it draws, if they are a series. */
+  readonly series: string;
+}
+
+export type Play = (place: Place) => readonly Fault[];
+
+export interface Card {
+  readonly kind: string;
+  readonly play: Play;
+  /** Dealt in every schedule that has room; the others take turns. */
+  readonly essential?: true;
+  /** Played only as a group's last card, and only if the group has at least five. */
+  readonly closing?: true;
+  /** Played last in one group if possible, because a later election would repair its damage. */
+  readonly late?: true;
+  /** Other kinds that it plays. */
+  readonly with?: readonly string[];
+  /** What a cluster must be able to do besides what the kinds need. */
+  readonly needs?: readonly CapabilityName[];
+}
+
+export const kindsOn = (card: Card): readonly string[] => [card.kind, ...(card.with ?? [])];
+
+/** What a kind may draw from. By default: all modes, shapes and values, and one node as the target. */
+export interface Features {
+  readonly modes?: readonly ReturnType<Draw["mode"]>[];
+  readonly shapes?: readonly PartitionShape[];
+  readonly roles?: readonly Role[];
+  /** From 0 (the mildest that can be confirmed) to 1 (the roughest that a group recovers from). */
+  readonly roughness?: number;
+}
+
+/** How far one fault may differ from the roughness. */
+const spread = 0.2;
+
+function drawOf({ group, members, random, operations = [] }: Place, features: Features): Draw {
+  const { modes = cutModes, shapes = partitionShapes, roles = oneNode, roughness } = features;
+  const choose = <T>(items: readonly T[]): T => (items.length === 1 ? items[0] : undefined) ?? random.pick(items);
+  return {
+    group,
+    members,
+    random,
+    operations,
+    mode: () => choose(modes),
+    shape: () => choose(shapes),
+    between: (mild, rough) => {
+      if (roughness === undefined) return random.integer(Math.min(mild, rough), Math.max(mild, rough));
+      const share = Math.min(1, Math.max(0, roughness + spread * (2 * random.unit() - 1)));
+      return Math.round(mild + share * (rough - mild));
+    },
+    target: (possible = roles) => {
+      const on = roles.filter((role) => possible.includes(role));
+      return { by: choose(on.length > 0 ? on : possible), group };
+    },
+  };
+}
+
+/** One fault, as its kind draws it, that fills the whole place. */
+export const one = (kind: string, features: Features = {}): Card => ({
+  kind,
+  play: (place) => {
+    const fields = definitionOf({ kind }, place.kinds).draw?.(drawOf(place, features));
+    // The fields are those of the kind, which the compiler does not know here.
+    return fields === undefined ? [] : [{ kind, ...fields, at_ms: place.atMs, for_ms: place.forMs } as Fault];
+  },
+});
+
+/** Typical time to confirm the start and end of one repetition. */
+const repeatAllowanceMs = 900;
+const mostRepeats = 5;
+
+/** Repeats the fault of a card at the same targets, as often as fits into the place and its reserve. */
+export const again = (card: Card): Card => ({
+  ...card,
+  play: (place) => {
+    const { random, atMs, forMs, series } = place;
+    const [onMs, offMs] = [random.integer(150, 400), random.integer(150, 400)];
+    const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
+    const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(mostRepeats, Math.max(2, room)) };
+    return card.play(place).flatMap((fault) => repeated(timing, () => fault, series));
+  },
+});

@@ -1,0 +1,71 @@
+// The preset `varied`. Faults can mask each other: frequent elections hide the bugs of a long-lived
+// leader. So each seed first enables some kinds, modes, shapes and targets, and draws only those.
+// This is swarm testing, after A. Groce, C. Zhang, E. Eide, Y. Chen and J. Regehr (ISSTA 2012).
+import type { Random } from "../../../history/index.js";
+import { again, one, type Card, type Features, type Place } from "./templates.js";
+import type { FaultDefinition, Role } from "../../faults/definition.js";
+import type { Fault } from "../../faults/index.js";
+import { partitionShapes } from "../../faults/partition-shapes.js";
+import { cutModes } from "../../faults/partitions.js";
+
+/** Targets within a group. The last two can take its majority. */
+const roles: readonly Role[] = ["leader", "follower", "minority", "ring-neighbours", "majority"];
+
+/** What a seed enables for the whole run. */
+export interface Enabled extends Required<Features> {
+  readonly kinds: readonly FaultDefinition[];
+  /** Chance that a fault flaps. */
+  readonly comesAndGoes: number;
+  /** Chance that nodes are also stopped during a partition. */
+  readonly struckWhileCut: number;
+}
+
+/** Draws a non-empty subset. */
+function someOf<T>(random: Random, all: readonly T[], chance = 0.5): readonly T[] {
+  const on = all.filter(() => random.chance(chance));
+  return on.length > 0 || all.length === 0 ? on : [random.pick(all)];
+}
+
+/** With few kinds each one repeats often; with many they combine. */
+const kindChances = [0.15, 0.3, 0.5] as const;
+
+export const isVaried = ({ draw, onlyByName }: FaultDefinition): boolean => draw !== undefined && onlyByName !== true;
+
+export function drawEnabled(random: Random, able: readonly FaultDefinition[]): Enabled {
+  const chance = random.pick(kindChances);
+  const drawn = someOf(random.fork("kinds"), able.filter(isVaried), chance);
+  const excluded = new Set(drawn.flatMap(({ excludes = {} }) => Object.keys(excludes)));
+  return {
+    kinds: drawn.filter(({ kind }) => !excluded.has(kind)),
+    modes: someOf(random.fork("modes"), cutModes),
+    shapes: someOf(random.fork("shapes"), partitionShapes),
+    roles: someOf(random.fork("roles"), roles),
+    roughness: random.fork("roughness").unit(),
+    comesAndGoes: random.fork("comes and goes").pick([0, 0, 0.5]),
+    struckWhileCut: random.fork("struck while cut").pick([0, 0.5]),
+  };
+}
+
+const stops = ["kill", "terminate", "pause"] as const;
+/** Long enough for a cut to be seen on most links, too short for another leader. */
+const struckAfterMs = 300;
+
+/** Stops a random minority during a cut. It does not aim at the leader, which may be unknown. */
+function strikeWhileCut({ group, random, atMs, forMs }: Place, { kinds }: Enabled): readonly Fault[] {
+  const on = stops.filter((stop) => kinds.some(({ kind }) => kind === stop));
+  if (on.length === 0) return [];
+  const timed = { at_ms: atMs + struckAfterMs, for_ms: Math.round(forMs / 2), glitch: true };
+  return [{ kind: random.pick(on), target: { by: "minority", group }, ...timed }];
+}
+
+/** One card for each enabled kind. */
+export const variedCards = (enabled: Enabled): readonly Card[] =>
+  enabled.kinds.map(({ kind, comesAndGoes }) => ({
+    kind,
+    play: (place) => {
+      const card = one(kind, enabled);
+      if (comesAndGoes === true && place.random.chance(enabled.comesAndGoes)) return again(card).play(place);
+      const isStruck = kind === "partition" && place.random.chance(enabled.struckWhileCut);
+      return [...card.play(place), ...(isStruck ? strikeWhileCut(place, enabled) : [])];
+    },
+  }));
