@@ -25,8 +25,8 @@ inputs:
   budget:
     description: Time for the regressions; what would not end within it is not begun, and told. Empty for no limit.
     default: ""
-  store:
-    description: Where runs, reports and results go.
+  results:
+    description: The results folder, where runs and reports go.
     default: store
   minos:
     description: The command.
@@ -56,7 +56,7 @@ runs:
         MINOS_ACTION_BUDGET: ${{ inputs.budget }}
         MINOS_ACTION_HUNT: ${{ inputs.hunt }}
         MINOS_ACTION_RUN: ${{ inputs.run }}
-        MINOS_ACTION_STORE: ${{ inputs.store }}
+        MINOS_ACTION_RESULTS: ${{ inputs.results }}
         MINOS_ACTION_COMMAND: ${{ inputs.minos }}
       run: |
         # What the action does: regressions, a search in simulation, real runs; each that is asked for, whatever the one before found. Its exit
@@ -71,16 +71,16 @@ runs:
           exit 254
         }
 
-        store=${MINOS_ACTION_STORE:-store}
+        results=${MINOS_ACTION_RESULTS:-store}
         regressions=${MINOS_ACTION_REGRESSIONS:-}
         budget=${MINOS_ACTION_BUDGET:-}
         # A line break would begin another output or a command of GitHub's.
-        if [[ $store$regressions$budget == *[[:cntrl:]]* ]]; then
-          refuse "write each of the inputs store, regressions and budget on one line, without a line break at its end"
+        if [[ $results$regressions$budget == *[[:cntrl:]]* ]]; then
+          refuse "write each of the inputs results, regressions and budget on one line, without a line break at its end"
         fi
-        results=$store/results
-        mkdir -p -- "$results"
-        rm -f -- "$results"/{ci,hunt,run,campaign}.{junit.xml,sarif}
+        reports=$results/results
+        mkdir -p -- "$reports"
+        rm -f -- "$reports"/{ci,hunt,run,campaign}.{junit.xml,sarif}
         IFS=$' \t\r\n'
         read -d '' -ra minos <<<"${MINOS_ACTION_COMMAND:-npx --no-install minos}"
         read -d '' -ra hunt_words <<<"${MINOS_ACTION_HUNT:-}"
@@ -122,7 +122,7 @@ runs:
 
         # A command can end with 0 and test nothing, as with --help. It then leaves no results.
         demand_results() {
-          if [ -e "$results/$1.junit.xml" ] || [ -e "$results/$1.sarif" ]; then return; fi
+          if [ -e "$reports/$1.junit.xml" ] || [ -e "$reports/$1.sarif" ]; then return; fi
           echo "::error title=minos $1::it ended without a verdict, so nothing was tested; check the inputs run, hunt and minos"
           note 254
         }
@@ -134,32 +134,32 @@ runs:
           token=minos-$RANDOM$RANDOM$RANDOM
           echo "::group::minos $part"
           echo "::stop-commands::$token"
-          "${minos[@]}" "$part" --junit "$results/$part.junit.xml" --sarif "$results/$part.sarif" "$@" --store "$store" |
-            tee "$store/$part.txt" || code=${PIPESTATUS[0]}
+          "${minos[@]}" "$part" --junit "$reports/$part.junit.xml" --sarif "$reports/$part.sarif" "$@" --results "$results" |
+            tee "$results/$part.txt" || code=${PIPESTATUS[0]}
           echo "::$token::"
           echo "::endgroup::"
           note "$code"
           if [ "$code" -ne 0 ]; then
-            said=$(head -n 12 "$store/$part.txt" | tr -d '\r' | sed 's/%/%25/g; s/^/%0A/' | tr -d '\n')
-            echo "::error title=minos $part::exit code $code; see the job's summary and the folder $store$said"
+            said=$(head -n 12 "$results/$part.txt" | tr -d '\r' | sed 's/%/%25/g; s/^/%0A/' | tr -d '\n')
+            echo "::error title=minos $part::exit code $code; see the job's summary and the folder $results$said"
           else
             demand_results "$part"
           fi
         }
 
         if [ -n "$regressions" ]; then
-          "${minos[@]}" ci --junit "$results/ci.junit.xml" --sarif "$results/ci.sarif" --regressions "$regressions" \
-            ${budget:+--budget "$budget"} --store "$store"
+          "${minos[@]}" ci --junit "$reports/ci.junit.xml" --sarif "$reports/ci.sarif" --regressions "$regressions" \
+            ${budget:+--budget "$budget"} --results "$results"
           code=$?
           if [ "$code" -eq 0 ]; then demand_results ci; else note "$code"; fi
         fi
         if [ ${#hunt_words[@]} -gt 0 ]; then perform hunt "${hunt_words[@]}"; fi
         if [ ${#run_words[@]} -gt 0 ]; then
           if [[ ${MINOS_ACTION_SEEDS:-} == *[![:space:]]* ]]; then part=campaign; else part=run; fi
-          perform "$part" --demand-system "${run_words[@]}"
+          perform "$part" --require-system "${run_words[@]}"
         fi
 
         if [ -n "${GITHUB_OUTPUT:-}" ]; then
-          { echo "exit-code=$worst"; echo "junit=$results/*.junit.xml"; echo "sarif=$results"; } >>"$GITHUB_OUTPUT"
+          { echo "exit-code=$worst"; echo "junit=$reports/*.junit.xml"; echo "sarif=$reports"; } >>"$GITHUB_OUTPUT"
         fi
         exit "$worst"

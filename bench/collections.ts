@@ -108,7 +108,7 @@ const tellTime = `data:text/javascript,process.on("exit",()=>console.error("used
 
 function measure(path: string, model: string): { readonly seconds: number; readonly verdict: string } {
   const main = join(packageInfo().root, "dist/cli/main.js");
-  const words = ["--import", tellTime, main, "check", path, "--model", model, "--time-budget", "10m", "--json"];
+  const words = ["--import", tellTime, main, "check", path, "--model", model, "--checker-time", "10m", "--json"];
   const { stdout, stderr } = spawnSync(process.execPath, words, {
     encoding: "utf8",
     maxBuffer: 2 ** 28,

@@ -40,7 +40,7 @@ function firstOperationMs(cwd: string, client: string): number {
   const words = ["run", "--compose", "compose.yaml", "--client", client, "--nemesis", "none", "--time-limit", "1s"];
   const beganMs = Date.now();
   try {
-    const { stderr } = spawnSync(process.execPath, [join(root, "dist/cli/main.js"), ...words, "--store", store], {
+    const { stderr } = spawnSync(process.execPath, [join(root, "dist/cli/main.js"), ...words, "--results", store], {
       cwd,
       encoding: "utf8",
       timeout: limitMs,

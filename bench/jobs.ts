@@ -31,10 +31,10 @@ await buildMinosImage(packageInfo().root, image);
 try {
   const loadBefore = loadavg()[0] ?? 0;
   const main = join(packageInfo().root, "dist/cli/main.js");
-  const host = secondsOf(process.execPath, [main, "campaign", file, "--parallel=1", `--store=${folder}/alone`]);
+  const host = secondsOf(process.execPath, [main, "campaign", file, "--parallel=1", `--results=${folder}/alone`]);
   let workers = 0;
   for (let shard = 1; shard <= runs; shard++)
-    workers += inContainer(`campaign /c.yaml --job bench --shard ${shard}/${runs} --store /store --parallel 1`);
+    workers += inContainer(`campaign /c.yaml --job bench --shard ${shard}/${runs} --results /store --parallel 1`);
   const merge = inContainer("merge /store/campaigns/campaign/bench --wait 1m --repeat-starved");
   const text = `## Running as a job
 

@@ -134,7 +134,7 @@ for (const load of loads) {
 }
 /** Counts the runs of a 30 s hunt. Pinning also keeps the garbage collector on these cores. */
 function runsOfHunt(threads: number, processors: readonly number[]): number {
-  const words = `hunt --seed 1 --search-time 30s --keep-going --threads ${threads} --json`.split(" ");
+  const words = `hunt --seed 1 --search-time 30s --keep-going --parallel ${threads} --json`.split(" ");
   const program = [process.execPath, `${packageInfo().root}/dist/cli/main.js`, ...words];
   const text = execFileSync("taskset", ["-c", processors.join(","), ...program], {
     stdio: ["ignore", "pipe", "ignore"],

@@ -48,7 +48,7 @@ export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integ
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { demandRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, wordsOfLoad } from "./hunt/hunt.js";
 export { distributionOf, type Tally } from "./record/tally.js";
-export { cellFlags, cellKnobs, matrixOf, parseSeeds } from "./many-runs/matrix.js";
+export { cellFlags, cellOptions, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation, isStarved } from "./batch/parallel.js";
 export { readStatuses, rebuildReport } from "./rebuild-report.js";
 export { faultsCarriedOut, realPlan, reproductionOf } from "./repro/real-replay.js";

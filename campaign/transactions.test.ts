@@ -3,15 +3,15 @@ import { expect, test } from "vitest";
 import { prepareRun } from "../plan/prepare.js";
 import { testOf } from "../plan/prepare.js";
 import { prepare } from "../run/prepare.js";
-import type { KnobValues } from "../plan/run-flags.js";
+import type { OptionValues } from "../run/index.js";
 import { readRegressions } from "./repro/regressions/regressions.js";
 import { tryPlan } from "./repro/regressions/schedule-regression.js";
 
-const planOf = async (flags: KnobValues) =>
+const planOf = async (flags: OptionValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;
 
 test("the level is the flag's, else the system's, else strict-serializable", async () => {
-  const levelOf = async (flags: KnobValues) => {
+  const levelOf = async (flags: OptionValues) => {
     const asked = await testOf({ flags: { on: "simulation", workload: "rw-register", ...flags }, file: null });
     return (await prepare({ ...asked, system: { ...asked.system, defaults: { isolation: "causal", replication: 3 } } }))
       .plan.isolation;

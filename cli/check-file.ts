@@ -49,7 +49,7 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (doin
     return { file, judged, error: null, exitCode: exitCodeOf(judged.verdict) };
   } catch (error) {
     if (error instanceof InputTooSlow)
-      return failed(`${error.message}; allow more with --time-budget`, exitCodes.unknown);
+      return failed(`${error.message}; allow more with --checker-time`, exitCodes.unknown);
     if (error instanceof MalformedHistory) return failed(error.message, exitCodes.unknown);
     const isOfFile = error instanceof InputTooLarge || (error instanceof Error && "syscall" in error);
     if (isOfFile) return failed(`cannot be read: ${error.message}`, exitCodes.usage);
@@ -70,7 +70,7 @@ function read(file: string, { reading, budget }: JudgeSettings, onRead: (share: 
 
 function readPipe(file: string, memoryMb: number): Buffer {
   const maxBytes = Math.min(memoryMb * 2 ** 20, maxBytesOf.buffer);
-  return unpacked(readStream(file, maxBytes), maxBytes, "unpack it yourself, or allow more with --memory-budget");
+  return unpacked(readStream(file, maxBytes), maxBytes, "unpack it yourself, or allow more with --checker-memory");
 }
 
 function readStream(file: string, maxBytes: number): Buffer {

@@ -50,7 +50,7 @@ async function expectSameVerdict(verdict: Verdict, historyFile: string): Promise
 }
 
 async function ran(more: Partial<Test>, signal = new AbortController().signal) {
-  const { verdict, directory } = await run({ ...usual, ...more }, { store: folderWith({}).cwd, signal });
+  const { verdict, directory } = await run({ ...usual, ...more }, { results: folderWith({}).cwd, signal });
   return { verdict, text: await expectSameVerdict(verdict, directory.historyFile) };
 }
 

@@ -280,7 +280,7 @@ test("a budget that runs out is unknown and says which", async () => {
   const counted = await minos("check", "hard.txt", "--configurations", "5000");
   expect([counted.code, counted.out]).toEqual([2, expect.stringMatching(/the configurations budget ran out/)]);
   tickAtEachLook(100);
-  const timed = await minos("check", "hard.txt", "--time-budget", "3s");
+  const timed = await minos("check", "hard.txt", "--checker-time", "3s");
   expect([timed.code, timed.out]).toEqual([2, expect.stringMatching(/the time budget ran out/)]);
   expect(timed.err).toMatch(/^judging hard\.txt: 31 operations, \d+ configurations visited$/m);
 });
@@ -288,10 +288,10 @@ test("a budget that runs out is unknown and says which", async () => {
 test.each([
   [["--model", "cas"], "'cas' is invalid. Allowed choices are register, cas-register"],
   [["--initial", "x"], "--initial: x is not JSON"],
-  [["--memory-budget", "0"], '--memory-budget: "0" is not a whole number of at least 1'],
+  [["--checker-memory", "0"], '--checker-memory: "0" is not a whole number of at least 1'],
   [["--configurations", "many"], '--configurations: "many" is not a whole number'],
   [["--failed-cas", "maybe"], "'maybe' is invalid. Allowed choices are mismatch, unknown-reason"],
-  [["--time-budget", "10"], "--time-budget"],
+  [["--checker-time", "10"], "--checker-time"],
 ])("%j is bad usage", async (words, message) => {
   const { minos } = folderWith({ "good.edn": edn(7) });
   expect(await minos("check", "good.edn", ...words)).toMatchObject({

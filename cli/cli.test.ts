@@ -26,8 +26,8 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   report: ["missing"],
   trace: ["missing"],
   logs: ["missing"],
-  triage: ["--store", "missing"],
-  serve: ["--store", "missing"],
+  triage: ["--results", "missing"],
+  serve: ["--results", "missing"],
   systems: ["missing"],
   init: ["FOLDER"],
   doctor: ["too many"],
@@ -88,5 +88,5 @@ test("minos alone shows its help on standard error and says what is missing", as
 });
 
 test("without --json standard output stays empty when a command fails", async () => {
-  expect(await perform(["triage", "--store", "missing"])).toMatchObject({ code: 254, out: "" });
+  expect(await perform(["triage", "--results", "missing"])).toMatchObject({ code: 254, out: "" });
 });

@@ -25,7 +25,7 @@ const [good, bad] = ["a/20260101T000000.000Z", "a/20260102T000000.000Z"];
 
 beforeAll(() => {
   const words = "run --on simulation --nodes 3 --nemesis none --time-limit 2s --rate 100 --keys 1 --seed 1";
-  execFileSync(process.execPath, ["dist/cli/main.js", ...words.split(" "), "--store", original], { stdio: "pipe" });
+  execFileSync(process.execPath, ["dist/cli/main.js", ...words.split(" "), "--results", original], { stdio: "pipe" });
 }, 120_000);
 
 /** A store with two copies of a valid run, and its server. */

@@ -44,7 +44,7 @@ test("the last index of Kubernetes merges, and no worker ends with the code of a
   const pod = (index: number, code: number) =>
     run(container.args.join(), { JOB_COMPLETION_INDEX: `${index}`, JOB_ID: "u", CODES: `${code}` });
   expect(pod(0, 0).calls.join(" ").replaceAll(",", " ")).toBe(
-    "campaign /campaign/campaign.yaml --job u --shard 1/200 --store /store --budget 8h --parallel 1",
+    "campaign /campaign/campaign.yaml --job u --shard 1/200 --results /store --budget 8h --parallel 1",
   );
   expect(pod(199, 0).calls[0]).toContain("200/200");
   expect(pod(200, 0).calls).toEqual([
@@ -138,7 +138,7 @@ test.each([
   ["swarm night.yaml -- --nodes many", "--nodes"],
   ["swarm night.yaml -- --workload nothing", "unknown workload"],
   ["swarm night.yaml -- --mutants M14", "does not go with a campaign file"],
-  ["swarm night.yaml -- --store=here", "use --volume"],
+  ["swarm night.yaml -- --results=here", "use --volume"],
   ["swarm night.yaml --image own -- --system ./a\nb.ts", "line break"],
   ["swarm night.yaml --volume /a,readonly", "--volume"],
   ["kubernetes night.yaml --volume /mnt", "PersistentVolumeClaim"],

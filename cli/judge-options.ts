@@ -25,8 +25,8 @@ export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "function
   readonly field?: NonNullable<Asked["fields"]>;
   readonly function?: NonNullable<Asked["functions"]>;
   readonly initial?: { readonly value: JsonValue };
-  readonly timeBudget?: number;
-  readonly memoryBudget: number;
+  readonly checkerTime?: number;
+  readonly checkerMemory: number;
   readonly configurations: number;
 }
 
@@ -86,8 +86,8 @@ export function withJudgeOptions(command: Command): Command {
       "what a function of the file, or its number, means: read, write, delete, add, …; repeatable",
       pairs((meaning) => knownFunction(meaning) !== null, "2=delete, with a function of a model"),
     )
-    .addOption(durationOption("--time-budget <duration>", `time limit for each file; ${beyond} (default: 60s)`))
-    .addOption(numberOption("--memory-budget <MiB>", `limit of heap growth for each file; ${beyond}`, [1], 1024))
+    .addOption(durationOption("--checker-time <duration>", `time limit for each file; ${beyond} (default: 60s)`))
+    .addOption(numberOption("--checker-memory <MiB>", `limit of heap growth for each file; ${beyond}`, [1], 1024))
     .addOption(
       numberOption("--configurations <n>", `limit of configurations searched for each key; ${beyond}`, [1], 20_000_000),
     );
@@ -108,7 +108,7 @@ export interface JudgeSettings {
 }
 
 export function judgeSettings(words: JudgeWords): JudgeSettings {
-  const { initial, timeBudget: timeMs, memoryBudget: memoryMb, configurations, ...rest } = words;
+  const { initial, checkerTime: timeMs, checkerMemory: memoryMb, configurations, ...rest } = words;
   const { field: fields, function: functions, ...plain } = rest;
   const asked = {
     ...plain,

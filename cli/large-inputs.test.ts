@@ -32,7 +32,7 @@ test.each(["plume", "awdit", "dbcop"])("a file of %s that fits in no buffer is r
   expect([code, out + err]).toEqual([254, expect.stringContaining("limit of 2047 MiB")]);
 });
 
-test.each(["check --memory-budget 4", "run --plan", "campaign"])(
+test.each(["check --checker-memory 4", "run --plan", "campaign"])(
   "minos %s stops reading an endless device",
   async (command) => {
     const { code, out, err } = await folderWith({}).minos(...command.split(" "), "/dev/zero");
@@ -52,6 +52,6 @@ test.each([
 ])("the time budget also ends the reading of a file: case %#", async (lines) => {
   const { minos } = folderWith({ "long.edn": lines.repeat(30_000) });
   tickAtEachLook(2);
-  const { code, err } = await minos("check", "long.edn", "--time-budget", "1ms");
+  const { code, err } = await minos("check", "long.edn", "--checker-time", "1ms");
   expect([code, err]).toEqual([2, expect.stringContaining("reading did not end within 1 ms")]);
 });

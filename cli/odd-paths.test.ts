@@ -29,8 +29,8 @@ test("a picture gets its folder, and replaces an older picture", async () => {
 });
 
 test.each(["triage", "clean --older 1d", "serve --port 0"])("minos %s refuses a file as its store", async (line) => {
-  const ended = await folderWith({ file: "" }).minos(...line.split(" "), "--store", "file");
-  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("the store file is not a folder") });
+  const ended = await folderWith({ file: "" }).minos(...line.split(" "), "--results", "file");
+  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("the results folder file is not a folder") });
 });
 
 test("a device is no module, because it may never end", async () => {

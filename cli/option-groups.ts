@@ -4,10 +4,10 @@ import { Help, type Command, type Option } from "commander";
 const optionsByHeading = {
   "Main options:": "system compose client set workload nemesis on nodes time-limit seed",
   "The system:": "program system-version upgrade-to replication thresholds toxiproxy base-image",
-  "Services of a compose file:": "strike serve spare allow",
+  "Services of a compose file:": "targets serve exclude allow",
   "Load:": "rate concurrency keys operation-timeout",
   "Checks:": "isolation recovery-bound synced-copies on-violation freeze-for checker-time checker-memory",
-  "Plans and results:": "plan allow-code name store explain json junit sarif",
+  "Plans and results:": "plan allow-code name results explain json junit sarif",
 };
 const listed = Object.entries(optionsByHeading).flatMap(([heading, names]) =>
   names.split(" ").map((name) => ({ heading, name })),

@@ -56,14 +56,17 @@ export function outputOption(flags: string, meaning: string): Option {
   });
 }
 
-/** Throws UsageError if something else than a folder has the name of the store. */
+/** Throws UsageError if something else than a folder has the name of the results folder. */
 export function refuseFileAsStore(store: string): void {
   if (existsSync(store) && !statSync(store).isDirectory())
-    throw new UsageError(`the store ${store} is not a folder`, "name another folder with --store");
+    throw new UsageError(`the results folder ${store} is not a folder`, "name another folder with --results");
 }
 
-export const threadsOption = (meaning: string): Option =>
-  numberOption("--threads <n>", meaning, [1, 256]).default(availableParallelism(), "one per processor");
+export const resultsOption = (): Option =>
+  new Option("--results <folder>", "the results folder").default("store", "store");
+
+export const parallelOption = (meaning: string): Option =>
+  numberOption("--parallel <n>", meaning, [1, 256]).default(availableParallelism(), "one per processor");
 
 export const jobOption = (): Option =>
   new Option(

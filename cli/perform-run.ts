@@ -78,7 +78,7 @@ export async function performRun(
     const { plan, provenance, freezeForMs = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
-    const result = await run(prepared, { store: storeRoot, signal, observer, freezeForMs, provenance, rerun });
+    const result = await run(prepared, { results: storeRoot, signal, observer, freezeForMs, provenance, rerun });
     return { ...result, interrupted: signal.aborted };
   });
 }
@@ -88,17 +88,17 @@ export function runReplay(
   file: string,
   { plan, system, storeRoot, observer }: { plan: Plan; system: System; storeRoot: string; observer: RunObserver },
 ): Promise<Run> {
-  return run(storedTest(plan, system), { store: storeRoot, observer, rerun: () => rerunOfReplay(file, plan) });
+  return run(storedTest(plan, system), { results: storeRoot, observer, rerun: () => rerunOfReplay(file, plan) });
 }
 
 /** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */
 export async function runAndPrint(
   prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
-  words: { readonly store: string; readonly explain?: boolean },
+  words: { readonly results: string; readonly explain?: boolean },
   terminal: Terminal,
 ): Promise<ExitCode> {
   const beganMs = performance.now();
-  const result = await performRun(prepared, words.store, terminal);
+  const result = await performRun(prepared, words.results, terminal);
   const { verdict, directory } = result;
   if (words.explain === true) explain(result, terminal);
   const end = {

@@ -30,13 +30,13 @@ test("a history file that was changed during the run gives no verdict", async ()
       writeFileSync(file, readFileSync(file, "utf8").replace('"thread":1', '"thread":2'));
     },
   };
-  await expect(run(short, { store: cwd, signal, observer })).rejects.toThrow("was changed while the run wrote it");
+  await expect(run(short, { results: cwd, signal, observer })).rejects.toThrow("was changed while the run wrote it");
   expect(files("verdict.json")).toEqual([]);
 });
 
 test("report --edn writes the run's history.edn, and only a huge verdict is stored without its orders", async () => {
   const { cwd, minos } = folderWith({});
-  const { directory, verdict } = await run(short, { store: cwd, signal });
+  const { directory, verdict } = await run(short, { results: cwd, signal });
   expect(await minos("report", directory.path, "--edn", "out/again.edn")).toMatchObject({ code: 0, err: "" });
   expect(statSync(directory.ednFile).size).toBeGreaterThan(1_000);
   expect(readFileSync(join(cwd, "out/again.edn"), "utf8")).toBe(readFileSync(directory.ednFile, "utf8"));

@@ -45,8 +45,8 @@ test.each([
   ["campaign", "--on", "simulation", "--seeds", "1..2"],
   ["hunt", "--runs", "1"],
 ])("minos %s refuses a store that cannot be written, with 254 and a hint", async (...words) => {
-  const ended = await folderWith({ file: "" }).minos(...words, "--store", "file");
-  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("name another folder with --store") });
+  const ended = await folderWith({ file: "" }).minos(...words, "--results", "file");
+  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("name another folder with --results") });
 });
 
 test("a dry run lists only the runs of its shard", async () => {

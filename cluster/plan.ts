@@ -27,9 +27,9 @@ export interface Plan {
   /** The compose file that starts the nodes. */
   readonly compose?: string;
   /** These replace the lists of the file's `x-minos`. Commas separate the names. */
-  readonly strike?: string;
+  readonly targets?: string;
   readonly serve?: string;
-  readonly spare?: string;
+  readonly exclude?: string;
   readonly allow?: string;
   /** The exact version of a system of the catalogue. */
   readonly system_version?: string;

@@ -39,7 +39,7 @@ interface MaelstromWords extends Readonly<
   readonly logNetRecv?: boolean;
   readonly testCount: number;
   readonly seed?: number;
-  readonly store: string;
+  readonly results: string;
 }
 
 export function register(minos: Command, { numberOption, run }: CommandHost): void {
@@ -102,7 +102,7 @@ export function register(minos: Command, { numberOption, run }: CommandHost): vo
         largestSeed,
       ]),
     )
-    .option("--store <folder>", "the folder of stored runs", "store")
+    .option("--results <folder>", "the results folder", "store")
     .action(async (given: readonly string[], _: unknown, command: Command) => {
       const rest = withoutDashedOptions(given, command);
       await performTests(rest, command.opts(), command, run);
@@ -182,7 +182,7 @@ function requestOf(
   }).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
   const definition = programWorkloads.get(workload);
   const flags = {
-    store: words.store,
+    results: words.results,
     on: words.on,
     program:
       parameters.length === 0

@@ -2,25 +2,24 @@
 import { type System, settingsText } from "../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../cluster/clients/command/index.js";
 import { composeName } from "../docker/compose/index.js";
-import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import { unknownWord, UsageError, type OptionValues, type SystemWithParts } from "../run/index.js";
 import { password } from "../system/index.js";
 import type { SystemChoice } from "./real-systems.js";
-import type { KnobValues } from "./run-flags.js";
 import { pairsIn } from "./settings.js";
 
 /** Whether the words ask for a system that already runs. A client alone never means the store. */
-export const namesRunning = ({ client, compose, program, system = runningName }: KnobValues): boolean =>
+export const namesRunning = ({ client, compose, program, system = runningName }: OptionValues): boolean =>
   client !== undefined && compose === undefined && program === undefined && system === runningName;
 
 /** Whether a stored plan loads a system that already runs. */
 export const isOfRunning = ({ on }: { readonly on: string }): boolean => on === runningName;
 
 /** The name of the system that the words ask for. */
-export const systemWordOf = (given: KnobValues): string =>
+export const systemWordOf = (given: OptionValues): string =>
   given.system ?? (given.compose === undefined ? (namesRunning(given) ? runningName : "store") : composeName);
 
 /** Throws UsageError unless the user has agreed to a run without faults. */
-export function refuseFaultsOfRunning(given: KnobValues): void {
+export function refuseFaultsOfRunning(given: OptionValues): void {
   if (!namesRunning(given) || given.nemesis === "none") return;
   throw new UsageError(
     "--client names no system that Minos could start and strike",

@@ -12,7 +12,7 @@ export async function systemOfCompose(
   choice: SystemChoice,
   load: (choice: SystemChoice) => Promise<System>,
 ): Promise<SystemWithParts> {
-  const { on: asked = "auto", client, strike, serve, spare, allow } = choice;
+  const { on: asked = "auto", client, targets, serve, exclude, allow } = choice;
   if (asked !== "auto" && asked !== composeName)
     throw new UsageError(`--on ${asked}: the services of a compose file run in its own containers`, "leave --on out");
   const named = (settings: Readonly<Record<string, string>>): Promise<System> =>
@@ -22,9 +22,9 @@ export async function systemOfCompose(
     client,
     system: name === composeName ? undefined : named,
     settings: Object.fromEntries(pairsIn(choice.settings)),
-    strike: strike?.split(","),
+    targets: targets?.split(","),
     serve: serve?.split(","),
-    spare: spare?.split(","),
+    exclude: exclude?.split(","),
     allow: allow?.split(","),
   });
   return { ...system, parts: { ...(system as SystemWithParts).parts, backends: [on] } };
@@ -32,6 +32,6 @@ export async function systemOfCompose(
 
 /** Throws UsageError if an option of compose files comes without one. */
 export function refuseServicesWithoutCompose(choice: SystemChoice): void {
-  const idle = (["strike", "serve", "spare", "allow"] as const).find((option) => choice[option] !== undefined);
+  const idle = (["targets", "serve", "exclude", "allow"] as const).find((option) => choice[option] !== undefined);
   if (idle !== undefined) throw new UsageError(`--${idle} applies only to a compose file`, "add --compose FILE");
 }

@@ -5,7 +5,7 @@ import { messageOf } from "../history/index.js";
 import { parseFaults, parseTriggers, parseScenes } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
-import { listOption, parseOperations, planSchema, UsageError, type Plan } from "../run/index.js";
+import { listOption, parseOperations, planSchema, UsageError, withCurrentKeys, type Plan } from "../run/index.js";
 import { planFileOf } from "./plan-file.js";
 import { isPath } from "./systems.js";
 
@@ -45,7 +45,7 @@ export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unkn
 /** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
 export function checkedPlan(value: unknown, path: string): Plan {
   parseContent(planSchema, value, path);
-  const plan = value as Plan;
+  const plan = withCurrentKeys(value as Plan);
   const { nemesis, workload } = plan;
   // A hunt makes shorter runs and larger seeds than a plan file may ask for.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);

@@ -33,9 +33,8 @@ export {
 } from "./planted-bugs.js";
 export { prepareRun, storedTest, systemOfRequest, type PreparedRun } from "./prepare.js";
 export { installClient, installDebian, installVersion, notSimulated } from "./real-systems.js";
-export { givenKnobs, needsOf, refuseUnknownNames, type PlanRequest } from "./request.js";
+export { givenOptions, needsOf, refuseUnknownNames, type PlanRequest } from "./request.js";
 export { inRealTime, rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
-export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./run-flags.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { deterministicOf, entryNamed, isModule, isPath, isSimulated, systemNamed, systemOfProgram } from "./systems.js";
 export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";

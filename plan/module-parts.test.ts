@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { workloadNamed } from "./names.js";
 import { testOf } from "./prepare.js";
-import { parseKnob, type KnobValues } from "./run-flags.js";
+import { parseOption, type OptionValues } from "../run/index.js";
 
-function testWith(exports: string, flags: KnobValues = {}, made = '{ functions: ["get"], launch() {} }') {
+function testWith(exports: string, flags: OptionValues = {}, made = '{ functions: ["get"], launch() {} }') {
   const folder = mkdtempSync(join(tmpdir(), "minos-parts-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const system = join(folder, "system.mjs");
@@ -44,7 +44,7 @@ const declared = 'export const settings = { reads: ["local", "primary"], image: 
 const ofSettings = '(chosen) => ({ functions: ["get"], launch() {}, version: JSON.stringify(chosen) })';
 
 test("a module gets its declared settings with their defaults, and the plan keeps those that were set", async () => {
-  const settings = parseKnob("settings", "image=host:5000/db@sha256:0f", "--set");
+  const settings = parseOption("settings", "image=host:5000/db@sha256:0f", "--set");
   const { system, labels } = await testWith(declared, { settings }, ofSettings);
   expect(JSON.parse(system.version)).toEqual({ reads: "local", image: "host:5000/db@sha256:0f" });
   expect(labels).toEqual({ settings });

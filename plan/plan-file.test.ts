@@ -3,13 +3,13 @@
 import { expect, test } from "vitest";
 import { parsePlanFile } from "./plan-file.js";
 
-test("YAML with any subset of the knobs", () => {
+test("YAML with any subset of the options", () => {
   const file = parsePlanFile(
     "time_limit_ms: 20s\nnodes: 3\nworkload: register\nfloors:\n  confirmed_faults: 4\n",
     "p.yaml",
   );
   expect(file).toEqual({
-    knobs: { time_limit_ms: 20_000, nodes: 3, workload: "register" },
+    options: { time_limit_ms: 20_000, nodes: 3, workload: "register" },
     faults: null,
     floors: { confirmed_faults: 4 },
     workloadOptions: {},
@@ -30,7 +30,7 @@ test("the plan that a run stored is a plan file", () => {
     checker: { time_ms: 1000, memory_mb: 100 },
   };
   expect(parsePlanFile(JSON.stringify(stored), "plan.json")).toMatchObject({
-    knobs: {
+    options: {
       name: "register",
       on: "local",
       seed: 7,
@@ -62,4 +62,10 @@ test.each([
 ])("the error for the field %s suggests %s", (given, meant) => {
   const hint: unknown = expect.stringContaining(meant);
   expect(() => parsePlanFile(`${given}: 5`, "p.yaml")).toThrow(expect.objectContaining({ hint }));
+});
+
+test("a stored plan may have the former keys of options, but a handwritten one may not", () => {
+  const stored = parsePlanFile('{ "version": 1, "strike": "db", "spare": "ui" }', "plan.json");
+  expect(stored.options).toEqual({ targets: "db", exclude: "ui" });
+  expect(() => parsePlanFile("strike: db", "plan.yaml")).toThrow("plan.yaml: strike: no plan has this field");
 });

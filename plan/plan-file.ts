@@ -4,8 +4,17 @@ import * as v from "valibot";
 import { parse } from "yaml";
 import { messageOf, type JsonValue } from "../history/index.js";
 import { checkFaults, type FaultKinds } from "../nemesis/index.js";
-import { floorNames, readText, UsageError, type Floors } from "../run/index.js";
-import { knobByName, knobs, schemaOf, type KnobName } from "./run-flags.js";
+import {
+  floorNames,
+  optionNamed,
+  readText,
+  runOptions,
+  schemaOf,
+  UsageError,
+  withCurrentKeys,
+  type Floors,
+  type OptionName,
+} from "../run/index.js";
 import type { PlanFile } from "./request.js";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -16,27 +25,27 @@ const only = <E extends v.ObjectEntries>(entries: E, unknown = "no plan has this
   v.pipe(fields, v.strictObject(entries, unknown));
 
 /** A stored plan writes null where nothing was chosen. */
-const knob = (name: KnobName) => v.nullish(schemaOf(knobByName(name)));
+const option = (name: OptionName) => v.nullish(schemaOf(optionNamed(name)));
 
 /** `workload: set` is short for `workload: { name: set }`. */
-const named = <E extends v.ObjectEntries>(name: KnobName, entries: E) =>
+const named = <E extends v.ObjectEntries>(name: OptionName, entries: E) =>
   v.nullish(
     v.pipe(
       v.unknown(),
       v.transform((given) => (typeof given === "object" ? given : { name: given })),
-      only({ name: knob(name), options: v.nullish(fields), ...entries }),
+      only({ name: option(name), options: v.nullish(fields), ...entries }),
     ),
   );
 
 const floor = v.optional(v.pipe(v.number("expected a number"), v.minValue(0, "expected a number")));
 
 const planFile = only({
-  ...Object.fromEntries(knobs.map(({ name }) => [name, knob(name)])),
+  ...Object.fromEntries(runOptions.map(({ name }) => [name, option(name)])),
   workload: named("workload", {}),
   nemesis: named("nemesis", { faults: v.optional(v.unknown()) }),
   faults: v.optional(v.unknown()),
   floors: v.optional(only(v.entriesFromList(floorNames, floor), "no such floor"), {}),
-  checker: v.optional(only({ time_ms: knob("checker_time_ms"), memory_mb: knob("checker_memory_mb") }), {}),
+  checker: v.optional(only({ time_ms: option("checker_time_ms"), memory_mb: option("checker_memory_mb") }), {}),
   // A stored plan has these for its readers. A rerun ignores them.
   ...v.entriesFromList(["version", "build", "floors_not_asked"], v.optional(v.unknown())),
 });
@@ -64,7 +73,9 @@ function parseYaml(text: string, path: string): unknown {
 
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
-  const read = v.safeParse(planFile, value, { abortEarly: true });
+  // Only a stored plan has a version.
+  const current = v.is(fields, value) && "version" in value ? withCurrentKeys(value) : value;
+  const read = v.safeParse(planFile, current, { abortEarly: true });
   if (!read.success) {
     const [issue] = read.issues;
     const field = v.getDotPath(issue);
@@ -74,9 +85,9 @@ export function planFileOf(value: unknown, path: string): PlanFile {
   const { workload, nemesis, faults = nemesis?.faults, floors, checker } = read.output;
   const inside = { checker_time_ms: checker.time_ms, checker_memory_mb: checker.memory_mb };
   const sources: readonly Fields[] = [inside, { ...read.output, workload: workload?.name, nemesis: nemesis?.name }];
-  const given = sources.flatMap((source) => knobs.map(({ name }) => [name, source[name]] as const));
+  const given = sources.flatMap((source) => runOptions.map(({ name }) => [name, source[name]] as const));
   return {
-    knobs: Object.fromEntries(given.filter(([, one]) => one != null)),
+    options: Object.fromEntries(given.filter(([, one]) => one != null)),
     faults: faults === undefined ? null : faultsFrom(faults, `${path}: faults`),
     ...(nemesis?.options == null ? {} : { nemesisOptions: nemesis.options as Readonly<Record<string, JsonValue>> }),
     floors: floors as Partial<Floors>,
@@ -86,7 +97,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
 
 /** Users often leave out the unit of a field, or write the name of its option. */
 function hintForField(given: string): string {
-  const meant = knobs.find(({ flag }) => flag === given.replaceAll("_", "-"));
+  const meant = runOptions.find(({ flag }) => flag === given.replaceAll("_", "-"));
   return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;
 }
 

@@ -22,7 +22,7 @@ test("the command has only the flags that differ from their defaults", async () 
   );
 });
 
-test("knobs from a plan file become flags", async () => {
+test("options from a plan file become flags", async () => {
   expect(await lineFor({}, "nodes: 3\nrate_per_s: 50")).toBe("minos run --on simulation --nodes 3 --rate 50 --seed 7");
 });
 

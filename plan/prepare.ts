@@ -3,8 +3,9 @@ import type { System } from "../cluster/index.js";
 import { lying, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
 import { faults, isSwarm, parseTriggers, schedule, swarmName, type Nemesis } from "../nemesis/index.js";
 import {
-  serverCountOf,
+  parseOption,
   prepare,
+  serverCountOf,
   UsageError,
   withKindsLoaded,
   type Plan,
@@ -18,9 +19,8 @@ import { formOf, hasTransactions } from "../workloads/index.js";
 import { refuseFaultsOfRunning, systemWordOf } from "./client.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
-import { givenKnobs, type PlanRequest } from "./request.js";
+import { givenOptions, type PlanRequest } from "./request.js";
 import { provenanceOf } from "./rerun.js";
-import { parseKnob } from "./run-flags.js";
 import { systemNamed, systemOfProgram } from "./systems.js";
 
 export interface PreparedRun extends PreparedTest {
@@ -39,7 +39,7 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
 
 /** Loads the system that the flags and the plan file name, in their version and settings. */
 export async function systemOfRequest(request: PlanRequest): Promise<SystemWithParts> {
-  const given = givenKnobs(request);
+  const given = givenOptions(request);
   if (given.program === undefined) return systemNamed(systemWordOf(given), given);
   if (given.compose !== undefined)
     throw new UsageError("--compose: Minos starts the nodes of --program itself", "leave one of the two out");
@@ -56,7 +56,7 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
 
 /** Lies and the tags of synced copies replace the values of registers, so they need the form by cas. */
 function workloadOf(request: PlanRequest, system: SystemWithParts) {
-  const given = givenKnobs(request);
+  const given = givenOptions(request);
   const named = workloadNamed(given.workload, system);
   const needsCas = named.native !== undefined && (given.canary !== undefined || given.synced_copies === "on");
   const options = { ...(needsCas ? { form: "cas" } : {}), ...request.file?.workloadOptions };
@@ -65,9 +65,9 @@ function workloadOf(request: PlanRequest, system: SystemWithParts) {
 
 /** The values that a request names. `prepare` fills in all defaults. Throws UsageError. */
 export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}): Promise<Test> {
-  const given = givenKnobs(request);
-  const { program, client, compose, strike, serve, spare, allow, settings, canary, concurrency, nodes } = given;
-  const labels = { program, client, compose, strike, serve, spare, allow, settings, canary };
+  const given = givenOptions(request);
+  const { program, client, compose, targets, serve, exclude, allow, settings, canary, concurrency, nodes } = given;
+  const labels = { program, client, compose, targets, serve, exclude, allow, settings, canary };
   refuseFaultsOfRunning(given);
   const system = await systemOfRequest(request);
   const { workload, options } = workloadOf(request, system);
@@ -76,7 +76,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
   const onViolation = given.on_violation ?? system.defaults?.on_violation ?? "end";
   const threadsOf = (perNode: string): number => {
     const threads = Number.parseInt(perNode, 10) * serverCountOf({ system, workload, nodes });
-    return Number(parseKnob("concurrency", threads, `--concurrency ${perNode}`));
+    return Number(parseOption("concurrency", threads, `--concurrency ${perNode}`));
   };
   const test: Test = {
     system: canary === undefined ? system : lying(system, canary),
@@ -115,7 +115,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */
 function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
-  const [{ file }, { nemesis: words, program }] = [request, givenKnobs(request)];
+  const [{ file }, { nemesis: words, program }] = [request, givenOptions(request)];
   // A hunt may have shrunk all faults of a run away.
   if (file?.faults?.length === 0 && words === swarmName) return faults("none");
   if (file?.faults != null) {

@@ -14,7 +14,7 @@ import { UsageError, type Plan } from "../run/index.js";
 import { chosenSettings, pairsIn } from "./settings.js";
 
 /** The fields of a plan that choose a variant of a system. */
-export interface SystemChoice extends Pick<Plan, "client" | "compose" | "strike" | "serve" | "spare" | "allow"> {
+export interface SystemChoice extends Pick<Plan, "client" | "compose" | "targets" | "serve" | "exclude" | "allow"> {
   readonly on?: string;
   readonly system_version?: string;
   readonly settings?: string | undefined;

@@ -1,23 +1,22 @@
 // What a user asks for: flags, and perhaps a plan file.
 import type { JsonValue } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
-import type { Floors, Plan } from "../run/index.js";
+import type { Floors, OptionValues, Plan } from "../run/index.js";
 import { namesRunning } from "./client.js";
 import { backendNamed, workloadNamed } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { faultsFrom } from "./plan-file.js";
 import { patchFileOf, refuseUnknownBug, settingOfMutant } from "./planted-bugs.js";
-import type { KnobValues } from "./run-flags.js";
 import { isPath } from "./systems.js";
 
 export interface PlanRequest {
-  readonly flags: KnobValues;
+  readonly flags: OptionValues;
   /** Fields of a plan file, already checked. */
   readonly file: PlanFile | null;
 }
 
 export interface PlanFile {
-  readonly knobs: KnobValues;
+  readonly options: OptionValues;
   /** A validated schedule that replaces the drawn one. The seed decides its random parts. */
   readonly faults: readonly JsonValue[] | null;
   /** The triggers that go with these faults, and the like. */
@@ -27,10 +26,10 @@ export interface PlanFile {
 }
 
 /** What the flags and the plan file say. Flags win, and `--set` adds to the file's settings. */
-export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
-  const given = { ...file?.knobs, ...flags };
+export function givenOptions({ flags, file }: PlanRequest): OptionValues {
+  const given = { ...file?.options, ...flags };
   const system = given.program ?? given.system ?? "store";
-  const settings = [file?.knobs ?? {}, flags]
+  const settings = [file?.options ?? {}, flags]
     .flatMap(({ settings: set, mutant }) => [set ?? [], mutant == null ? [] : settingOfMutant(system, mutant)])
     .flat()
     .join(",");
@@ -41,9 +40,9 @@ export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
  * Checks the names without loading anything, because workers may have what this machine lacks.
  * A module, a program, a compose file or a client brings names of its own. Throws UsageError that begins with `place`.
  */
-export function refuseUnknownNames(knobs: KnobValues, place = "", faults: PlanFile["faults"] = null): void {
-  const { system = "store", program, compose, workload, nemesis, on, settings = "" } = knobs;
-  if ((program ?? compose) !== undefined || isPath(system) || namesRunning(knobs)) return;
+export function refuseUnknownNames(options: OptionValues, place = "", faults: PlanFile["faults"] = null): void {
+  const { system = "store", program, compose, workload, nemesis, on, settings = "" } = options;
+  if ((program ?? compose) !== undefined || isPath(system) || namesRunning(options)) return;
   workloadNamed(workload, undefined, place);
   if (on !== undefined) backendNamed(on, undefined, {}, place);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
@@ -52,7 +51,7 @@ export function refuseUnknownNames(knobs: KnobValues, place = "", faults: PlanFi
 }
 
 /** What a machine needs for such a run besides Minos. `files` are in words, such as "the system etcd". */
-export function needsOf({ on, system = "store", settings = "", compose, client }: KnobValues) {
+export function needsOf({ on, system = "store", settings = "", compose, client }: OptionValues) {
   const patch = patchFileOf({ system, settings });
   const files = [
     ...(compose === undefined ? [] : [`the compose file ${compose}`]),

@@ -1,14 +1,22 @@
 // Where each value of a plan came from, and the command that repeats the plan.
 import { isAbsolute, relative, sep } from "node:path";
 import { composeName } from "../docker/compose/index.js";
-import { quoted, type Origin, type Plan, type PreparedTest, type Provenance } from "../run/index.js";
+import {
+  quoted,
+  runOptions,
+  type OptionName,
+  type OptionValue,
+  type Origin,
+  type Plan,
+  type PreparedTest,
+  type Provenance,
+} from "../run/index.js";
 import { allowingCode } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
-import { givenKnobs, type PlanRequest } from "./request.js";
-import { knobs, type KnobName, type KnobValue } from "./run-flags.js";
+import { givenOptions, type PlanRequest } from "./request.js";
 import { isPath, isSimulated } from "./systems.js";
 
-const knobValuesOf = (plan: Plan): Partial<Record<KnobName, KnobValue>> => ({
+const optionValuesOf = (plan: Plan): Partial<Record<OptionName, OptionValue>> => ({
   ...plan,
   workload: plan.workload.name,
   nemesis: plan.nemesis.name,
@@ -17,10 +25,10 @@ const knobValuesOf = (plan: Plan): Partial<Record<KnobName, KnobValue>> => ({
 });
 
 export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTest): Provenance {
-  const { faults = null, floors = {}, workloadOptions = {}, knobs: ofFile = {} } = request.file ?? {};
-  const [values, given] = [knobValuesOf(plan), givenKnobs(request)];
-  const ofSystem: Partial<Record<KnobName, KnobValue>> = { ...system.defaults };
-  const ofKnobs = knobs.map(({ name, usual }) => {
+  const { faults = null, floors = {}, workloadOptions = {}, options: ofFile = {} } = request.file ?? {};
+  const [values, given] = [optionValuesOf(plan), givenOptions(request)];
+  const ofSystem: Partial<Record<OptionName, OptionValue>> = { ...system.defaults };
+  const ofOptions = runOptions.map(({ name, usual }) => {
     const value = values[name] ?? given[name] ?? usual;
     let from: Origin = value === usual ? "default" : "derived";
     if (value === ofSystem[name]) from = "system";
@@ -28,7 +36,7 @@ export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTes
     return [name, { value, from }] as const;
   });
   return {
-    ...Object.fromEntries(ofKnobs),
+    ...Object.fromEntries(ofOptions),
     "nemesis.faults": { value: plan.nemesis.faults.length, from: faults === null ? "seed" : "plan" },
     ...(Object.keys(floors).length === 0 ? {} : { floors: { value: floors, from: "plan" } }),
     ...(Object.keys(workloadOptions).length === 0
@@ -44,8 +52,8 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
   // A test in code has no flags.
   if (provenance?.["seed"] === undefined || beyondFlags.some((name) => provenance[name]?.from === "plan"))
     return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
-  const values = knobValuesOf(plan);
-  const words = knobs.flatMap(({ name, flag, type }) => {
+  const values = optionValuesOf(plan);
+  const words = runOptions.flatMap(({ name, flag, type }) => {
     const [value, from] = [values[name], provenance[name]?.from];
     if (value == null || (plan.program !== undefined && (name === "system" || (name === "on" && !isSimulated(plan)))))
       return [];

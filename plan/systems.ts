@@ -1,7 +1,7 @@
 // Loads systems under test by their names.
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import { catalogue, store, type CatalogueEntry } from "../system/index.js";
-import { quoted, unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
+import { quoted, unknownWord, UsageError, type ProgramOptions, type SystemWithParts } from "../run/index.js";
 import { extensions } from "./checkers.js";
 import { systemWithClient } from "./client.js";
 import { refuseServicesWithoutCompose, systemOfCompose } from "./compose.js";
@@ -52,8 +52,8 @@ export async function deterministicOf(system: System): Promise<DeterministicSyst
 }
 
 /** The system of `--program`. Throws UsageError. */
-export async function systemOfProgram(program: string, knobs: ProgramKnobs): Promise<SystemWithParts> {
+export async function systemOfProgram(program: string, options: ProgramOptions): Promise<SystemWithParts> {
   const [extension] = extensions;
   if (extension === undefined) throw new UsageError("--program: this build of Minos runs no programs");
-  return (await extension.load()).systemOf(program, knobs);
+  return (await extension.load()).systemOf(program, options);
 }

@@ -12,7 +12,7 @@ const usual: Test = { system, on: local(), workload: builtInWorkloads.register, 
 
 test("a stored plan keeps the exact versions, and its faults are those of an upgrade", async () => {
   const { plan } = await prepare(usual);
-  expect(planFileOf(plan, "plan.json").knobs).toMatchObject({ upgrade_to: "2.0.1,3", nemesis: "upgrade" });
+  expect(planFileOf(plan, "plan.json").options).toMatchObject({ upgrade_to: "2.0.1,3", nemesis: "upgrade" });
 });
 
 test.for<[string, Partial<Test>]>([

@@ -1,15 +1,15 @@
-// `environment.json`: the versions and hashes of a run, and each knob with its origin.
+// `environment.json`: the versions and hashes of a run, and each option with its origin.
 import { arch, cpus, platform, release, totalmem } from "node:os";
 import { packageInfo, type BootReport } from "../cluster/index.js";
 import type { PreparedTest } from "./test.js";
 
-/** Where a knob's value came from. */
+/** Where an option's value came from. */
 export type Origin = "default" | "system" | "plan" | "flag" | "seed" | "derived";
 export type Provenance = Readonly<Record<string, { readonly value: unknown; readonly from: Origin }>>;
 
 export type Environment = Readonly<ReturnType<typeof describeEnvironment>>;
 
-export function describeEnvironment({ system, on }: PreparedTest, boot: BootReport | null, knobs: Provenance) {
+export function describeEnvironment({ system, on }: PreparedTest, boot: BootReport | null, provenance: Provenance) {
   return {
     version: 1,
     minos: packageInfo().version,
@@ -22,6 +22,7 @@ export function describeEnvironment({ system, on }: PreparedTest, boot: BootRepo
     boot_ms: boot === null ? null : Math.round(boot.bootMs),
     /** Unix time of the run clock's zero (steady clock); null before the load and in simulation. */
     clock_zero_unix_ms: null as number | null,
-    knobs,
+    // Stored runs have the options under this key.
+    knobs: provenance,
   };
 }

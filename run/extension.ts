@@ -67,19 +67,19 @@ export interface Extension {
   /** Imports `./parts.js`. The bundle of `minos check` leaves that file out. */
   load(): Promise<{
     /** The system that `--program` names. Throws UsageError. */
-    readonly systemOf: (program: string, knobs: ProgramKnobs) => SystemWithParts;
+    readonly systemOf: (program: string, options: ProgramOptions) => SystemWithParts;
     readonly register: (minos: Command, host: CommandHost) => void;
   }>;
 }
 
-export type ProgramKnobs = Readonly<Partial<Record<"workload" | "settings" | "canary" | "on_violation", string>>>;
+export type ProgramOptions = Readonly<Partial<Record<"workload" | "settings" | "canary" | "on_violation", string>>>;
 
 /** What the command line lends to the command of an extension. */
 export interface CommandHost {
   readonly numberOption: (flags: string, help: string, range: readonly [number, number?], usual?: number) => Option;
   /** Does what `minos run` does with these flags, and sets the exit code. `rerun` repeats the run. */
   readonly run: (
-    flags: { readonly store: string; readonly [flag: string]: unknown },
+    flags: { readonly results: string; readonly [flag: string]: unknown },
     workloadOptions: Plan["workload"]["options"],
     rerun: (seed: number) => string,
   ) => Promise<ExitCode>;

@@ -35,10 +35,10 @@ const hints: Readonly<Record<string, string>> = {
   EMFILE: "too many open files: raise the limit, e.g. ulimit -n 4096",
   ENFILE: "this machine has too many files open",
   ENOMEM: "this machine has too little free memory",
-  ENOSPC: "the disk is full: make room, or name another place with --store",
-  EDQUOT: "your disk quota is used up: make room, or name another place with --store",
-  EACCES: "permission denied: name another place with --store",
-  EROFS: "nothing can be written there: name another place with --store",
+  ENOSPC: "the disk is full: make room, or name another place with --results",
+  EDQUOT: "your disk quota is used up: make room, or name another place with --results",
+  EACCES: "permission denied: name another place with --results",
+  EROFS: "nothing can be written there: name another place with --results",
 };
 
 export function failureOf(error: unknown): Failure {

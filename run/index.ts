@@ -12,7 +12,7 @@ export {
   UsageError,
   type ExitCode,
 } from "./exit-code.js";
-export type { CommandHost, Extension, FileModel, HuntWishes, ProgramKnobs, SystemWithParts } from "./extension.js";
+export type { CommandHost, Extension, FileModel, HuntWishes, ProgramOptions, SystemWithParts } from "./extension.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
 export { machineName, type MachineLoad } from "./machine-load.js";
@@ -28,6 +28,17 @@ export {
   wasThrownBy,
   workloadOf,
 } from "./module-errors.js";
+export { withCurrentKeys } from "./options/former-keys.js";
+export {
+  optionNamed,
+  parseOption,
+  runOptions,
+  schemaOf,
+  type OptionName,
+  type OptionValue,
+  type OptionValues,
+  type RunOption,
+} from "./options/table.js";
 export { packageInfo } from "../cluster/index.js";
 export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
 export {

@@ -25,7 +25,7 @@ import { trimData } from "./trim-data.js";
 /** The second argument of `run`. */
 export interface RunOptions {
   /** The folder below which the run gets its own. Default: `store`. */
-  readonly store?: string;
+  readonly results?: string;
   /** Ends the run early: it heals, stops its nodes, and judges what there is. Default: Ctrl-C. */
   readonly signal?: AbortSignal;
   /** Gets notes and progress. Default: the run prints nothing. */
@@ -77,7 +77,7 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
 export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
   if (options.signal === undefined) return untilInterrupted((signal) => run(test, { ...options, signal }));
   const chosen: Required<RunOptions> = {
-    store: options.store ?? "store",
+    results: options.results ?? "store",
     signal: options.signal,
     observer: options.observer ?? silentObserver,
     freezeForMs: options.freezeForMs ?? null,
@@ -160,8 +160,8 @@ export class RunFolder {
   packed: PackedHistory | null = null;
 
   constructor(private readonly input: RunInput) {
-    const { plan, store, provenance } = input;
-    this.directory = createRunDirectory(store, plan.name, this.startedAt);
+    const { plan, results, provenance } = input;
+    this.directory = createRunDirectory(results, plan.name, this.startedAt);
     this.id = runIdOf(this.directory, plan.seed);
     this.environment = describeEnvironment(input, null, provenance);
     writeJson(this.directory.planFile, plan);

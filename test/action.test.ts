@@ -63,7 +63,7 @@ test("inputs are never executed, and a system's output cannot start a workflow c
   const { code, out } = runAction(inputs, cwd);
   expect(code).toBe(1);
   expect(existsSync(join(cwd, "pwned"))).toBe(false);
-  expect(out).toContain("--seed $(touch pwned) ; touch pwned --client $(touch pwned) --store store");
+  expect(out).toContain("--seed $(touch pwned) ; touch pwned --client $(touch pwned) --results store");
   expect(out).toMatch(/::stop-commands::(minos-\d+)\n[^]*::error::from a system\n::\1::/);
   expect(out).toMatch(/^::error title=minos run::exit code 1.*%0A::error::from a system$/m);
 });
@@ -77,7 +77,7 @@ test("a client's command arrives as one word, and seeds make a campaign", () => 
     minos: "printf [%s]",
   };
   expect(runAction(inputs, cwd).out).toMatch(
-    /^\[campaign\].*\[--demand-system\]\[--compose\]\[my compose.yml\]\[--client\]\[python3 'my client.py' \*\]\[--seeds\]\[1..3\]/m,
+    /^\[campaign\].*\[--require-system\]\[--compose\]\[my compose.yml\]\[--client\]\[python3 'my client.py' \*\]\[--seeds\]\[1..3\]/m,
   );
 });
 
@@ -95,7 +95,7 @@ test.each(["\n", "\r\n"])("words after the line break %j reach the command", (en
   const cwd = temporaryFolder();
   const words = `--system a${end}--nodes 3${end}`;
   const { out } = runAction({ hunt: words, run: words, minos: `sh${end}${endingAs({}, cwd)}` }, cwd);
-  expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --store store$/gm)).toHaveLength(2);
+  expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --results store$/gm)).toHaveLength(2);
 });
 
 test.each(["store", "regressions", "budget"])(

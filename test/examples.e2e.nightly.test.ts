@@ -13,7 +13,7 @@ const ask = `echo '{"id":0,"f":"describe"}' |`;
 
 const commands: readonly (readonly [folder: string, command: string, code: number, printed: RegExp])[] = [
   [".", "npx minos campaign examples/nightly.yaml --dry-run", 0, /cas-contention/],
-  [".", "npx minos hunt --system ./examples/primary-backup.mjs --seed 1 --threads 1", 1, /stale read/],
+  [".", "npx minos hunt --system ./examples/primary-backup.mjs --seed 1 --parallel 1", 1, /stale read/],
   ["client-scaffold", `${init} python py && ${ask} python3 py/minos_client.py`, 0, /"functions"/],
   ["client-scaffold", `${init} go go && ${ask} go -C go/minos-client run .`, 0, /"functions"/],
   ["histories", "npx minos check examples/histories/write-skew.edn", 1, /write skew/],
@@ -34,7 +34,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   [
     "maelstrom",
     "node examples/maelstrom/raft/plant.cjs local-reads raft.cjs && " +
-      "npx minos hunt --program raft.cjs --seed 1 --threads 1 --shrink-time 1s",
+      "npx minos hunt --program raft.cjs --seed 1 --parallel 1 --shrink-time 1s",
     1,
     /stale read/,
   ],

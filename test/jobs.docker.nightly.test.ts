@@ -75,7 +75,7 @@ function pageIn(store: string): string {
 }
 
 async function pageOfOneMachine(cwd: string): Promise<string> {
-  expect((await minos(["campaign", "night.yaml", "--store", "alone"], { cwd })).code).toBe(1);
+  expect((await minos(["campaign", "night.yaml", "--results", "alone"], { cwd })).code).toBe(1);
   const page = pageIn(join(cwd, "alone"));
   expect(page).toMatch(/gentle[^]*stale read/);
   return page;
@@ -107,7 +107,7 @@ await describeWithDocker("the image of Minos", () => {
     const plan = { on: "local", nodes: 3, keys: 1, time_limit_ms: "8s", rate_per_s: 20, operation_timeout_ms: "3s" };
     const file = join(temporaryFolder(), "plan.json");
     writeFileSync(file, JSON.stringify({ ...plan, faults, seed: 1, floors: patientFloors }), { mode: 0o644 });
-    const words = ["-v", `${file}:/plan.json`, image, "campaign", "--plan", "/plan.json", "--store", "/tmp/store"];
+    const words = ["-v", `${file}:/plan.json`, image, "campaign", "--plan", "/plan.json", "--results", "/tmp/store"];
     const { status, stdout, stderr } = spawnSync("docker", ["run", ...confined, ...words], { encoding: "utf8" });
     expect(status, stdout + stderr).toBe(0);
     expect(/faults: [^]*?cannot see/.exec(stdout)?.[0]).toMatch(/kill[^]*clock|clock[^]*kill/);

@@ -35,7 +35,7 @@ test("a pipe with a silent writer, or with none, is unknown after the time budge
   const writer = openSync(join(cwd, "silent"), "r+");
   onTestFinished(() => closeSync(writer));
   writeFileSync(writer, round);
-  const { code, err } = await minos(["check", "silent", "unused", "--time-budget", "200ms"], { cwd });
+  const { code, err } = await minos(["check", "silent", "unused", "--checker-time", "200ms"], { cwd });
   expect([code, err.match(/reading did not end within 200 ms/g)?.length]).toEqual([2, 2]);
 });
 

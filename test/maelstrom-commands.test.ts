@@ -1,7 +1,7 @@
 // The commands of Maelstrom's tutorial and of the Gossip Glomers challenges give plans, with Maelstrom's faults.
 import { Command, Option } from "commander";
 import { expect, test } from "vitest";
-import { knobsFrom } from "../cli/knob-options.js";
+import { optionsFrom } from "../cli/run-options.js";
 import { register } from "../maelstrom/command.js";
 import { prepareRun } from "../plan/index.js";
 import { exitCodes, type CommandHost, type Plan } from "../run/index.js";
@@ -12,8 +12,8 @@ async function planOf(words: string): Promise<Plan> {
   const host: CommandHost = {
     numberOption: (flags, help, _, usual) => new Option(flags, help).argParser(Number).default(usual),
     async run(flags, workloadOptions) {
-      const file = { knobs: {}, faults: null, floors: {}, workloadOptions };
-      plans.push((await prepareRun({ flags: knobsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
+      const file = { options: {}, faults: null, floors: {}, workloadOptions };
+      plans.push((await prepareRun({ flags: optionsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
       return exitCodes.unknown;
     },
   };

@@ -168,7 +168,7 @@ if (isNightly) {
 
   test("a stored run has the history of a run in memory, and standard error in its trace and its log", async () => {
     const asked = await prepared({ program: raft, nemesis: "kill" });
-    const { directory } = await run(asked, { store: folderWith({}).cwd });
+    const { directory } = await run(asked, { results: folderWith({}).cwd });
     const { run: inMemory } = await simulateAndJudge(asked.plan, asked.system);
     const stored = readFileSync(directory.historyFile, "utf8").trimEnd().split("\n");
     expect(stored.map((line) => JSON.parse(line) as unknown)).toMatchObject(inMemory.events);

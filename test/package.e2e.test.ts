@@ -104,7 +104,7 @@ const dies = `
 import { fileURLToPath } from "node:url";
 import { clusterTest } from "minos-suite/vitest";
 const system = fileURLToPath(new URL("../own-system/shelf-fixed.js", import.meta.url));
-const test = clusterTest({ plan: { system, on: "local", nodes: 3, replication: 3 }, store: "dies" });
+const test = clusterTest({ plan: { system, on: "local", nodes: 3, replication: 3 }, results: "dies" });
 test("looks at nothing", { timeout: 60_000 }, async ({ cluster }) => {
   await cluster.client("n1").put("x", 1);
   const ended = new Promise((resolve) => cluster.control.onEvent((event) => event.type === "exited" && resolve()));

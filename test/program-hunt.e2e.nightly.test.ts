@@ -11,7 +11,7 @@ const { root } = packageInfo();
 const raft = readFileSync(join(root, "examples/maelstrom/raft/raft.cjs"), "utf8");
 const broken = raft.replace(" && upToDate;", ";");
 const onRequest = (code: string): string => raft.replace("function ask(client, request) {", `$& ${code}`);
-const hunt = "hunt --program my.cjs --seed 1 --threads 1 --search-time 5m".split(" ");
+const hunt = "hunt --program my.cjs --seed 1 --parallel 1 --search-time 5m".split(" ");
 const timeout = 600_000;
 
 function learnerWith(source: string) {

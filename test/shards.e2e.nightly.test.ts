@@ -12,7 +12,7 @@ const timeless = (ended: Ended): unknown =>
 
 test("four workers find exactly what one finds with the same seeds, although one is killed", async () => {
   const cwd = temporaryFolder();
-  const seeds = "hunt --seed 1 --runs 16 --mutant M14 --keep-going --threads 1 --time-limit 4s --search-time 1h".split(
+  const seeds = "hunt --seed 1 --runs 16 --mutant M14 --keep-going --parallel 1 --time-limit 4s --search-time 1h".split(
     " ",
   );
   const worker = (index: number) => startMinos([...seeds, "--job", "night", "--shard", `${index}/4`], { cwd });
@@ -39,7 +39,7 @@ test("a hunt that ran out of time resumes with the seeds that it lacks", async (
   const first = await minos("hunt --seed 1 --runs 3 --time-limit 2s --search-time 1ms --json".split(" "), { cwd });
   expect([first.code, documentOf(first)["not_run"]]).toEqual([2, 3]);
   expect((await minos(["merge", "store/hunts/latest"], { cwd })).err).toContain("is a whole hunt");
-  const second = await minos("hunt --resume latest --search-time 1h --threads 1 --json".split(" "), { cwd });
+  const second = await minos("hunt --resume latest --search-time 1h --parallel 1 --json".split(" "), { cwd });
   expect(documentOf(second)).toMatchObject({ hunt: { first_seed: 1 }, runs: 3, not_run: 0 });
 });
 

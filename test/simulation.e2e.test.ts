@@ -42,7 +42,7 @@ if (isNightly)
 
 test("minos hunt finds a planted bug and shrinks it; minos replay gives its bytes again, twice", async () => {
   const cwd = temporaryFolder();
-  const hunt = "hunt --mutant M15 --seed 2 --time-limit 1s --rate 20 --threads 1 --search-time 2m --shrink-time 2m";
+  const hunt = "hunt --mutant M15 --seed 2 --time-limit 1s --rate 20 --parallel 1 --search-time 2m --shrink-time 2m";
   const hunted = await minos([...hunt.split(" "), "--json"], { cwd });
   const found = documentOf(hunted) as {
     readonly valid: unknown;
@@ -66,7 +66,7 @@ test("minos hunt finds a planted bug and shrinks it; minos replay gives its byte
   expect([first.code, second.code]).toEqual([1, 1]);
   expect(readFileSync(join(cwd, "store", "latest", "trace.jsonl"), "utf8")).toMatch(/"what":"send".*"kind":"Prepare"/);
   if (!isNightly) return;
-  const real = await minos(["replay", found.replay.file, "--on", "local", "--times", "1", "--json"], { cwd });
+  const real = await minos(["replay", found.replay.file, "--on", "local", "--repeats", "1", "--json"], { cwd });
   const tried = documentOf(real) as Readonly<Record<"reproduced" | "others" | "unknown", number>>;
   expect(tried).toMatchObject({ on: "local", tries: 1 });
   // The bug may or may not show there, but the exit code must match the result.

@@ -53,7 +53,7 @@ test("kill -9 of Minos: its history is judged, and clean removes what it left; C
   expect(checked.code).toBe(2);
 
   // Only the killed run is mentioned. The wrong store saves the boot of a third cluster.
-  const next = await minos(["run", "--store", "/dev/null"], { cwd });
+  const next = await minos(["run", "--results", "/dev/null"], { cwd });
   const [, killedId] = await started.errMatches(/run (\S+) in /);
   expect(next.err.match(/\S+(?= left nodes behind)/g)).toEqual([killedId]);
 
@@ -112,7 +112,7 @@ function smallDisk(cwd: string, size: string, context: TestContext): string {
 
 test("a disk that is too full for the nodes to boot is named as the cause", async (context) => {
   const cwd = temporaryFolder();
-  const ended = await minos(["run", ...small, "--on", "local", "--store", smallDisk(cwd, "512k", context)], { cwd });
+  const ended = await minos(["run", ...small, "--on", "local", "--results", smallDisk(cwd, "512k", context)], { cwd });
   expect(ended).toMatchObject({ code: 2, err: expect.stringContaining("minos: the disk is full") });
 });
 
@@ -120,7 +120,7 @@ if (isNightly)
   test("a full disk under the store ends the run with 2 and a sentence that says so", async (context) => {
     const cwd = temporaryFolder();
     const store = smallDisk(cwd, "220m", context);
-    const started = startMinos(["run", ...small, "--time-limit", "60s", "--seed", "5", "--store", store], { cwd });
+    const started = startMinos(["run", ...small, "--time-limit", "60s", "--seed", "5", "--results", store], { cwd });
     await underLoad(started);
     execFileSync("sh", ["-c", `head -c 300m /dev/zero > ${store}/ballast 2>/dev/null || true`]);
     const ended = await started.ended;
@@ -134,7 +134,7 @@ if (isNightly)
     const cwd = temporaryFolder();
     const store = smallDisk(cwd, "220m", context);
     const slow = ["--nodes", "3", "--rate", "3", "--nemesis", "none", "--time-limit", "60s"];
-    const started = startMinos(["run", ...slow, "--seed", "5", "--store", store], { cwd });
+    const started = startMinos(["run", ...slow, "--seed", "5", "--results", store], { cwd });
     const directory = await underLoad(started);
     const nodes = processesWith(directory);
     // The last block of the history must still have room for the node's end.

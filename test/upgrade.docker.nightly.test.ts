@@ -9,7 +9,7 @@ import { patientFloors, temporaryFolder } from "./testing/minos.js";
 
 async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeTo">) {
   const rest = { workload: workloads.register, seed: 1, load: { timeLimitMs: 5_000, keys: 2 }, floors: patientFloors };
-  return (await run({ ...parts, ...rest }, { store: temporaryFolder() })).verdict;
+  return (await run({ ...parts, ...rest }, { results: temporaryFolder() })).verdict;
 }
 
 /** The new image has the files of the old one, and the program comes from a mount. */

@@ -26,7 +26,7 @@ test("that version is correct among its like, so only an upgrade shows its bug",
   const system = (await (await store()).upgradeTo?.("incompatible", "")) as System;
   const { verdict } = await runTest(
     { system, on: simulation(), workload: workloads.register, nodes: 3, seed: 1 },
-    { store: temporaryFolder() },
+    { results: temporaryFolder() },
   );
   expect(verdict.valid).toBe(true);
 });

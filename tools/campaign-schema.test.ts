@@ -1,11 +1,11 @@
 // The JSON Schema of campaign files agrees with the parser, and has every workload, preset and
-// knob.
+// option.
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { campaignOf } from "../campaign/index.js";
-import { knobs } from "../plan/index.js";
+import { runOptions } from "../run/index.js";
 import { compositions, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
@@ -54,7 +54,7 @@ const bad: readonly (readonly [string, unknown])[] = [
   ["a seed that is none", { matrix: { seeds: "1...5" } }],
   ["a name with capitals", { matrix: {}, name: "Big" }],
   ["an unknown field of a plan", { matrix: {}, plan: { nodez: 3 } }],
-  ["a knob beyond its limits", { matrix: {}, plan: { nodes: 31 } }],
+  ["an option beyond its limits", { matrix: {}, plan: { nodes: 31 } }],
   ["a duration without a unit", { matrix: {}, plan: { time_limit_ms: "20" } }],
   ["a floor that is none", { matrix: {}, plan: { floors: { height: 1 } } }],
   ["a fault that is none", { matrix: {}, plan: { faults: [{ ...kill, kind: "flood" }] } }],
@@ -81,7 +81,7 @@ describe("parser and schema refuse", () => {
   });
 });
 
-test("each knob of a plan is in it, with its help", () => {
+test("each option of a plan is in it, with its help", () => {
   const { $defs } = schemaOf("campaign") as { $defs: { plan: { properties: Readonly<Record<string, unknown>> } } };
-  expect(Object.keys($defs.plan.properties)).toEqual(expect.arrayContaining(knobs.map(({ name }) => name)));
+  expect(Object.keys($defs.plan.properties)).toEqual(expect.arrayContaining(runOptions.map(({ name }) => name)));
 });

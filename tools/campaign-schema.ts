@@ -1,8 +1,8 @@
 // Builds docs/schemas/campaign.schema.json from the registries that the parser also reads. Only the
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
 import { toJsonSchema } from "@valibot/to-json-schema";
-import { floorNames, planSchema } from "../run/index.js";
-import { backendNames, knobByName, knobs, type Knob, type KnobName } from "../plan/index.js";
+import { floorNames, optionNamed, planSchema, runOptions, type OptionName, type RunOption } from "../run/index.js";
+import { backendNames } from "../plan/index.js";
 import { builtInKinds, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
@@ -16,12 +16,12 @@ const workload: Schema = { enum: [...workloads.keys()] };
 const kinds = `(?:${[...builtInKinds.keys()].join("|")})`;
 const nemesis: Schema = { type: "string", pattern: `^(?:${presetNames.join("|")}|${kinds}(?:,${kinds})*)$` };
 
-function typeOf(knob: Knob): Schema {
-  if (knob.name === "workload") return workload;
-  if (knob.name === "nemesis") return nemesis;
-  if (knob.name === "on") return { enum: ["auto", ...backendNames] };
-  const { $schema: _, ...schema } = toJsonSchema(knob.type.schema, { target: "draft-2020-12" });
-  return knob.type.placeholder === "duration" ? { anyOf: [schema, duration] } : schema;
+function typeOf(option: RunOption): Schema {
+  if (option.name === "workload") return workload;
+  if (option.name === "nemesis") return nemesis;
+  if (option.name === "on") return { enum: ["auto", ...backendNames] };
+  const { $schema: _, ...schema } = toJsonSchema(option.type.schema, { target: "draft-2020-12" });
+  return option.type.placeholder === "duration" ? { anyOf: [schema, duration] } : schema;
 }
 
 const fields = (properties: Schema, more: Schema = {}): Schema => ({
@@ -40,10 +40,10 @@ const orFields = (word: Schema, properties: Schema, more: Schema = {}): Schema =
 function planFields(): Schema {
   const faults = list({ anyOf: [{ $ref: "fault.schema.json" }, { $ref: "composition.schema.json" }] });
   const properties = Object.fromEntries(
-    knobs.map((knob) => [knob.name, { description: knob.help, anyOf: [typeOf(knob), { type: "null" }] }]),
+    runOptions.map((option) => [option.name, { description: option.help, anyOf: [typeOf(option), { type: "null" }] }]),
   );
   const checker = Object.fromEntries(
-    (["time_ms", "memory_mb"] as const).map((name) => [name, typeOf(knobByName(`checker_${name}`))]),
+    (["time_ms", "memory_mb"] as const).map((name) => [name, typeOf(optionNamed(`checker_${name}`))]),
   );
   return fields(
     {
@@ -63,7 +63,7 @@ function planFields(): Schema {
 
 function campaignSchema(): Schema {
   const plan = { $ref: "#/$defs/plan" };
-  const word = (name: KnobName): Schema => typeOf(knobByName(name));
+  const word = (name: OptionName): Schema => typeOf(optionNamed(name));
   const matrix = fields(
     {
       workloads: oneOrMore(workload),
@@ -113,7 +113,7 @@ export function campaignSchemaText(): string {
   return `${JSON.stringify(campaignSchema(), null, 2)}\n`;
 }
 
-/** The schema of a stored plan.json, with the help of each knob. */
+/** The schema of a stored plan.json, with the help of each option. */
 export function planSchemaText(): string {
   const { properties = {}, ...schema } = toJsonSchema(planSchema, {
     target: "draft-2020-12",
@@ -121,7 +121,7 @@ export function planSchemaText(): string {
   });
   const described = Object.entries(properties).map(([name, one]) => [
     name,
-    { description: knobs.find((knob) => knob.name === name)?.help, ...(one as Schema) },
+    { description: runOptions.find((option) => option.name === name)?.help, ...(one as Schema) },
   ]);
   const description =
     "A run's plan.json. A plan file may leave fields out (docs/plans.md); fault.schema.json describes each fault. Made by tools/generated-docs.ts.";

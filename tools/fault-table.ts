@@ -115,8 +115,8 @@ with exit code 254 and the reason, in these cases:
 | case | what to do |
 | --- | --- |
 | the server asks the kernel for the time itself, as Go programs and static binaries do | leave these faults out |
-| a wrapper drops \`LD_PRELOAD\`, or the server's user may not read the run's folder | pass the environment on; choose another \`--store\` |
-| the run's folder is mounted \`noexec\`, and the server is not Node.js | choose another \`--store\` |
+| a wrapper drops \`LD_PRELOAD\`, or the server's user may not read the run's folder | pass the environment on; choose another \`--results\` |
+| the run's folder is mounted \`noexec\`, and the server is not Node.js | choose another \`--results\` |
 | the nodes boot without the library, but not with it | leave these faults out |
 | a timed wait returns at once with this machine's library | install libfaketime 0.9.11 or later |
 | the \`clock\` in the status does not move | let the node read it, not your description |

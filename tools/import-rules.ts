@@ -50,7 +50,9 @@ export const rooms: Readonly<Record<string, Room>> = {
     may: { ...value("history", "cluster", "cluster/clients/command", "nemesis", "docker"), ...type("run") },
   },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
-  run: { may: value("history", "checker", "cluster", "cluster/simulation", "workloads", "nemesis", "reports") },
+  run: {
+    may: value("history", "checker", "cluster", "cluster/simulation", "workloads", "nemesis", "reports", "run/canary"),
+  },
   "run/canary": { may: value("history", "checker", "cluster") },
   "run/synced-copies": { may: { ...value("history", "checker", "cluster", "nemesis"), ...type("run") } },
   maelstrom: {

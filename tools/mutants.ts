@@ -1,7 +1,7 @@
 // Measures the scoreboard: hunts each planted bug from fresh seeds. Prints how soon it was found,
 // by which checker, and how far it shrank.
 //   npm run mutants
-//   npm run mutants -- --hunts 3 --search-time 30s --only M08,M13 --threads 1 --json
+//   npm run mutants -- --hunts 3 --search-time 30s --only M08,M13 --parallel 1 --json
 //   npm run mutants -- --write      updates system/store/mutants/scoreboard.json and docs/mutants.md
 //   npm run mutants -- --resume rows.jsonl --seed 1      reuses the rows of an interrupted run
 // Limits: `--search-time` for "must" bugs, `--should-search-time` for "should" bugs,
@@ -141,7 +141,7 @@ function readWords() {
       "shrink-time": text,
       only: text,
       seed: text,
-      threads: text,
+      parallel: text,
       resume: text,
       json: flag,
       write: flag,
@@ -150,7 +150,7 @@ function readWords() {
 }
 
 async function conditionsOf(values: ReturnType<typeof readWords>): Promise<Conditions> {
-  const threads = wholeNumber(values.threads, "--threads", cpus().length);
+  const threads = wholeNumber(values.parallel, "--parallel", cpus().length);
   const system = await systemNamed("store");
   return {
     seed: wholeNumber(values.seed, "--seed", Math.floor(Math.random() * 2 ** 31)),

@@ -8,7 +8,7 @@ import { exitCodes } from "../run/index.js";
 import { parseDuration } from "../cluster/index.js";
 import { commands as allCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
-import { knobsFrom } from "../cli/knob-options.js";
+import { optionsFrom } from "../cli/run-options.js";
 import { createTerminal } from "../cli/terminal.js";
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
@@ -49,7 +49,7 @@ async function refusal(line: string): Promise<CommanderError | Error | null> {
     command.action(() => {
       const given: Readonly<Record<string, unknown>> = command.opts();
       // In a campaign --canary is a switch and takes no value.
-      if (["run", "campaign"].includes(command.name())) knobsFrom({ ...given, canary: undefined });
+      if (["run", "campaign"].includes(command.name())) optionsFrom({ ...given, canary: undefined });
       for (const option of command.options) {
         const value = given[option.attributeName()];
         if (typeof value !== "string") continue;

@@ -101,7 +101,7 @@ const pictures: Readonly<Record<string, () => Promise<Buffer>>> = {
     messages("maelstrom -w broadcast --program examples/maelstrom/node.js --nemesis partition --seed 1"),
   "report-raft": () => {
     node("examples/maelstrom/raft/plant.cjs", "no-up-to-date my-raft.cjs");
-    return messages("hunt -w lin-kv --program my-raft.cjs --seed 102 --threads 1");
+    return messages("hunt -w lin-kv --program my-raft.cjs --seed 102 --parallel 1");
   },
   "report-write-skew": () => anomaly("write-skew"),
   "report-read-skew": () => anomaly("read-skew"),

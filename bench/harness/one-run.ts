@@ -55,7 +55,7 @@ export async function measureRun(
     const atExit = new URL(`at-exit.mjs?to=${encodeURIComponent(usageFile)}`, import.meta.url);
     const [busyS, startMs] = [machineBusyS(), Date.now()];
     // Not in NODE_OPTIONS, which the runner's children would inherit.
-    const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...words, "--store", store], {
+    const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...words, "--results", store], {
       stdio: ["ignore", "ignore", "pipe"],
       timeout: capMs,
       killSignal: "SIGKILL",

@@ -7,9 +7,20 @@ const seedsAtMost = 1_000;
 
 /** One hunt on one thread. */
 function hunt(bug: string, folder: string, seed: number) {
-  const limits = ["--seed", seed, "--runs", seedsAtMost, "--search-time", "60m", "--shrink-time", "0s", "--threads", 1];
+  const limits = [
+    "--seed",
+    seed,
+    "--runs",
+    seedsAtMost,
+    "--search-time",
+    "60m",
+    "--shrink-time",
+    "0s",
+    "--parallel",
+    1,
+  ];
   const { status, processorS } = timed(
-    ["hunt", "--program", plantedRaft(bug, folder), "--store", folder, ...limits],
+    ["hunt", "--program", plantedRaft(bug, folder), "--results", folder, ...limits],
     [0, 1],
   );
   return { isFound: status === 1, processorS };

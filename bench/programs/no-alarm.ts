@@ -28,8 +28,8 @@ async function watchedHunt(words: readonly string[]) {
 export const noAlarm: Part = {
   title: "A long hunt in the correct Raft node",
   async measure({ folder, words: [seeds = "10000"], once }) {
-    const command = `hunt -w lin-kv --threads 1 --seed 1 --runs ${seeds} --search-time 10h --keep-going`;
-    const asked = [...command.split(" "), "--program", plantedRaft("none", folder), "--store", folder, "--json"];
+    const command = `hunt -w lin-kv --parallel 1 --seed 1 --runs ${seeds} --search-time 10h --keep-going`;
+    const asked = [...command.split(" "), "--program", plantedRaft("none", folder), "--results", folder, "--json"];
     const { invalid, valid, processorS, samples } = await once(seeds, () => watchedHunt(asked));
     const counts = [seeds, invalid, valid, Number(seeds) - valid - invalid, processorS];
     const verdicts = table(["seeds", "invalid", "valid", "neither", "processor s"], [counts]);

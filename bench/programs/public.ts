@@ -28,7 +28,7 @@ interface Refused {
 
 /** The seeds are random and are not reported, because some make a program crash. */
 function hunt(words: readonly string[]): string[] {
-  const limits = ["--runs", runs, "--search-time", "120s", "--threads", 1];
+  const limits = ["--runs", runs, "--search-time", "120s", "--parallel", 1];
   const { stdout, stderr } = minos("hunt", ...words, ...limits, "--keep-going", "--json");
   const hunted = JSON.parse(stdout || "{}") as Partial<Hunted & Refused>;
   if (hunted.counts === undefined && hunted.unknown?.[0] !== undefined)
@@ -45,7 +45,7 @@ export const publicPrograms: Part = {
     if (list === undefined) throw new Error('name a JSON file: [{ "program": "node.js", "workload": "echo" }, ...]');
     const rows: string[][] = [];
     for (const { program, workload, options, note } of v.parse(listSchema, JSON.parse(readFileSync(list, "utf8")))) {
-      const words = ["--program", resolve(dirname(list), program), "-w", workload, ...options, "--store", folder];
+      const words = ["--program", resolve(dirname(list), program), "-w", workload, ...options, "--results", folder];
       const test = [workload, ...options].join(" ");
       rows.push([program, test, ...(await once(`${program} ${test}`, () => hunt(words))), note]);
     }

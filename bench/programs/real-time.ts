@@ -10,7 +10,7 @@ export const realTime: Part = {
   async measure({ folder, words, once }) {
     const rows = [];
     for (const bug of words.length > 0 ? words : usualBugs) {
-      const asked = [...command.split(" "), "--program", plantedRaft(bug, folder), "--store", folder];
+      const asked = [...command.split(" "), "--program", plantedRaft(bug, folder), "--results", folder];
       const codes: number[] = [];
       for (const seed of seeds) codes.push(await once(`${bug} ${seed}`, () => exitCodeOf([...asked, "--seed", seed])));
       rows.push([`\`${bug}\``, ...[1, 0, 2].map((code) => codes.filter((one) => one === code).length)]);

@@ -14,7 +14,7 @@ export const replays: Part = {
     const replay = async (seed: number) => {
       const file = join(folder, `${seed}.replay.json`);
       writeJson(file, replayOf(await simulateAndJudge(planOf(seed), system)));
-      const { stdout } = minos("replay", file, "--allow-code", "--store", folder, "--json");
+      const { stdout } = minos("replay", file, "--allow-code", "--results", folder, "--json");
       const { identical, valid } = JSON.parse(stdout) as Record<string, unknown>;
       return { isIdentical: identical === true, isInvalid: valid === false };
     };

@@ -20,8 +20,8 @@ export const shrunkCases: Part = {
 };
 
 function rowOf(bug: string, seed: number, folder: string): readonly (string | number)[] {
-  const [common, beganMs] = [["--store", folder, "--json"], performance.now()];
-  const hunt = minos("hunt", "--program", plantedRaft(bug, folder), "--seed", seed, "--threads", 1, ...common);
+  const [common, beganMs] = [["--results", folder, "--json"], performance.now()];
+  const hunt = minos("hunt", "--program", plantedRaft(bug, folder), "--seed", seed, "--parallel", 1, ...common);
   const took = `${Math.round((performance.now() - beganMs) / 1000)} s`;
   const { replay } = JSON.parse(hunt.stdout) as { replay?: Kept | null };
   if (replay == null) return [bug, seed, "not found", "", "", "", took];

@@ -17,7 +17,7 @@ export const speed: Part = {
     const { root } = packageInfo();
     const [before = root, commit] = words;
     if (before !== root && commit === undefined) throw new Error(`name the commit too: speed ${before} COMMIT`);
-    const program = ["-w", "lin-kv", "--program", plantedRaft("none", folder), "--store", folder];
+    const program = ["-w", "lin-kv", "--program", plantedRaft("none", folder), "--results", folder];
     const real = { name: `${realSeeds.length} runs in real time`, seconds: realSeeds.length * loadS, processorS: 0 };
     for (const seed of realSeeds) {
       const asked = [...`maelstrom --seed ${seed} ${shape}`.split(" "), ...program];
@@ -25,7 +25,7 @@ export const speed: Part = {
     }
     const rows = [real];
     for (const [name, options] of hunts) {
-      const asked = [...`hunt --threads 1 --seed 1 --search-time 1h --json ${options}`.split(" "), ...program];
+      const asked = [...`hunt --parallel 1 --seed 1 --search-time 1h --json ${options}`.split(" "), ...program];
       const measure = () => {
         const { stdout, processorS } = timed(asked, [0]);
         const { hunt } = JSON.parse(stdout) as { hunt: { simulated_ms: number } };

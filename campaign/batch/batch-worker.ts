@@ -62,7 +62,7 @@ function figuresOf({ plan, run: made, verdict }: JudgedSimulation): Made {
 async function real(plan: Plan, system: System): Promise<Made> {
   const store = scratchFolder("run");
   try {
-    return { verdict: (await run(storedTest(plan, system), { store, signal: stop.signal })).verdict };
+    return { verdict: (await run(storedTest(plan, system), { results: store, signal: stop.signal })).verdict };
   } finally {
     rmSync(store, { recursive: true, force: true });
   }

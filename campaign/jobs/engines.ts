@@ -1,14 +1,7 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import {
-  givenKnobs,
-  isVirtualBackend,
-  needsOf,
-  parsePlanFile,
-  refuseUnknownNames,
-  type KnobValues,
-} from "../../plan/index.js";
-import { readText, UsageError } from "../../run/index.js";
-import { cellKnobs } from "../many-runs/matrix.js";
+import { givenOptions, isVirtualBackend, needsOf, parsePlanFile, refuseUnknownNames } from "../../plan/index.js";
+import { readText, UsageError, type OptionValues } from "../../run/index.js";
+import { cellOptions } from "../many-runs/matrix.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationWord, type Job } from "./job.js";
@@ -24,9 +17,9 @@ export const textFor = (engine: EngineName, job: Job): string => texts[engine](j
 export interface JobRequest {
   readonly engine: EngineName;
   readonly work: { readonly path: string; readonly campaign: Campaign } | { readonly seeds: number };
-  /** What every worker gets, and the knobs among it. */
+  /** What every worker gets, and the options among it. */
   readonly words: readonly string[];
-  readonly flags: KnobValues;
+  readonly flags: OptionValues;
   readonly workers: number;
   readonly shards?: number;
   readonly deadlineMs?: number;
@@ -62,8 +55,8 @@ export function jobOf(request: JobRequest): Job {
   if (engine === "github" && endMs > githubLimits.jobMs)
     throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
   // A container may see all processors of its machine. A runner of GitHub has its machine alone.
-  const [width, most] = isHunt ? ["--threads", cpus] : ["--parallel", isSimulated ? Math.min(8, cpus) : 1];
-  const setsWidth = engine !== "github" && !request.words.some((word) => word.split("=")[0] === width);
+  const parallel = isHunt ? cpus : isSimulated ? Math.min(8, cpus) : 1;
+  const setsWidth = engine !== "github" && !request.words.some((word) => word.split("=")[0] === "--parallel");
   return {
     kind: isHunt ? "hunt" : "campaign",
     name: `minos-${isHunt ? "hunt" : work.campaign.name}`.slice(0, 36).replace(/-+$/, ""),
@@ -72,7 +65,7 @@ export function jobOf(request: JobRequest): Job {
     words: [
       isHunt ? "--search-time" : "--budget",
       durationWord(deadlineMs),
-      ...(setsWidth ? [width, String(most)] : []),
+      ...(setsWidth ? ["--parallel", String(parallel)] : []),
       ...request.words,
     ],
     runs,
@@ -93,15 +86,15 @@ function fileOf(path: string): Job["file"] {
   return { path: path.startsWith("-") ? `./${path}` : path, text };
 }
 
-/** The knobs of each run, without its seed. */
-function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
-  if ("seeds" in work) return [givenKnobs({ flags: { ...flags, on: "simulation" }, file: null })];
+/** The options of each run, without its seed. */
+function kindsOfRuns({ work, flags }: JobRequest): readonly OptionValues[] {
+  if ("seeds" in work) return [givenOptions({ flags: { ...flags, on: "simulation" }, file: null })];
   const { plans, cells } = work.campaign;
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   return [...kinds.values()].map((cell) => {
     const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return givenKnobs({ flags: cellKnobs(cell, flags), file });
+    return givenOptions({ flags: cellOptions(cell, flags), file });
   });
 }
 
@@ -126,7 +119,7 @@ function refuseContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): 
       throw new UsageError(`--${name} does not go with github`, "workers run on the runner itself; edit runs-on");
 }
 
-function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly KnobValues[]): void {
+function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly OptionValues[]): void {
   if (kinds.some(({ compose }) => compose !== undefined))
     throw new UsageError(
       `a worker of ${engine} has no Docker engine for a compose file`,

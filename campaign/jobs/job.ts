@@ -54,7 +54,7 @@ interface Place {
 
 /** The words after `minos` for a worker. `path` is where it finds the campaign. */
 export function workerWords(job: Job, { id, store }: Place, shard: string, path = pathInContainer(job)): string {
-  const own = `--job "${id}" --shard "${shard}/${job.shards}" --store ${store}`;
+  const own = `--job "${id}" --shard "${shard}/${job.shards}" --results ${store}`;
   return [job.kind, ...(path === null ? [] : [shellWord(path)]), own, ...job.words.map(shellWord)].join(" ");
 }
 

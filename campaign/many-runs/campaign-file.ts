@@ -3,16 +3,9 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
-import { readText, UsageError } from "../../run/index.js";
+import { parseOption, readText, UsageError, type OptionName } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
-import {
-  exportsOf,
-  parseKnob,
-  planFileOf,
-  refuseUnknownNames,
-  settingOfMutant,
-  type KnobName,
-} from "../../plan/index.js";
+import { exportsOf, planFileOf, refuseUnknownNames, settingOfMutant } from "../../plan/index.js";
 import type { Cell } from "../record/header.js";
 import { matrixOf, parseSeeds } from "./matrix.js";
 
@@ -145,8 +138,8 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     const where = Array.isArray(matrix) ? `matrix.${entry}` : "matrix";
     placed(`${where}.plan`, () => planFileOf(one.plan ?? {}, `${where}.plan`));
     plans.push({ ...plan, ...one.plan });
-    const { knobs, faults } = planFileOf(plans.at(-1), where);
-    const { system = "store", program, compose, client, on: ofPlan = "auto" } = knobs;
+    const { options, faults } = planFileOf(plans.at(-1), where);
+    const { system = "store", program, compose, client, on: ofPlan = "auto" } = options;
     const tested = {
       system,
       ...Object.fromEntries(Object.entries({ program, compose, client }).filter(([, word]) => word !== undefined)),
@@ -154,12 +147,12 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     placed("plan", () => refuseUnknownNames({ ...tested, on: ofPlan }, "plan: ", faults));
     const wordsOf = (
       field: "workloads" | "nemeses" | "clusters" | "mutants" | "settings",
-      name: KnobName,
+      name: OptionName,
     ): readonly string[] => {
       const list = [one[field] ?? []].flat();
       const what = `${where}.${field}`;
       placed(what, () => {
-        for (const word of list) refuseUnknownNames({ ...tested, [name]: parseKnob(name, word, what) }, `${what}: `);
+        for (const word of list) refuseUnknownNames({ ...tested, [name]: parseOption(name, word, what) }, `${what}: `);
       });
       return list;
     };

@@ -37,7 +37,7 @@ export function campaignRunner({ plans, words }: CampaignWork, around: Surroundi
   return {
     orderOf(run) {
       const cell = cellOf(header, run);
-      const place = ["--store", store, "--name", runNameOf(header, run)];
+      const place = ["--results", store, "--name", runNameOf(header, run)];
       return { words: ["--plan", planFile(cell.entry ?? 0), ...flags, ...place, ...cellFlags(cell)] };
     },
     isFinal(run, result, interrupted) {

@@ -1,6 +1,5 @@
 // A campaign: many runs of one request, over seeds, workloads, nemeses and settings.
-import { knobByName, type KnobValues } from "../../plan/index.js";
-import { UsageError } from "../../run/index.js";
+import { optionNamed, UsageError, type OptionValues } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
 
 export interface MatrixRequest {
@@ -43,11 +42,11 @@ export function parseSeeds(text: string, what = "--seeds"): readonly number[] {
 
 export function cellFlags(cell: Cell): readonly string[] {
   const names = ["workload", "nemesis", "settings", "seed", "on", "canary"] as const;
-  return names.flatMap((name) => (cell[name] == null ? [] : [`--${knobByName(name).flag}`, String(cell[name])]));
+  return names.flatMap((name) => (cell[name] == null ? [] : [`--${optionNamed(name).flag}`, String(cell[name])]));
 }
 
 /** The flags of a cell's run, without its seed. */
-export function cellKnobs({ workload, nemesis, settings, on }: Cell, flags: KnobValues): KnobValues {
+export function cellOptions({ workload, nemesis, settings, on }: Cell, flags: OptionValues): OptionValues {
   const all = settings === null ? null : [flags.settings ?? [], settings].flat().join(",");
   const varied = Object.entries({ workload, nemesis, settings: all, on }).filter(([, value]) => value != null);
   return { ...flags, ...Object.fromEntries(varied) };

@@ -36,12 +36,12 @@ export const headerFile = (directory: string): string => join(directory, "batch.
  * that of its campaign. If the worker did not get that far, each job of its name gets the note.
  */
 export function refuseWorker(
-  { store, job, shard = "" }: { readonly store: string; readonly job?: string; readonly shard?: string },
+  { results, job, shard = "" }: { readonly results: string; readonly job?: string; readonly shard?: string },
   { kind, name }: { readonly kind: Header["work"]["kind"]; readonly name: string | null },
   error: unknown,
 ): unknown {
   if (job === undefined || !(error instanceof UsageError) || error instanceof Refusal) return error;
-  const kinds = resolve(store, `${kind}s`);
+  const kinds = resolve(results, `${kind}s`);
   const known = name === null ? namesIn(kinds).filter((one) => existsSync(headerFile(join(kinds, one, job)))) : [name];
   for (const one of known) refuse(join(kinds, one, job), Number(/^\d{1,6}/.exec(shard)?.[0] ?? 0), error);
   return error;

@@ -2,7 +2,7 @@
 import type { CheckerResult } from "../../checker/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { prepareRun } from "../../plan/prepare.js";
-import type { KnobValues } from "../../plan/run-flags.js";
+import type { OptionValues } from "../../run/index.js";
 import { deterministicOf } from "../../plan/systems.js";
 
 export interface WorkloadRunOfTest extends JudgedSimulation {
@@ -10,7 +10,7 @@ export interface WorkloadRunOfTest extends JudgedSimulation {
   readonly own: CheckerResult | null;
 }
 
-export async function runWorkload(workload: string, flags: KnobValues): Promise<WorkloadRunOfTest> {
+export async function runWorkload(workload: string, flags: OptionValues): Promise<WorkloadRunOfTest> {
   const request = { flags: { ...flags, workload, on: "simulation" }, file: null };
   const { plan, system } = await prepareRun(request, { toxiproxy: null, baseImage: null });
   const deterministic = await deterministicOf(system);

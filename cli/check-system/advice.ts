@@ -56,7 +56,7 @@ const ofCompose: typeof ofModule = {
   // A slow stop does no harm, because a kill follows it.
   stopTimeout: null,
   ended:
-    "; if it is a job, list it in `x-minos.spare`; if it ends by design when something fails, in `x-minos.may_exit`",
+    "; if it is a job, list it in `x-minos.exclude`; if it ends by design when something fails, in `x-minos.may_exit`",
   faults: {
     kill: "the service must start again on its old data, and be healthy within `x-minos.boot_timeout`",
     terminate:

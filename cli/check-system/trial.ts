@@ -1,14 +1,14 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../history/index.js";
 import { nodesOn, type System } from "../../cluster/index.js";
-import { backendNamed, workloadsOf, type KnobValues, type PlanRequest } from "../../plan/index.js";
-import { noFloors, UsageError } from "../../run/index.js";
+import { backendNamed, workloadsOf, type PlanRequest } from "../../plan/index.js";
+import { noFloors, UsageError, type OptionValues } from "../../run/index.js";
 import { formOf } from "../../workloads/index.js";
 
 const calmMs = 5_000;
 
 /** Plans the trial. `flags` are the user's options, which name `system`. */
-export function trialOf(system: System, flags: KnobValues): PlanRequest {
+export function trialOf(system: System, flags: OptionValues): PlanRequest {
   const { electionTimeoutMs } = system.timing;
   // Long enough for the rules of schedules, and for the election of a new leader.
   const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
@@ -34,7 +34,7 @@ export function trialOf(system: System, flags: KnobValues): PlanRequest {
   return {
     flags,
     file: {
-      knobs: {
+      options: {
         name: "check-system",
         nodes,
         replication: nodes,

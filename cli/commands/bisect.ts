@@ -7,7 +7,7 @@ import { knownBadOf, refuseCode, withKnownBad } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { allowCodeOption, durationOption, largestSeed, numberOption, threadsOption } from "../options.js";
+import { allowCodeOption, durationOption, largestSeed, numberOption, parallelOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 interface BisectWords {
@@ -18,7 +18,7 @@ interface BisectWords {
   readonly prepare?: string;
   readonly allowCode?: boolean;
   readonly budget: number;
-  readonly threads: number;
+  readonly parallel: number;
   readonly seed?: number;
 }
 
@@ -42,7 +42,7 @@ export function registerBisect(program: Command, session: Session): void {
     .addOption(allowCodeOption())
     .option("--prepare <command>", "run this command in each commit's files before your system is loaded")
     .addOption(durationOption("--budget <duration>", "start nothing new after this time", "10m"))
-    .addOption(threadsOption("number of threads; runs on real clusters take turns"))
+    .addOption(parallelOption("number of threads; runs on real clusters take turns"))
     .addOption(
       numberOption("--seed <n>", "the first seed (default: the one after the recorded run's)", [0, largestSeed]),
     )
@@ -69,7 +69,7 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
         failure: recorded.failure,
         lookAt: lookAtCommits({
           plan,
-          threads: words.threads,
+          threads: words.parallel,
           program: process.argv[1] ?? "",
           repository,
           system,

@@ -12,7 +12,7 @@ import {
   fileOfSystem,
   folderToResume,
   isJob,
-  cellKnobs,
+  cellOptions,
   matrixOf,
   parseSeeds,
   parseShard,
@@ -27,12 +27,19 @@ import {
   type CampaignWork,
   type Cell,
 } from "../../campaign/index.js";
-import { exitCodes, ModuleError, onModuleError, UsageError, type ExitCode } from "../../run/index.js";
+import {
+  exitCodes,
+  ModuleError,
+  onModuleError,
+  parseOption,
+  UsageError,
+  withCurrentKeys,
+  type ExitCode,
+} from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
 import {
-  givenKnobs,
+  givenOptions,
   leftoverNotes,
-  parseKnob,
   parsePlanFile,
   prepareRun,
   readPlanFields,
@@ -45,12 +52,12 @@ import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import {
   addRunOptions,
-  knobsFrom,
+  optionsFrom,
   requestFrom,
   settingsFrom,
-  withSystemIfDemanded,
+  withSystemIfRequired,
   type RunWords,
-} from "../knob-options.js";
+} from "../run-options.js";
 import { allowCodeOption, jobOption } from "../options.js";
 import { performBatch, type BatchSession } from "../perform-batch.js";
 import { runAndPrint } from "../perform-run.js";
@@ -132,7 +139,9 @@ async function performWords(read: Campaign | null, words: CampaignWords, termina
   const cells = matrixOf({
     workloads: list(words.workloads),
     nemeses: list(words.nemeses),
-    settings: list(words.mutants).map((bug) => settingOfMutant(testedBy(words), parseKnob("mutant", bug, "--mutants"))),
+    settings: list(words.mutants).map((bug) =>
+      settingOfMutant(testedBy(words), parseOption("mutant", bug, "--mutants")),
+    ),
     seeds: words.seeds === undefined ? [] : parseSeeds(words.seeds),
   });
   if (words.parallel !== undefined) parallelFrom(words.parallel);
@@ -192,14 +201,14 @@ const list = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
 function testedBy(words: CampaignWords): string {
-  const { program, system = "store" } = givenKnobs(requestFrom(words));
+  const { program, system = "store" } = givenOptions(requestFrom(words));
   return program ?? system;
 }
 
 async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
   const { flags, file } = requestFrom(words);
   const prepared = await prepareRun(
-    { flags: cell === undefined ? flags : cellKnobs(cell, flags), file },
+    { flags: cell === undefined ? flags : cellOptions(cell, flags), file },
     settingsFrom(words),
   );
   const { plan } = prepared;
@@ -233,7 +242,7 @@ export function requestsOf(
   return [...kinds.values()].map((cell) => {
     const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return withSystemIfDemanded({ flags: cellKnobs(cell, knobsFrom(words)), file }, words);
+    return withSystemIfRequired({ flags: cellOptions(cell, optionsFrom(words)), file }, words);
   });
 }
 
@@ -277,7 +286,7 @@ async function begin(words: CampaignWords, asked: Campaign, terminal: Terminal):
   };
   const timeMs = budgetOf(words) ?? asked.timeMs;
   const folder = BatchFolder.begin(
-    words.store,
+    words.results,
     {
       work,
       shard,
@@ -297,11 +306,12 @@ const budgetOf = ({ budget }: CampaignWords): number | null =>
 
 /** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
 export async function resume(words: CampaignWords, word: string, terminal: Terminal): Promise<BatchSession> {
-  const { folder, work } = folderToResume(words.store, word, "campaign");
+  const { folder, work: stored } = folderToResume(words.results, word, "campaign");
+  const work = { ...stored, words: withCurrentKeys(stored.words), plans: stored.plans.map(withCurrentKeys) };
   const record = new BatchRecord(folder);
   const { header } = folder;
   const prepared = await prepareAll(
-    { ...work.words, store: words.store },
+    { ...work.words, results: words.results },
     { ...work, cells: work.cells.slice(0, work.runs) },
   );
   demandSameBuild(header, prepared.build);
@@ -345,7 +355,9 @@ function parallelFrom(text: string): number | null {
 }
 
 const ownWords: ReadonlySet<string> = new Set(
-  "seeds workloads nemeses mutants parallel budget shard job resume events name json junit sarif plan store".split(" "),
+  "seeds workloads nemeses mutants parallel budget shard job resume events name json junit sarif plan results".split(
+    " ",
+  ),
 );
 
 /** The options that are passed on to each run. */

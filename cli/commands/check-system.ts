@@ -6,9 +6,10 @@ import type { Finding } from "../check-system/findings.js";
 import { exitCodeOf, UsageError } from "../../run/index.js";
 import { prepareRun, systemOfRequest } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
+import { requestFrom, settingsFrom, type RunWords } from "../run-options.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
+import { resultsOption } from "../options.js";
 
 export function registerCheckSystem(program: Command, session: Session): void {
   program
@@ -23,9 +24,9 @@ export function registerCheckSystem(program: Command, session: Session): void {
     )
     .option("--compose <file>", "the compose file that starts the system (docs/own-system.md)")
     .option("--client <command>", "the command of your client (docs/clients.md)")
-    .option("--strike <services>", "the services that get faults")
+    .option("--targets <services>", "the services that get faults")
     .option("--serve <services>", "the services that get clients")
-    .option("--spare <services>", "the services that are left alone")
+    .option("--exclude <services>", "the services that are left alone")
     .option("--allow <words>", "how the compose file may reach beyond the run (docs/compose.md)")
     .option("--on <cluster>", "without --compose: local or docker (default: local)")
     .option("--system-version <version>", "the version of a system from `minos systems`")
@@ -33,7 +34,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
     .option("--nodes <n>", "number of nodes (default: 3, if the system allows that)")
     .option("--replication <n>", "nodes in one group (default: all)")
     .option("--workload <name>", "what clients do (default: the first workload that the system's functions allow)")
-    .option("--store <directory>", "the folder of stored runs", "store")
+    .addOption(resultsOption())
     .action(
       async (
         file: string | undefined,
@@ -56,7 +57,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
         terminal.err(
           `testing ${tested} on ${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
         );
-        const result = await performRun(prepared, words.store, terminal);
+        const result = await performRun(prepared, words.results, terminal);
         const { valid, findings } = tryDescription(prepared, result);
         const what = (plan.client ?? plan.compose) === undefined ? "the description" : "the setup";
         for (const finding of findings) printFinding(finding, terminal);

@@ -106,7 +106,7 @@ function printResult(
   terminal.out(`\n${terminal.colors.dim(`Assumed: ${describeAssumed(assumed).join(", ")}`)}`);
   const isolation = isolationOf(verdict);
   for (const sentence of isolation?.assumed ?? []) terminal.out(terminal.colors.dim(`  ${sentence}`));
-  const moreBudget = "raise the limit that ran out: --time-budget, --memory-budget or --configurations";
+  const moreBudget = "raise the limit that ran out: --checker-time, --checker-memory or --configurations";
   printVerdict(verdict, terminal, verdict.unknown[0]?.code === "budget" ? moreBudget : undefined);
   if (isolation?.level !== undefined)
     terminal.out(`\nThe verdict and the exit code are about ${isolation.level}; --isolation asks for another level.`);

@@ -24,7 +24,7 @@ import type { Terminal } from "../terminal.js";
 /** Options of the parent command, minos ci. */
 interface SharedWords {
   readonly regressions: string;
-  readonly store: string;
+  readonly results: string;
 }
 
 type AddWords = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "repeats">;
@@ -75,7 +75,7 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
       root: words.regressions,
       from: path,
       program: process.argv[1] ?? "",
-      storeRoot: words.store,
+      storeRoot: words.results,
       signal,
       onProgress: terminal.live ? terminal.status : terminal.err,
     }),

@@ -29,7 +29,7 @@ import { exitCodes, makeStoreFolder, silentObserver, UsageError, writeJson, type
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
-import { durationOption } from "../options.js";
+import { durationOption, resultsOption } from "../options.js";
 import { runReplay } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
@@ -39,7 +39,7 @@ interface CiWords {
   readonly only?: string;
   readonly budget?: number;
   readonly allowUnknown?: string;
-  readonly store: string;
+  readonly results: string;
 }
 
 export function registerCi(program: Command, session: Session): void {
@@ -59,7 +59,7 @@ export function registerCi(program: Command, session: Session): void {
       "--allow-unknown <percent>",
       "the share that may end without a verdict (default: 10 for a pull request, else 0)",
     )
-    .option("--store <folder>", "the folder of stored runs and replay files", "store")
+    .addOption(resultsOption())
     .action(async (words: CiWords) => {
       session.exitCode = await performCi(words, session.terminal);
     });
@@ -76,11 +76,11 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
   const regressions = chosenRegressions(readRegressions(words.regressions), words.only);
   const parts: readonly Part[] =
     words.only !== undefined ? ["regressions"] : budgetMs === null ? withoutBudget : [...withoutBudget, lastPart];
-  makeStoreFolder(words.store);
+  makeStoreFolder(words.results);
   const notice = "ending what runs (once more to leave at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
-    const surroundings = { program: process.argv[1] ?? "", storeRoot: words.store, signal, onProgress };
+    const surroundings = { program: process.argv[1] ?? "", storeRoot: words.results, signal, onProgress };
     const performed = await performTrials({
       trials: await trialsOf({ regressions, parts, commit: await commitHere() }, surroundings),
       budgetMs,
@@ -90,7 +90,7 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
         terminal.err(`${trial.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
     });
     const kept: CiResult[] = [];
-    for (const result of performed) kept.push(await keepViolation(result, words.store, terminal));
+    for (const result of performed) kept.push(await keepViolation(result, words.results, terminal));
     // An interrupted run has not seen everything, so it tolerates no unknown results.
     return { kept, allowed: signal.aborted ? 0 : tolerated };
   });

@@ -5,7 +5,7 @@ import { exitCodes, UsageError, type ExitCode } from "../../run/index.js";
 import { privateFolders, type CleanReport, parseDuration } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
 import type { Session } from "../cli.js";
-import { refuseFileAsStore } from "../options.js";
+import { refuseFileAsStore, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 export function registerClean(program: Command, session: Session): void {
@@ -16,7 +16,7 @@ export function registerClean(program: Command, session: Session): void {
       "remove what dead runs left behind (processes, temporary folders, containers, networks, volumes), or old stored runs",
     )
     .option("--older <age>", "instead, remove stored runs and campaigns that are older, e.g. 7d or 12h")
-    .option("--store <folder>", "the folder of stored runs", "store")
+    .addOption(resultsOption())
     .option("--dry-run", "with --older: only list what would be removed")
     .action(async (words: CleanWords) => {
       const { terminal } = session;
@@ -27,7 +27,7 @@ export function registerClean(program: Command, session: Session): void {
       if (words.dryRun === true) throw new UsageError("--dry-run goes with --older");
       const reports = [
         await cleanLocal(),
-        ...[...privateFolders(), words.store].map(removeDeadDrafts),
+        ...[...privateFolders(), words.results].map(removeDeadDrafts),
         await cleanContainers(terminal.err),
       ];
       const all = (what: keyof CleanReport): readonly string[] => reports.flatMap((one) => one[what]);
@@ -43,19 +43,19 @@ export function registerClean(program: Command, session: Session): void {
 
 interface CleanWords {
   readonly older?: string;
-  readonly store: string;
+  readonly results: string;
   readonly dryRun?: boolean;
 }
 
-function removeOld(age: string, { store, dryRun }: CleanWords, terminal: Terminal): ExitCode {
-  refuseFileAsStore(store);
-  const { old, unfinished } = oldRuns(store, Date.now() - ageOf(age));
+function removeOld(age: string, { results, dryRun }: CleanWords, terminal: Terminal): ExitCode {
+  refuseFileAsStore(results);
+  const { old, unfinished } = oldRuns(results, Date.now() - ageOf(age));
   const done = dryRun === true ? "would go" : "removed ";
   for (const run of old) {
     if (dryRun !== true) removeRun(run);
     terminal.out(`${done} ${run.path}  ${megabytes(run.bytes)}`);
   }
-  if (dryRun !== true) removeDeadLinks(store);
+  if (dryRun !== true) removeDeadLinks(results);
   for (const path of unfinished) terminal.err(`kept     ${path}: it is not known to be over`);
   const bytes = old.reduce((sum, run) => sum + run.bytes, 0);
   terminal.out(

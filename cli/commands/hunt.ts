@@ -19,12 +19,12 @@ import {
   type Summary,
   type TryRun,
 } from "../../campaign/index.js";
-import { givenKnobs, notSimulated, parseKnob } from "../../plan/index.js";
-import { quoted, UsageError, type ExitCode } from "../../run/index.js";
+import { givenOptions, notSimulated } from "../../plan/index.js";
+import { parseOption, quoted, UsageError, type ExitCode } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
 import type { Session } from "../cli.js";
-import { knobsFrom, withEarlier } from "../knob-options.js";
-import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";
+import { optionsFrom, withEarlier } from "../run-options.js";
+import { durationOption, jobOption, largestSeed, numberOption, parallelOption, resultsOption } from "../options.js";
 import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
@@ -36,7 +36,7 @@ interface HuntWords {
   readonly searchTime?: number;
   readonly timeLimit?: string;
   readonly rate?: number;
-  readonly threads: number;
+  readonly parallel: number;
   readonly mutant?: string;
   readonly system: string;
   readonly program?: string;
@@ -51,12 +51,10 @@ interface HuntWords {
   readonly isolation?: string;
   readonly shrinkTime: number;
   readonly keepGoing?: boolean;
-  readonly leastCompleted: number;
-  readonly leastFaults?: number;
   readonly shard?: string;
   readonly job?: string;
   readonly resume?: string;
-  readonly store: string;
+  readonly results: string;
 }
 
 export function registerHunt(program: Command, session: Session): void {
@@ -80,7 +78,7 @@ export function registerHunt(program: Command, session: Session): void {
         [1, 100_000],
       ),
     )
-    .addOption(threadsOption("number of threads"))
+    .addOption(parallelOption("number of threads"))
     .option("--system <name>", "the system under test: store, or the path of a module that describes yours", "store")
     .addOption(
       new Option(
@@ -104,16 +102,6 @@ export function registerHunt(program: Command, session: Session): void {
     .option("--mutant <id>", "plant this bug in the system (see docs/mutants.md)")
     .addOption(durationOption("--shrink-time <duration>", "how long to shrink a failing run", "30s"))
     .option("--keep-going", "continue after a violation, and shrink nothing")
-    .addOption(
-      numberOption("--least-completed <n>", "count a valid run as void if it answered fewer operations", [0], 0),
-    )
-    .addOption(
-      numberOption(
-        "--least-faults <n>",
-        "count a valid run as void if it confirmed fewer faults (default: 1, or 0 with --nemesis none)",
-        [0],
-      ),
-    )
     .option(
       "--shard <i/n>",
       "run only part i of n of the seeds; needs --seed and --runs; `minos merge` joins the parts",
@@ -124,12 +112,12 @@ export function registerHunt(program: Command, session: Session): void {
         "--resume <folder>",
         "go on with a hunt: its folder, or latest; --search-time gives it more time",
       ).conflicts(
-        "seed runs timeLimit rate system program nodeCount concurrency keyCount nemesis set workload isolation mutant keepGoing leastCompleted leastFaults shard job".split(
+        "seed runs timeLimit rate system program nodeCount concurrency keyCount nemesis set workload isolation mutant keepGoing shard job".split(
           " ",
         ),
       ),
     )
-    .option("--store <folder>", "the folder of stored runs and replay files", "store")
+    .addOption(resultsOption())
     .action(async (words: HuntWords) => {
       session.exitCode = await withGuard((tryRun) => performHunt(words, tryRun, session.terminal)).catch(
         (error: unknown) => {
@@ -150,11 +138,11 @@ async function performHunt(words: HuntWords, tryRun: TryRun, terminal: Terminal)
     const found = results.find(({ valid }) => valid === false);
     if (found === undefined) return { replay: null };
     const plan = hunt.planOf(work.first_seed + found.run - 1);
-    const how = { tryRun, load: work.load, store: words.store, limitMs: work.keep_going ? 0 : words.shrinkTime };
+    const how = { tryRun, load: work.load, store: words.results, limitMs: work.keep_going ? 0 : words.shrinkTime };
     return { replay: await keepCase({ plan, system: hunt.system, classes: classesOf(found), ...how }, terminal) };
   };
   const untilMs = performance.now() + leftMs;
-  return performBatch({ record, runner: huntRunner(work, hunt), workers: words.threads, untilMs, after }, terminal);
+  return performBatch({ record, runner: huntRunner(work, hunt), workers: words.parallel, untilMs, after }, terminal);
 }
 
 /** What the options say about each run of a hunt. */
@@ -169,7 +157,7 @@ export function loadOf(words: HuntWords): HuntWork["load"] {
       "--node-count, --concurrency, --key-count and --nemesis go with --program",
       "for a system, each seed draws them",
     );
-  const given = givenKnobs({ flags: { ...knobsFrom({ mutant, set, concurrency, nemesis }), system }, file: null });
+  const given = givenOptions({ flags: { ...optionsFrom({ mutant, set, concurrency, nemesis }), system }, file: null });
   // The commands of Maelstrom's tutorials have bare seconds.
   const duration = program === undefined ? timeLimit : timeLimit?.replace(/^[\d.]+$/, "$&s");
   return {
@@ -180,9 +168,9 @@ export function loadOf(words: HuntWords): HuntWork["load"] {
     isolation: words.isolation,
     settings: given.settings,
     program,
-    nodes: nodeCount === undefined ? undefined : parseKnob("nodes", nodeCount, "--node-count"),
+    nodes: nodeCount === undefined ? undefined : parseOption("nodes", nodeCount, "--node-count"),
     concurrency: given.concurrency,
-    keys: keyCount === undefined ? undefined : parseKnob("keys", keyCount, "--key-count"),
+    keys: keyCount === undefined ? undefined : parseOption("keys", keyCount, "--key-count"),
     nemesis: given.nemesis,
   };
 }
@@ -206,19 +194,19 @@ async function begin(words: HuntWords, tryRun: TryRun) {
     runs,
     first_seed: firstSeed,
     keep_going: words.keepGoing === true,
-    least: { completed: words.leastCompleted, faults: words.leastFaults ?? (load.nemesis === "none" ? 0 : 1) },
+    least: { completed: 0, faults: load.nemesis === "none" ? 0 : 1 },
     load,
     load_words: wordsOfLoad(load, "store"),
     build: hunt.system.buildHash,
   };
   // A shard that ends early leaves a gap, so it has no limit by default.
   const searchMs = words.searchTime ?? (shard === null ? 60_000 : null);
-  const folder = BatchFolder.begin(words.store, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
+  const folder = BatchFolder.begin(words.results, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
   return { record: new BatchRecord(folder, shard), work, hunt, leftMs: (searchMs ?? Infinity) - folder.ageMs };
 }
 
 async function resume(words: HuntWords, word: string) {
-  const { folder, work } = folderToResume(words.store, word, "hunt");
+  const { folder, work } = folderToResume(words.results, word, "hunt");
   const [record, hunt] = [new BatchRecord(folder), await huntOf(work)];
   demandSameBuild(folder.header, hunt.system.buildHash);
   // The limit of a shard is for its worker. A person who resumes it wants the gap closed.

@@ -9,10 +9,10 @@ import {
   type EngineName,
   type JobRequest,
 } from "../../campaign/index.js";
-import { givenKnobs, needsOf, prepareRun, systemOfRequest, type PlanRequest } from "../../plan/index.js";
+import { givenOptions, needsOf, prepareRun, systemOfRequest, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { knobsFrom } from "../knob-options.js";
+import { optionsFrom } from "../run-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";
 import { overridden, requestsOf } from "./campaign.js";
 import { loadOf } from "./hunt.js";
@@ -67,7 +67,7 @@ export function registerJobs(program: Command, { terminal }: Session): void {
 const reserved: Readonly<Record<string, string>> = {
   "--job": "the engine names the job",
   "--shard": "the engine numbers the workers; see --shards",
-  "--store": "use --volume",
+  "--results": "use --volume",
   "--budget": "use --deadline",
   "--search-time": "use --deadline",
   "--resume": "a worker resumes its shard by itself",
@@ -98,13 +98,13 @@ async function workOf(
       for (const request of requestsOf(command.opts(), campaign))
         await refuseForAll(request, () => prepareRun(request));
     };
-    return { work: { path: file, campaign }, flags: knobsFrom(command.opts()), refuse };
+    return { work: { path: file, campaign }, flags: optionsFrom(command.opts()), refuse };
   }
   const { seed, runs, system, mutant, workload, isolation, set, timeLimit } = command.opts<Record<string, unknown>>();
   if (typeof seed !== "number" || typeof runs !== "number")
     throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
   if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
-  const flags = knobsFrom({
+  const flags = optionsFrom({
     program: command.getOptionValue("program"),
     system,
     mutant,
@@ -128,7 +128,7 @@ async function refuseForAll(request: PlanRequest, prepare: () => Promise<unknown
     (thrown: unknown) => thrown,
   );
   if (!(error instanceof UsageError)) return;
-  const given = givenKnobs(request);
+  const given = givenOptions(request);
   if (error.message.includes("cannot do") && given.on !== "simulation") return;
   const mayLack = given.program !== undefined || needsOf(given).files.length > 0;
   if (

@@ -117,7 +117,7 @@ async function repeatStarved(directory: string, signal: AbortSignal, terminal: T
   const folder = BatchFolder.at(directory);
   const runs = folder.header.work.kind === "hunt" ? [] : starvedOnce(new BatchRecord(folder));
   if (runs.length === 0) return null;
-  const session = await resume({ store: directory }, folder.directory, terminal);
+  const session = await resume({ results: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
   return repeatRuns({ ...session, untilMs }, runs, { signal }, terminal).finally(() => session.record.close());
 }

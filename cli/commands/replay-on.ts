@@ -9,29 +9,29 @@ import type { Terminal } from "../terminal.js";
 
 export async function replayOn(
   { path, file, system }: { readonly path: string; readonly file: ReplayFile; readonly system: System },
-  words: { readonly on: string; readonly times: number; readonly rate?: number | "max"; readonly store: string },
+  words: { readonly on: string; readonly repeats: number; readonly rate?: number | "max"; readonly results: string },
   terminal: Terminal,
 ): Promise<ExitCode> {
-  const { on, times, rate: ratePerS = null, store } = words;
+  const { on, repeats, rate: ratePerS = null, results } = words;
   const { plan } = file;
   const simulated = await simulateAndJudge(plan, system);
   const faults = faultsCarriedOut(simulated.run.events);
   terminal.err(
-    `${plan.nodes} nodes on ${on}, ${faults.length} faults in ${plan.time_limit_ms / 1000} s, ${times} tries of ${file.summary}`,
+    `${plan.nodes} nodes on ${on}, ${faults.length} faults in ${plan.time_limit_ms / 1000} s, ${repeats} tries of ${file.summary}`,
   );
   const verdicts: Verdict[] = [];
   const runs: { readonly seed: number; readonly valid: Verdict["valid"]; readonly report: string }[] = [];
   const rerun = `${rerunOfReplay(path, plan)} --on ${on}`;
-  for (let turn = 0; turn < times; turn += 1) {
+  for (let turn = 0; turn < repeats; turn += 1) {
     const began = performance.now();
     const tried = realPlan(plan, faults, { on, seed: plan.seed + turn, ratePerS });
     const prepared = { ...storedTest(tried, system), provenance: {}, rerun };
-    const { verdict, directory, interrupted } = await performRun(prepared, store, terminal);
+    const { verdict, directory, interrupted } = await performRun(prepared, results, terminal);
     if (interrupted) break;
     verdicts.push(verdict);
     runs.push({ seed: tried.seed, valid: verdict.valid, report: directory.reportFile });
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
-    terminal.err(`try ${turn + 1} of ${times}, ${seconds} s: ${verdict.summary}`);
+    terminal.err(`try ${turn + 1} of ${repeats}, ${seconds} s: ${verdict.summary}`);
   }
   const rate = reproductionOf(file, verdicts);
   terminal.out(

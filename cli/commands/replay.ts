@@ -23,8 +23,8 @@ import {
 } from "../../run/index.js";
 import { historyHash, inRealTime, isModule, patchFileOf, refuseCode } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { knobsFrom, withEarlier } from "../knob-options.js";
-import { allowCodeOption, largestSeed, numberOption } from "../options.js";
+import { optionsFrom, withEarlier } from "../run-options.js";
+import { allowCodeOption, largestSeed, numberOption, resultsOption } from "../options.js";
 import { runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { judgeChanged, type Judged } from "./replay-changed.js";
@@ -33,11 +33,11 @@ import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.j
 import { printVerdict } from "../verdict-text.js";
 
 interface ReplayWords extends TraceWords {
-  readonly store: string;
+  readonly results: string;
   readonly anyBuild?: boolean;
   readonly allowCode?: boolean;
   readonly on: string;
-  readonly times: number;
+  readonly repeats: number;
   readonly rate?: number | "max";
   readonly set?: string;
   readonly program?: string;
@@ -59,19 +59,19 @@ export function registerReplay(program: Command, session: Session): void {
         .choices(["simulation", "local", "docker"])
         .default("simulation"),
     )
-    .addOption(numberOption("--times <count>", "number of tries on a real cluster", [1, 1000], 5))
+    .addOption(numberOption("--repeats <count>", "number of tries on a real cluster", [1, 1000], 5))
     .addOption(
       new Option(
         "--rate <operations per second>",
         "load on a real cluster; more operations make the violation more likely",
-      ).argParser((rate) => knobsFrom({ rate }).rate_per_s),
+      ).argParser((rate) => optionsFrom({ rate }).rate_per_s),
     )
     .option("--set <text>", "change a setting of the system, as NAME=VALUE; the history may then differ", withEarlier)
     .option("--program <file>", "run the case of a program with this one instead")
     .addOption(numberOption("--seed <n>", "run a variation of the timing; the history then differs", [0, largestSeed]))
     .option("--any-build", "run it even if the system's build has changed; a program may always change")
     .addOption(allowCodeOption())
-    .option("--store <folder>", "the folder of stored runs", "store")
+    .addOption(resultsOption())
     .option("--json", "print one JSON document on standard output, the same on every machine")
     .option("--trace", "also print the trace; with --json one object per line, then the document");
   addTraceOptions(command).action(async (path: string, words: ReplayWords) => {
@@ -100,8 +100,8 @@ async function loadReplay(path: string, words: ReplayWords): Promise<Replay> {
   if (words.allowCode !== true && words.program === undefined) refuseCode(read.plan, path);
   const file = words.program === undefined ? read : withProgram(read, words.program);
   // The stored run names the patch, so the patch stays in the store too.
-  const recorded = { ...unpackPlan(file, resolve(words.store, "hunt")), seed: words.seed ?? file.plan.seed };
-  const changed = knobsFrom({ set: words.set }).settings;
+  const recorded = { ...unpackPlan(file, resolve(words.results, "hunt")), seed: words.seed ?? file.plan.seed };
+  const changed = optionsFrom({ set: words.set }).settings;
   const plan =
     changed === undefined ? recorded : { ...recorded, settings: [recorded.settings ?? [], changed].flat().join(",") };
   const system = await loadBuild(buildOf(plan), words.on);
@@ -128,7 +128,7 @@ function hashOf({ directory }: Run, { program, build }: Plan): string {
 async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Terminal): Promise<ExitCode> {
   const { path, file, plan, system } = replay;
   const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
-  const store = (one: Plan) => runReplay(path, { plan: one, system, storeRoot: words.store, observer });
+  const store = (one: Plan) => runReplay(path, { plan: one, system, storeRoot: words.results, observer });
   await demandEnd(plan);
   const first = await store(plan);
   const sha256 = hashOf(first, file.plan);

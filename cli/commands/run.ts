@@ -4,7 +4,7 @@ import { extensions, prepareRun } from "../../plan/index.js";
 import type { CommandHost } from "../../run/index.js";
 import type { Register, Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
-import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
+import { addRunOptions, optionsFrom, requestFrom, settingsFrom, type RunWords } from "../run-options.js";
 import { groupRunOptions } from "../option-groups.js";
 import { allowCodeOption, numberOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
@@ -34,8 +34,8 @@ export async function commandsOfExtensions(): Promise<readonly Register[]> {
   const loaded = await Promise.all(extensions.map((extension) => extension.load()));
   return loaded.map(({ register }) => (program, session) => {
     const run: CommandHost["run"] = async (words, workloadOptions, rerun) => {
-      const file = { knobs: {}, faults: null, floors: {}, workloadOptions };
-      const prepared = await prepareRun({ flags: knobsFrom(words), file });
+      const file = { options: {}, faults: null, floors: {}, workloadOptions };
+      const prepared = await prepareRun({ flags: optionsFrom(words), file });
       announce(prepared.plan, session.terminal);
       session.exitCode = await runAndPrint({ ...prepared, rerun: rerun(prepared.plan.seed) }, words, session.terminal);
       return session.exitCode;

@@ -5,7 +5,7 @@ import { readFailedRun, shrinkRun } from "../../campaign/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { addClusterOptions, settingsFrom, withEarlier, type RunWords } from "../knob-options.js";
+import { addClusterOptions, settingsFrom, withEarlier, type RunWords } from "../run-options.js";
 import { allowCodeOption, durationOption, numberOption } from "../options.js";
 import { endedLine, faultsText, openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
 import type { Terminal } from "../terminal.js";

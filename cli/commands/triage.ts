@@ -6,7 +6,7 @@ import { StoreIndex, triage, type TriageGroup } from "../../campaign/index.js";
 import { rerunOfStored } from "../../plan/index.js";
 import { exitCodes, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { refuseFileAsStore } from "../options.js";
+import { refuseFileAsStore, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 export function registerTriage(program: Command, session: Session): void {
@@ -14,16 +14,16 @@ export function registerTriage(program: Command, session: Session): void {
     .command("triage")
     .summary("group the stored violations")
     .description("group all stored violations by fingerprint: new, ongoing, rare or resolved")
-    .option("--store <folder>", "the folder of stored runs", "store")
-    .action(async (words: { readonly store: string }) => {
-      if (!existsSync(words.store)) throw new UsageError(`there is no store ${words.store}`);
-      refuseFileAsStore(words.store);
+    .addOption(resultsOption())
+    .action(async (words: { readonly results: string }) => {
+      if (!existsSync(words.results)) throw new UsageError(`there is no store ${words.results}`);
+      refuseFileAsStore(words.results);
       const { terminal } = session;
-      const { runs, leftOut } = await new StoreIndex(words.store).forTriage();
+      const { runs, leftOut } = await new StoreIndex(words.results).forTriage();
       const groups = triage(runs);
       for (const group of groups) printGroup(group, terminal);
       const unread = leftOut.map(({ id, valid, summary }) => ({
-        path: join(words.store, id),
+        path: join(words.results, id),
         damage: valid === null ? null : summary,
       }));
       for (const { path, damage } of unread)
@@ -34,7 +34,7 @@ export function registerTriage(program: Command, session: Session): void {
         );
       const sum = groups.length === 0 ? "no violation" : `${groups.length} different violations`;
       const more = unread.length === 0 ? "" : `; ${unread.length} more left out`;
-      terminal.out(`${groups.length === 0 ? "" : "\n"}${runs.length} runs in ${words.store}: ${sum}${more}`);
+      terminal.out(`${groups.length === 0 ? "" : "\n"}${runs.length} runs in ${words.results}: ${sum}${more}`);
       terminal.document({ runs: runs.length, groups, left_out: unread });
       // A run that is left out may have shown a violation.
       const otherwise = unread.length > 0 ? exitCodes.unknown : exitCodes.valid;

@@ -79,7 +79,7 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   if (!isRoot) return plain;
   throw new ClusterError(
     `a node cannot give up the rights of root: ${obstacle}`,
-    "run Minos as an ordinary user; or install util-linux, and choose a --store that all users may reach",
+    "run Minos as an ordinary user; or install util-linux, and choose a --results that all users may reach",
   );
 }
 

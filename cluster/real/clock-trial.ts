@@ -73,7 +73,7 @@ async function tryClock(one: ClockOfNode, signal: AbortSignal): Promise<void> {
   )
     throw refuseClocks(
       "the run's folder is mounted noexec, so nodes cannot load a harmless copy of libfaketime",
-      "name another place with --store",
+      "name another place with --results",
     );
   const first = await one.reported();
   const aheadMs = ({ wallMs, monotonicMs }: ClockReading): number => wallMs - monotonicMs;

@@ -25,7 +25,7 @@ export interface WorldClusterOptions extends Pick<ClusterOptions, "system" | "no
   readonly trace?: Trace | undefined;
 }
 
-/** The option of a plan's nemesis that pins knobs of the world. */
+/** The option of a plan's nemesis that pins settings of the world. */
 export const settingsOption = "settings";
 
 const sampleEveryNs = 100e6;

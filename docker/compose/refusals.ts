@@ -27,7 +27,8 @@ export function refusalsOf({ model, roles }: Pick<Project, "model" | "roles">, s
     roles.nodes.map(why).find((reason) => reason !== null) ?? null;
   const noLinks = first((node) => {
     const { network_mode: mode, networks: joined = {} } = services[node] ?? {};
-    if (mode !== undefined) return `${node} has no network of its own (network_mode: ${mode}); list it as spare`;
+    if (mode !== undefined)
+      return `${node} has no network of its own (network_mode: ${mode}); list it in x-minos.exclude`;
     const other = Object.keys(joined).find((key) => networks[key]?.["enable_ipv6"] === true);
     return other === undefined ? null : `the network ${other} has IPv6, and the packet filters see only IPv4`;
   });

@@ -59,7 +59,7 @@ await describeWithCompose("minos run --compose", () => {
         job: { ...job, depends_on: { n1: { condition: "service_started" } } },
         tests: { image, volumes, profiles: ["tests"] },
       },
-      "x-minos": { ...quick, client: "tests", spare: ["job"] },
+      "x-minos": { ...quick, client: "tests", exclude: ["job"] },
     });
     const ended = await minos([...words([], "1s"), "--client", "node /client.mjs", "--set", "FORGETS=yes"], { cwd });
     expect(ended.code, ended.err).toBe(1);

@@ -107,7 +107,7 @@ async function containersOf({ docker, identity }: RunInEngine): Promise<readonly
   }));
 }
 
-/** Waits until a container is healthy, or until a job has ended well. A spare service may end instead of being ready. */
+/** Waits until a container is healthy, or until a job has ended well. An excluded service may end instead of being ready. */
 function until(start: Start, found: Found, goal: "ready" | "done"): Promise<Docker.ContainerInspectInfo> {
   const { docker, project, bootTimeoutMs, signal } = start;
   const { nodes, servers, client } = project.roles;
@@ -154,7 +154,7 @@ async function failureOf(start: Start, found: Found, how: number | string): Prom
 
 export function endedAtBoot(name: string, code: number, log: string, tail: readonly string[]): SystemFailed {
   const advice =
-    code === 0 ? `if it is a job that ends by design, add --spare ${name} or list it in x-minos.spare; ` : "";
+    code === 0 ? `if it is a job that ends by design, add --exclude ${name} or list it in x-minos.exclude; ` : "";
   return new SystemFailed(`${name} ended while it booted (code ${code})`, `${advice}its log is ${log}`, tail);
 }
 

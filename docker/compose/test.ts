@@ -121,7 +121,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     refuses: (count, replication) =>
       count === nodes.length && (replication === count || system.clientsAt === undefined)
         ? system.refuses(count, replication)
-        : `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --strike`,
+        : `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --targets`,
   };
   delete made.deterministic;
   return made;

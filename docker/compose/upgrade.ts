@@ -13,7 +13,7 @@ export const upgradeToImage =
     if (new Set(roles.nodes.map((node) => model.services[node]?.image)).size > 1)
       throw new UsageError(
         `the nodes have different images: ${roles.nodes.join(", ")}`,
-        "name the services of one image with --strike",
+        "name the services of one image with --targets",
       );
     const unknown = system.runningVersion === undefined ? "the version of the program in it, nor " : "";
     return {

@@ -21,7 +21,7 @@ import { attachmentLines, type RunAttachment } from "./attach.js";
 /** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */
 export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
   /** Where the runs are kept. Default: `store`, where the tests are run. */
-  readonly store?: string;
+  readonly results?: string;
   /** The time-out of one run. Default: its time limit plus two minutes. */
   readonly timeoutMs?: number;
 }
@@ -30,13 +30,13 @@ const overheadMs = 120_000;
 const defaultLimitMs = 60_000;
 
 /** Declares a test for each run. Throws UsageError for an invalid campaign. */
-export function campaign(title: string, { store = "store", timeoutMs, ...file }: CampaignTests): void {
+export function campaign(title: string, { results = "store", timeoutMs, ...file }: CampaignTests): void {
   const { cells, plans } = campaignOf(file);
   describe(title, () => {
     for (const cell of cells) {
       const plan = plans[cell.entry ?? 0] ?? {};
       const limitMs = timeoutMs ?? limitOf(plan) + overheadMs;
-      test(cellTitle(cell), { timeout: limitMs }, (context) => performCell(cell, plan, store, context));
+      test(cellTitle(cell), { timeout: limitMs }, (context) => performCell(cell, plan, results, context));
     }
   });
 }
@@ -46,12 +46,12 @@ function limitOf({ time_limit_ms: limit }: PlanFields): number {
   return typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : defaultLimitMs;
 }
 
-async function performCell(cell: Cell, plan: PlanFields, store: string, context: TestContext): Promise<void> {
+async function performCell(cell: Cell, plan: PlanFields, results: string, context: TestContext): Promise<void> {
   const folder = scratchFolder("plan");
   context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const planFile = join(folder, "plan.json");
   writeFileSync(planFile, JSON.stringify(plan));
-  const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--store", store];
+  const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--results", results];
   for await (const [, run] of batch([{ words }], { workers: 1, signal: context.signal })) {
     const attachment = attachmentOf(run);
     if (attachment !== null) context.task.meta.minos = attachment;

@@ -48,7 +48,7 @@ export interface ClusterFixture {
 
 export interface BootInput {
   readonly plan: PlanFields;
-  readonly store: string;
+  readonly results: string;
   /** Null: one is drawn. */
   readonly seed: number | null;
   readonly signal: AbortSignal;
@@ -59,7 +59,7 @@ const confirmWithinMs = 10_000;
 const lookEveryMs = 20;
 
 /** Rejects with UsageError or ClusterError; then nothing is left behind. */
-export async function bootFixture({ plan: fields, store, seed, signal }: BootInput) {
+export async function bootFixture({ plan: fields, results, seed, signal }: BootInput) {
   const file = parsePlanFile(JSON.stringify(fields), "the plan of clusterTest");
   const flags = { nemesis: "none", name: "vitest", ...(seed === null ? {} : { seed }) };
   const prepared = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
@@ -67,7 +67,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
   if (on.isVirtual === true)
     throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
   const plan: Plan = { ...prepared.plan, concurrency: clientsMax };
-  const directory = createRunDirectory(store, plan.name, new Date());
+  const directory = createRunDirectory(results, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
   const cluster = await on.create({
     system,

@@ -9,7 +9,7 @@ export interface ClusterTestOptions {
   /** Plan fields (`docs/plans.md`): system, nodes, replication, on (`local` or `docker`). */
   readonly plan?: PlanFields;
   /** Where failing tests leave history, logs and report. Default: `./store`. */
-  readonly store?: string;
+  readonly results?: string;
 }
 
 /** Repeats what `random` drew in a failing test. */
@@ -23,7 +23,7 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
   return test.extend<{ cluster: ClusterFixture }>({
     cluster: async ({ task, signal }, use) => {
       const seed = seedOf(process.env[seedVariable]);
-      const booted = await bootFixture({ plan: options.plan ?? {}, store: options.store ?? "store", seed, signal });
+      const booted = await bootFixture({ plan: options.plan ?? {}, results: options.results ?? "store", seed, signal });
       await use(booted.fixture);
       const trouble = await booted.end();
       const hasFailed = task.result?.state === "fail";

@@ -53,7 +53,7 @@ test("the fault of a module's system has a name for --nemesis, and its stored pl
       .toSorted(),
   ).toEqual(["kill", "nap"]);
 
-  const repeat = ["run", "--plan", join(folder, "plan.json"), "--allow-code", "--store", "again"];
+  const repeat = ["run", "--plan", join(folder, "plan.json"), "--allow-code", "--results", "again"];
   expect((await minos(repeat, { cwd })).code).toBe(0);
   expect(faultsIn(join(cwd, "again/latest"))).toEqual(faultsIn(folder));
 

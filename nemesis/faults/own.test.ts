@@ -31,7 +31,7 @@ const nap = defineFault({
 const system = await store();
 const load = { timeLimitMs: 9_500, ratePerS: 10, keys: 1, concurrency: 3 };
 const usual: Test = { system, on: simulation(), workload: workloads.register, nodes: 3, seed: 1, load };
-const options = () => ({ store: folderWith({}).cwd });
+const options = () => ({ results: folderWith({}).cwd });
 const drawnBy = async (nemesis: Nemesis, more: Partial<Test> = {}) =>
   (await prepare({ ...usual, nemesis, ...more })).plan.nemesis.faults;
 const historyOf = ({ directory }: Run): readonly string[] =>

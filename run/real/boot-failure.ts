@@ -13,7 +13,7 @@ import { lacksRoom } from "./disk-room.js";
 /** Adds the cause to the error of a boot if the disk of the run's directory is full. */
 export function explainBootFailure(directory: string, error: unknown): unknown {
   if (!(error instanceof ClusterError) || !lacksRoom(directory)) return error;
-  const hint = "make room, or name another place with --store";
+  const hint = "make room, or name another place with --results";
   return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
 }
 

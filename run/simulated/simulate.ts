@@ -36,8 +36,8 @@ export async function simulate(input: SimulateInput) {
     invariantChecks: ofWorld?.world.invariants?.checks ?? null,
     counts: inside.counts(),
     simulatedMs: executed.endedNs / 1e6,
-    /** The knobs of its world, if it has one, to be pinned in a plan. */
-    knobs: ofWorld?.world.settings ?? null,
+    /** The settings of its world, if it has one, to be pinned in a plan. */
+    worldSettings: ofWorld?.world.settings ?? null,
     /** Each node's log, by name. */
     logs: new Map(cluster.nodes.map((name) => [name, inside.logOf(name)])),
   };

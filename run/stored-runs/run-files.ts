@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
 import { measureWords, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
 import { syncToDisk, writeWhole } from "../../history/index.js";
+import { withCurrentKeys } from "../options/former-keys.js";
 import type { Plan } from "../plan.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
 import type { RunDirectory } from "./store.js";
@@ -25,9 +26,9 @@ export const planSchema = v.object({
       "program",
       "client",
       "compose",
-      "strike",
+      "targets",
       "serve",
-      "spare",
+      "exclude",
       "allow",
       "system_version",
       "upgrade_to",
@@ -91,7 +92,8 @@ const verdictSchema = v.pipe(
 );
 
 /** Throws DamagedFile. */
-export const readStoredPlan = ({ planFile }: RunDirectory): Plan => readStored(planFile, planSchema) as Plan;
+export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
+  withCurrentKeys(readStored(planFile, planSchema) as Plan);
 
 /** An operation takes up to 9 bytes in a linearization, and a verdict must stay below `maxBytesOf.document`. */
 const mostOperationsWithOrders = 10_000_000;

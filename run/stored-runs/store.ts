@@ -79,7 +79,7 @@ export function makeStoreFolder(path: string): void {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOSPC" || code === "EDQUOT") throw error;
-    throw new UsageError(`the store cannot be written: ${messageOf(error)}`, "name another folder with --store");
+    throw new UsageError(`the store cannot be written: ${messageOf(error)}`, "name another folder with --results");
   }
 }
 

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { prepareRun, type KnobValues } from "../../plan/index.js";
+import { prepareRun } from "../../plan/index.js";
+import type { OptionValues } from "../index.js";
 
-test.each<[KnobValues, string]>([
+test.each<[OptionValues, string]>([
   [{ on: "simulation" }, "cannot trace nodes on simulation"],
   [{ on: "docker" }, "cannot trace nodes on docker"],
   [{ nemesis: "kill" }, "needs a run without faults"],

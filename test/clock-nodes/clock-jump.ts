@@ -121,7 +121,7 @@ export async function jumpClock(command: Command, on: Backend, { tellsTime = fal
       floors: patientFloors,
     },
     // LD_PRELOAD cannot name a path with a space.
-    { store: join(temporaryFolder(), "my runs") },
+    { results: join(temporaryFolder(), "my runs") },
   );
   const stages = readFileSync(directory.historyFile, "utf8").match(/confirmed-o(?:n|ff)/g);
   return { valid: verdict.valid, unknown: verdict.unknown.map(({ sentence }) => sentence), stages };

@@ -98,7 +98,7 @@ export function drawCase(seed: number): Case {
   // A subject that would end soon by itself could ignore a signal unnoticed.
   const isEndless = isSignal(interruption) && phase !== "end" && on !== "simulation";
   const plan = `--plan plan.yaml --time-limit ${isEndless ? "1h" : subject === "deep" ? "6s" : "2s"}`;
-  const hunt = `hunt --seed ${seed} --threads 1 --search-time 1h`;
+  const hunt = `hunt --seed ${seed} --parallel 1 --search-time 1h`;
   const command = {
     run: `run ${plan} --on ${on} --seed ${seed}`,
     campaign: `campaign ${plan} --on ${on} --seeds 1..2 --parallel ${on === "simulation" ? 2 : 1}`,

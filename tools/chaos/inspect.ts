@@ -89,7 +89,7 @@ export async function brokenLists(store: string): Promise<readonly string[]> {
   if (!existsSync(store)) return [];
   const problems: string[] = [];
   for (const words of [["triage"], ["clean", "--older", "1ms", "--dry-run"]]) {
-    const { code, text } = await minos(...words, "--store", store);
+    const { code, text } = await minos(...words, "--results", store);
     if (code > exitCodes.unknown) problems.push(`minos ${words.join(" ")} ends with ${code}: ${text.slice(0, 300)}`);
   }
   const server = await serveStore({ store, port: 0, onError: (error) => problems.push(`serve: ${String(error)}`) });

@@ -33,7 +33,7 @@ process.on("SIGINT", () => stop.abort());
 
 async function measure(row: Row): Promise<void> {
   console.error(`${row.name} lacks ${missingIn(row)}: minos run ${optionsOf(row)}`);
-  const words = [...optionsOf(row).split(" "), "--store", `store/yardstick/${row.name}`];
+  const words = [...optionsOf(row).split(" "), "--results", `store/yardstick/${row.name}`];
   for await (const [, run] of batch([{ words }], { workers: 1, signal: stop.signal })) {
     if (stop.signal.aborted) return;
     const directory = run.valid !== undefined && typeof run.directory === "string" ? run.directory : undefined;

@@ -25,7 +25,7 @@ export async function runSeedsIn(
   const [planFile, store] = [join(folder, "plan.json"), join(folder, "store")];
   const orders = function* () {
     for (const seed of look.seeds) {
-      const words = ["--plan", planFile, "--allow-code", "--seed", String(seed ?? plan.seed), "--store", store];
+      const words = ["--plan", planFile, "--allow-code", "--seed", String(seed ?? plan.seed), "--results", store];
       yield { seed, cwd, words };
     }
   };

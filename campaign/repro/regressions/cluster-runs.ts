@@ -30,7 +30,7 @@ export async function runOnCluster(
 ): Promise<{ readonly outcome: Outcome; readonly run: Partial<RunSummary> }> {
   // A regression is part of the project, like a test.
   const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
-  for await (const [, run] of batch([{ words: [...words, "--store", storeRoot] }], { workers: 1, program, signal }))
+  for await (const [, run] of batch([{ words: [...words, "--results", storeRoot] }], { workers: 1, program, signal }))
     return { outcome: outcomeOf(run, `minos run ${words.map(quoted).join(" ")}`, planFile), run };
   return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown }, run: {} };
 }

@@ -38,7 +38,7 @@ export async function readFailedRun(path: string, { allowCode, classes, cluster 
   const directory = runDirectoryAt(realpathSync(runWithHistoryAt(path).path));
   const plan = readStoredPlan(directory);
   const file = planFileOf(plan, directory.planFile);
-  if (!allowCode) refuseCode(file.knobs, directory.planFile);
+  if (!allowCode) refuseCode(file.options, directory.planFile);
   const { valid, violations, summary } = readStoredVerdict(directory);
   if (valid !== false) throw new UsageError(`${path} holds no violation: there is nothing to shrink`, summary);
   if (isVirtualBackend(plan.on))
@@ -87,7 +87,7 @@ export async function shrinkRun(failed: FailedRun, options: ShrinkRunOptions) {
   const [planFile, triedFile] = [join(folder, "plan.json"), join(folder, "candidate.json")];
   const flags = {
     plan: triedFile,
-    store: join(folder, "runs"),
+    results: join(folder, "runs"),
     toxiproxy: cluster.toxiproxy,
     "base-image": cluster.baseImage,
     // No user waits to inspect frozen nodes.

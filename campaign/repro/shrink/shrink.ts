@@ -1,6 +1,6 @@
 // Shrinks a failing simulated run while it still fails in the same way. Every candidate is run.
 //
-// First, the generated operations and the world's knobs are pinned, so that removing one item
+// First, the generated operations and the world's settings are pinned, so that removing one item
 // leaves the others unchanged. Then the shrinker removes scenes, triggers, faults, noise and
 // operations, finally by delta debugging (ddmin; Zeller and Hildebrandt, 2002). A removal still
 // shifts later random choices, so a candidate that passes is retried with other seeds.
@@ -61,7 +61,7 @@ class Shrinker extends Search {
     for (let before = "", seeds = 2; this.hasTime() && this.#goesOn(before, seeds); seeds *= 2) {
       before = this.#shape();
       if (listedIn(this.plan) === null) await this.#list();
-      await (this.best?.run.knobs === null ? this.#roundOfProgram(seeds) : this.#roundOfWorld(seeds));
+      await (this.best?.run.worldSettings === null ? this.#roundOfProgram(seeds) : this.#roundOfWorld(seeds));
     }
     return this.result();
   }
@@ -123,12 +123,13 @@ class Shrinker extends Search {
     return before !== this.#shape() || seeds <= (small ? 8 : 64);
   }
 
-  /** Lists operations and knobs; leaves out the final reads if it fails without them. */
+  /** Lists operations and settings; leaves out the final reads if it fails without them. */
   async #list(): Promise<void> {
     const run = this.best?.run;
     if (run === undefined || !this.hasTime()) return;
     if (workloadNamed(this.plan.workload.name, this.options.system).followsAnswers === true) return;
-    const pinned = run.knobs === null ? this.plan : withNemesis(this.plan, { [settingsOption]: { ...run.knobs } });
+    const pinned =
+      run.worldSettings === null ? this.plan : withNemesis(this.plan, { [settingsOption]: { ...run.worldSettings } });
     const listed = operationsIn.put(pinned, listOperations(run.events));
     if (await this.failsAnywhere(withWorkload(listed, { [finalReadsOption]: false }), 3)) return;
     await this.failsAnywhere(listed, 6);
@@ -200,15 +201,15 @@ class Shrinker extends Search {
     }
   }
 
-  /** Turns off spontaneous faults: all at once, or one knob at a time. */
+  /** Turns off spontaneous faults: all at once, or one setting at a time. */
   async #calmer(): Promise<void> {
-    type Knobs = Readonly<Record<string, number>>;
-    const pinned = () => this.plan.nemesis.options[settingsOption] as Knobs | undefined;
-    const pin = (more: Knobs): Plan => withNemesis(this.plan, { [settingsOption]: { ...pinned(), ...more } });
+    type Pinned = Readonly<Record<string, number>>;
+    const pinned = () => this.plan.nemesis.options[settingsOption] as Pinned | undefined;
+    const pin = (more: Pinned): Plan => withNemesis(this.plan, { [settingsOption]: { ...pinned(), ...more } });
     const settings = pinned();
     if (settings === undefined) return;
     const certain = (): boolean => {
-      const { keptAtCrashChance: kept, tornAtCrashChance: torn } = this.best?.run.knobs ?? settings;
+      const { keptAtCrashChance: kept, tornAtCrashChance: torn } = this.best?.run.worldSettings ?? settings;
       return kept === 1 || torn === 1 || (kept === 0 && torn === 0);
     };
     for (const crash of crashes) if (!certain()) await this.failsAnywhere(pin(crash), 3);

@@ -36,17 +36,17 @@ describe("roles", () => {
   const rolesWith = (own: unknown, choice: ServiceChoice = {}) =>
     rolesOf(modelOf(services, { "x-minos": own }), "c.yml", choice);
 
-  test("each replica gets faults and clients, but no job, spare service or client", () => {
+  test("each replica gets faults and clients, but no job, excluded service or client", () => {
     const nodes = ["app-1", "app-2", "db"];
-    expect(rolesWith({ spare: ["ui"], client: "tests" })).toMatchObject({ nodes, servers: nodes, client: "tests" });
+    expect(rolesWith({ exclude: ["ui"], client: "tests" })).toMatchObject({ nodes, servers: nodes, client: "tests" });
   });
 
   test("an option overrules the file", () => {
-    expect(rolesWith({ nodes: ["app", "db"] }, { spare: ["db"], serve: ["ui"] })).toMatchObject({
+    expect(rolesWith({ nodes: ["app", "db"] }, { exclude: ["db"], serve: ["ui"] })).toMatchObject({
       nodes: ["app-1", "app-2"],
       servers: ["ui"],
     });
-    expect(rolesWith({ spare: ["db"] }, { strike: ["db", "app-2"] }).nodes).toEqual(["db", "app-2"]);
+    expect(rolesWith({ exclude: ["db"] }, { targets: ["db", "app-2"] }).nodes).toEqual(["db", "app-2"]);
   });
 
   test("x-minos says what the system promises", () => {
@@ -58,7 +58,7 @@ describe("roles", () => {
     [{ node: ["db"] }, /x-minos\.node: expected only the fields nodes, serve/],
     [{ serve: "app" }, /x-minos\.serve: expected a list/],
     [{ serve: ["web"] }, /x-minos\.serve: unknown service "web"; use app, db/],
-    [{ nodes: ["db"], spare: ["db"] }, /db cannot both get faults and be left alone/],
+    [{ nodes: ["db"], exclude: ["db"] }, /db cannot both get faults and be left alone/],
     [{ nodes: [] }, /no service gets faults/],
     [{ client: "app" }, /app has several replicas/],
     [{ election_timeout: "2" }, /"2" is not a duration/],
@@ -154,7 +154,7 @@ describe("the derived project", () => {
   test("the engine never runs the health check of a node, but keeps its command", () => {
     const healthcheck = { test: ["CMD", "ping"], interval: "1s", start_period: "1m" };
     const { services } = derived(
-      modelOf({ db: { healthcheck }, ui: { healthcheck } }, { "x-minos": { spare: ["ui"] } }),
+      modelOf({ db: { healthcheck }, ui: { healthcheck } }, { "x-minos": { exclude: ["ui"] } }),
     );
     expect(services["db"]?.healthcheck).toEqual({ test: ["CMD", "ping"], interval: "240h" });
     expect(services["ui"]?.healthcheck).toEqual(healthcheck);

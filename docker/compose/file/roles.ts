@@ -15,12 +15,12 @@ import { allowances, type Allowance } from "./safety.js";
 
 /** These replace the lists of `x-minos`. A name is that of a service, or of one of its replicas. */
 export interface ServiceChoice {
-  /** The services that get faults. Default: all but the spare ones, the client's, and jobs. */
-  readonly strike?: readonly string[] | undefined;
+  /** The services that get faults. Default: all but the excluded ones, the client's, and jobs. */
+  readonly targets?: readonly string[] | undefined;
   /** The services that get clients. Default: those that get faults. */
   readonly serve?: readonly string[] | undefined;
   /** The services that are left alone. */
-  readonly spare?: readonly string[] | undefined;
+  readonly exclude?: readonly string[] | undefined;
   /** How the file may reach beyond the run (docs/compose.md). It adds to the list of `x-minos`. */
   readonly allow?: readonly string[] | undefined;
 }
@@ -48,7 +48,7 @@ const flag = v.optional(v.boolean("expected true or false"));
 const entries = {
   nodes: names,
   serve: names,
-  spare: names,
+  exclude: names,
   client: v.optional(v.string("expected the name of a service")),
   may_exit: names,
   allow: names,
@@ -91,20 +91,20 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
       if (found === undefined) throw unknownWord("service", name, replicas.keys(), `${place}: `);
       return found.map(nodeName);
     });
-  const listOf = (option: "strike" | "serve" | "spare", field: "nodes" | "serve" | "spare") =>
+  const listOf = (option: "targets" | "serve" | "exclude", field: "nodes" | "serve" | "exclude") =>
     resolve(choice[option], `--${option}`) ?? resolve(own[field], `${file}: x-minos.${field}`);
   const [client = null, ...more] =
     resolve(own.client === undefined ? [] : [own.client], `${file}: x-minos.client`) ?? [];
   if (more.length > 0) throw new UsageError(`${file}: x-minos.client: ${own.client} has several replicas`, hint);
-  const spare = listOf("spare", "spare") ?? [];
-  const listed = listOf("strike", "nodes");
-  const alone = new Set([...spare, client, ...(resolve(jobsOf(model), file) ?? [])]);
+  const excluded = listOf("exclude", "exclude") ?? [];
+  const listed = listOf("targets", "nodes");
+  const alone = new Set([...excluded, client, ...(resolve(jobsOf(model), file) ?? [])]);
   // An option overrules the file. Two lists of the same rank must agree.
-  const isOverruled = (choice.strike === undefined) !== (choice.spare === undefined);
-  const both = listed?.find((name) => name === client || (!isOverruled && spare.includes(name)));
+  const isOverruled = (choice.targets === undefined) !== (choice.exclude === undefined);
+  const both = listed?.find((name) => name === client || (!isOverruled && excluded.includes(name)));
   if (both !== undefined) throw new UsageError(`${file}: ${both} cannot both get faults and be left alone`, hint);
-  const struck = listed?.filter((name) => choice.spare === undefined || !spare.includes(name));
-  const nodes = [...new Set(struck ?? all.map(nodeName).filter((name) => !alone.has(name)))];
+  const targets = listed?.filter((name) => choice.exclude === undefined || !excluded.includes(name));
+  const nodes = [...new Set(targets ?? all.map(nodeName).filter((name) => !alone.has(name)))];
   const servers = [...new Set(listOf("serve", "serve") ?? nodes)];
   if (nodes.length === 0 || servers.length === 0)
     throw new UsageError(`${file}: no service gets ${nodes.length === 0 ? "faults" : "clients"}`, hint);

@@ -45,5 +45,5 @@ volumes:
   valkey-6:
 
 x-minos:
-  spare: [create-cluster]
+  exclude: [create-cluster]
   election_timeout: 1s

@@ -23,7 +23,7 @@ export async function bytesOfSeeds(seeds: readonly number[], timeLimitMs: number
     const trace = new Trace(deterministic);
     const { run, verdict } = await simulateAndJudge(plan, system, deterministic, trace);
     const history = jsonLines(run.events);
-    const rest = JSON.stringify([run.samples, run.decisions, run.counts, run.knobs]);
+    const rest = JSON.stringify([run.samples, run.decisions, run.counts, run.worldSettings]);
     all.push({
       seed,
       bytes: history.length,

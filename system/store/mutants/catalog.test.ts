@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { parseKnob } from "../../../plan/index.js";
+import { parseOption } from "../../../run/index.js";
 import { UsageError } from "../../../cluster/index.js";
 import { applyPatch } from "../patch.js";
 import { mutants } from "./index.js";
@@ -43,7 +43,7 @@ test("every bug of the list is planted", () => {
 
 test("each has an id that --mutant takes, and classes and checkers that verdicts know; a control has none", () => {
   for (const mutant of all) {
-    expect(parseKnob("mutant", mutant.id, "--mutant")).toBe(mutant.id);
+    expect(parseOption("mutant", mutant.id, "--mutant")).toBe(mutant.id);
     expect(classes).toEqual(expect.arrayContaining([...mutant.classes]));
     expect(checkers).toEqual(expect.arrayContaining([...mutant.checkers]));
     expect(mutant.classes.length > 0, mutant.id).toBe(mutant.kind !== "control");

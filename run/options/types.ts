@@ -1,9 +1,9 @@
-// The types of knobs. A type gives the parser, the limits in the docs and the JSON Schema at once.
+// The types of options. A type gives the parser, the limits in the docs and the JSON Schema at once.
 import * as v from "valibot";
-import { either } from "../run/index.js";
-import { durationPattern, formatDuration, parseDuration } from "../cluster/index.js";
+import { either } from "../exit-code.js";
+import { durationPattern, formatDuration, parseDuration } from "../../cluster/index.js";
 
-export interface KnobType<T> {
+export interface OptionType<T> {
   /** Stands for the value in `--help`. */
   readonly placeholder: string;
   /** The limits, for people. */
@@ -47,26 +47,26 @@ export const number = (range: Range, kind: v.GenericSchema<number> = v.number(is
     schema: between(range, kind),
     read: matching(/^\d+(\.\d+)?$/, Number),
     wordOf: String,
-  }) satisfies KnobType<number>;
+  }) satisfies OptionType<number>;
 
-export const whole = (range: Range): KnobType<number> =>
+export const whole = (range: Range): OptionType<number> =>
   number(range, v.pipe(v.number(isNot("a whole number")), v.integer(isNot("a whole number"))));
 
 /** Also accepts a number for each node, such as `3n`. */
-export function orPerNode(type: KnobType<number>): KnobType<number | string> {
+export function orPerNode(type: OptionType<number>): OptionType<number | string> {
   const perNode = v.pipe(v.string(), v.regex(/^[1-9]\d{0,3}n$/, isNot("a whole number")));
   return { ...type, schema: v.union([type.schema, perNode], isNot("a whole number")), wordOf: String };
 }
 
 /** Also accepts `max`. */
-export function orMax(type: KnobType<number>): KnobType<number | "max"> {
+export function orMax(type: OptionType<number>): OptionType<number | "max"> {
   const wrong = isNot('a number or "max"');
   const schema = v.union([type.schema, v.literal("max")], wrong);
   return { ...type, allowed: `${type.allowed}, or max`, schema, wordOf: String };
 }
 
 /** The name of a field carries its unit, so a bare number in a file means milliseconds. */
-export const duration = (range: Range): KnobType<number> => ({
+export const duration = (range: Range): OptionType<number> => ({
   placeholder: "duration",
   allowed: `${formatDuration(range.minimum)} … ${formatDuration(range.maximum)}`,
   schema: between(range, v.number(isNot('a duration such as "60s", "500ms" or "2m"')), " ms"),
@@ -74,7 +74,7 @@ export const duration = (range: Range): KnobType<number> => ({
   wordOf: (ms) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`),
 });
 
-export const choice = <const T extends string>(choices: readonly T[]): KnobType<T> => ({
+export const choice = <const T extends string>(choices: readonly T[]): OptionType<T> => ({
   placeholder: "choice",
   allowed: choices.join(", "),
   schema: v.picklist(choices, ({ input }) => `unknown value ${JSON.stringify(input)}; use ${either(choices)}`),
@@ -82,7 +82,7 @@ export const choice = <const T extends string>(choices: readonly T[]): KnobType<
   wordOf: String,
 });
 
-export function text(pattern: RegExp, allowed: string): KnobType<string> {
+export function text(pattern: RegExp, allowed: string): OptionType<string> {
   const wrong = isNot(`valid; expected ${allowed}`);
   return {
     placeholder: "text",
