@@ -41,6 +41,7 @@ export * from "./names.js";
 export { servingOf, type Serving } from "./serving.js";
 export * from "./operations.js";
 export * from "./common/package-root.js";
+export * from "./common/script-text.js";
 export * from "./parts.js";
 export * from "./plan.js";
 export * from "./real/private-folder.js";

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
-import { findProgram, ClusterError } from "../cluster/index.js";
+import { findProgram, ClusterError, scriptText } from "../cluster/index.js";
 import { connectEngine, messageOf, readEngine, type EngineFacts } from "./engine.js";
 import { startHelper } from "./helper-container.js";
 import { Images, unlessImageGone } from "./images.js";
@@ -33,31 +33,6 @@ export interface PacketReading {
   /** By the rule's own counter. */
   readonly dropped: number;
 }
-
-/** As text for `node -e`. Each datagram is sent alone, so that none is lost to a full buffer. */
-const program = `
-const { spawnSync } = require("node:child_process");
-const socket = require("node:dgram").createSocket("udp4");
-const run = (name, ...args) => {
-  const { status, stdout, stderr, error } = spawnSync(name, args, { encoding: "utf8", timeout: 5000 });
-  return { refused: status === 0 ? null : String(error?.message || stderr || "exit code " + status).trim(), stdout };
-};
-let received = 0;
-socket.on("message", () => received++);
-socket.bind(0, "127.0.0.1", async () => {
-  const { port } = socket.address();
-  const rule = run("iptables-nft", "-A", "INPUT", "-p", "udp", "--dport", String(port),
-    "-m", "statistic", "--mode", "random", "--probability", "0.5", "-j", ...${JSON.stringify(losing)});
-  let sent = 0;
-  for (; sent < ${datagrams}; sent++) await new Promise((resolve, reject) =>
-    socket.send("x", port, "127.0.0.1", (error) => (error ? reject(error) : setImmediate(resolve))));
-  await new Promise((resolve) => setTimeout(resolve, 200));
-  const listed = run("iptables-nft", "-nvxL", "INPUT").stdout || "";
-  const dropped = Number(/^\\s*(\\d+)\\s+\\d+\\s+${losing[0]}/m.exec(listed)?.[1] ?? 0);
-  console.log(JSON.stringify({ ruleRefused: rule.refused, sent, received, dropped }));
-  socket.close();
-});
-`;
 
 /** Tests packet loss in a labelled container, which it removes afterwards. */
 export async function probePackets(): Promise<Finding> {
@@ -97,7 +72,11 @@ async function measure(docker: Docker, engine: EngineFacts, identity: RunIdentit
     const options = { role: "packets", image, network: "none", memoryMb: 512, changesNetwork: true } as const;
     return startHelper({ docker, engine, identity }, options);
   });
-  return JSON.parse(await runInside(docker, container, [program], "try a packet rule")) as PacketReading;
+  const script = [
+    scriptText("docker/scripts/packet-probe.cjs"),
+    JSON.stringify({ datagrams, target: losing }),
+  ] as const;
+  return JSON.parse(await runInside(docker, container, script, "try a packet rule")) as PacketReading;
 }
 
 /** This machine's packet filter, which is never run outside a container. */

@@ -4,7 +4,15 @@
 // The link a>b needs two rules. One matches packets from a to b's port. The other matches packets
 // to b from a's port, on connections that b opened. Both also drop acknowledgements.
 import type Docker from "dockerode";
-import { ClusterError, linkName, made, oneAtATime, type DirectedLink, type PacketCounts } from "../cluster/index.js";
+import {
+  ClusterError,
+  linkName,
+  made,
+  oneAtATime,
+  scriptText,
+  type DirectedLink,
+  type PacketCounts,
+} from "../cluster/index.js";
 import { messageOf } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import type { Images } from "./images.js";
@@ -20,21 +28,6 @@ interface Change {
 const filter = ["iptables-nft", "-w", "5", "-t", "mangle"];
 const must = (...words: readonly string[]): Change => ({ words: [...filter, ...words], must: true });
 const may = (...words: readonly string[]): Change => ({ words: [...filter, ...words], must: false });
-
-/** A script that runs many commands, because each exec in a container is expensive. */
-const program = `
-const { spawnSync } = require("node:child_process");
-let last = "";
-for (const { words, must } of JSON.parse(process.argv[1])) {
-  const { status, stdout, stderr, error } = spawnSync(words[0], words.slice(1), { encoding: "utf8", timeout: 5000 });
-  if (status !== 0 && must) {
-    console.error(words.join(" ") + ": " + (error?.message || stderr).trim());
-    process.exit(1);
-  }
-  last = stdout;
-}
-process.stdout.write(last);
-`;
 
 export interface PacketRulesOptions extends RunInEngine {
   readonly layout: ClusterLayout;
@@ -142,7 +135,8 @@ export class PacketRules {
   /** Runs commands in order until a required one fails. Returns the output of the last. */
   async #change(changes: readonly Change[]): Promise<string> {
     const sidecar = made(this.#sidecar, "rules for packets");
-    return runInside(this.options.docker, sidecar, [program, JSON.stringify(changes)], "change the packet rules");
+    const script = [scriptText("docker/scripts/run-commands.cjs"), JSON.stringify(changes)] as const;
+    return runInside(this.options.docker, sidecar, script, "change the packet rules");
   }
 }
 

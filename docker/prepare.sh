@@ -2,13 +2,15 @@
 # Prepares a Debian machine for Minos: Docker, Docker Compose, Toxiproxy, ss (for byte counters) and
 # libfaketime. It is safe to run again. It installs only what is missing, and prints what it did.
 #
-#   bash docker/prepare.sh [--browser] [--systems | --system NAME] [--kubernetes] [--bin-dir DIRECTORY]
+#   bash docker/prepare.sh [--browser] [--systems | --system NAME] [--kubernetes] [--shellcheck] [--bin-dir DIRECTORY]
 #
 #   --browser     also Chromium, for the tests of the report
 #   --systems     also the real systems that `minos systems` lists, without starting their services,
-#                 and a JDK, Go and gcc, for the nightly tests of clock faults; MongoDB needs micromamba
+#                 and a JDK, Go and gcc, for the nightly tests of clock faults and of the interceptor's
+#                 binaries; MongoDB needs micromamba
 #   --system      also this one system, such as etcd; it may be repeated
 #   --kubernetes  also kubernetes-validate, for the tests of `minos jobs kubernetes`
+#   --shellcheck  also ShellCheck, for tools/check-scripts.sh
 #   --bin-dir     where toxiproxy-server and kubernetes-validate go (default: ~/.local/bin)
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -23,6 +25,7 @@ browser=no
 systems=()
 compilers=no
 kubernetes=no
+shellcheck=no
 while [ $# -gt 0 ]; do
   case $1 in
     --browser) browser=yes ;;
@@ -37,6 +40,7 @@ while [ $# -gt 0 ]; do
       shift
       ;;
     --kubernetes) kubernetes=yes ;;
+    --shellcheck) shellcheck=yes ;;
     --bin-dir)
       [ $# -ge 2 ] || { echo "prepare: --bin-dir needs a directory" >&2; exit 254; }
       bin_dir=$2
@@ -206,6 +210,9 @@ prepare_compilers() {
   local found
   have javac || install_packages default-jdk-headless
   if ! have gcc || [ ! -e /usr/include/stdlib.h ]; then install_packages gcc libc6-dev; fi
+  # cluster/real/interceptor/program/build.sh builds for both processors.
+  have x86_64-linux-gnu-gcc || install_packages gcc-x86-64-linux-gnu linux-libc-dev-amd64-cross
+  have aarch64-linux-gnu-gcc || install_packages gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
   if have go || [ -x "$bin_dir/go" ]; then return; fi
   if found=$(newest_go); then
     mkdir -p "$bin_dir"
@@ -260,6 +267,7 @@ if [ ${#systems[@]} != 0 ]; then
 fi
 if [ "$compilers" = yes ]; then prepare_compilers; fi
 if [ "$kubernetes" = yes ]; then prepare_kubernetes_validate; fi
+if [ "$shellcheck" = yes ] && ! have shellcheck; then install_packages shellcheck; fi
 prepare_toxiproxy
 
 say "ready: Docker engine $(engine_version), Toxiproxy at $bin_dir/toxiproxy-server"

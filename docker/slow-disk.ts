@@ -2,7 +2,7 @@
 // at creation, so Minos writes them itself. That needs root on the engine's machine.
 import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import type Docker from "dockerode";
-import { ClusterError, readText, type Cgroups, type WriteProbe } from "../cluster/index.js";
+import { ClusterError, readText, scriptText, type Cgroups, type WriteProbe } from "../cluster/index.js";
 import { ask, messageOf } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 import { foldersOf } from "./process.js";
@@ -47,23 +47,13 @@ async function deviceOf(docker: Docker): Promise<string> {
   return isPart ? readFileSync(`/sys/dev/block/${number}/../dev`, "utf8").trim() : number;
 }
 
-/** A script that times a write and its sync. It runs in the node's container. */
-const program = `
-const fs = require("node:fs");
-const [path, bytes] = process.argv.slice(1);
-const file = fs.openSync(path, "w");
-const began = process.hrtime.bigint();
-fs.writeSync(file, Buffer.alloc(Number(bytes), 1));
-fs.fdatasyncSync(file);
-const tookMs = Number(process.hrtime.bigint() - began) / 1e6;
-fs.closeSync(file);
-fs.rmSync(path);
-console.log(JSON.stringify({ tookMs }));
-`;
-
 /** Measures a write. Rejects if the container is down or has no Node.js. */
 export async function probeWrites(docker: Docker, container: Docker.Container, bytes: number): Promise<WriteProbe> {
-  const script = [program, `${dataDirectory}/.minos-probe`, String(bytes)] as const;
+  const script = [
+    scriptText("docker/scripts/timed-write.cjs"),
+    `${dataDirectory}/.minos-probe`,
+    String(bytes),
+  ] as const;
   const output = await runInside(docker, container, script, "try the disk");
   return { bytes, ...(JSON.parse(output) as Pick<WriteProbe, "tookMs">) };
 }

@@ -3,45 +3,12 @@
 import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
 import type Docker from "dockerode";
-import { ClusterError } from "../cluster/index.js";
+import { ClusterError, scriptText } from "../cluster/index.js";
 import type { SsReading } from "../cluster/toxiproxy/index.js";
 import { converse } from "./run-inside.js";
 
-const dialTimeoutMs = 2_000;
 const callTimeoutMs = 8_000;
-const maxAnswerBytes = 32 * 1024 * 1024;
 const maxQuotedCharacters = 200;
-
-/**
- * The helper script. It exchanges JSON lines (`Request`, `Answer`) until its input ends.
- * `read` uses the kernel's monotonic clock, which continues across restarts of the script.
- */
-const program = `
-const { execFile } = require("node:child_process");
-const net = require("node:net");
-const say = (answer) => process.stdout.write(JSON.stringify(answer) + "\\n");
-const nowMs = () => Number(process.hrtime.bigint() / 1000n) / 1000;
-function ss(id) {
-  const startedMs = nowMs();
-  execFile("ss", ["-4tineHO"], { maxBuffer: ${maxAnswerBytes}, timeout: 5000 }, (error, output) =>
-    say(error ? { id, error: String(error.message) } : { id, output, read: { startedMs, endedMs: nowMs() } }));
-}
-function dial(id, host, port) {
-  const socket = net.connect({ host, port });
-  const timer = setTimeout(() => done({ error: "ETIMEDOUT" }), ${dialTimeoutMs});
-  function done(answer) {
-    clearTimeout(timer);
-    socket.removeAllListeners();
-    socket.on("error", () => {});
-    socket.destroy();
-    say({ id, ...answer });
-  }
-  socket.once("connect", () => done({ output: "accepted" }));
-  socket.once("error", (error) => done(error.code === "ECONNREFUSED" ? { output: "refused" } : { error: error.code || error.message }));
-}
-const serve = ({ id, run, host, port }) => (run === "ss" ? ss(id) : dial(id, host, port));
-require("node:readline").createInterface({ input: process.stdin }).on("line", (line) => serve(JSON.parse(line))).on("close", () => process.exit());
-`;
 
 interface Request {
   readonly run: "ss" | "dial";
@@ -105,7 +72,8 @@ class Session {
   #ended = false;
 
   static async open(docker: Docker, container: Docker.Container): Promise<Session> {
-    const helper = { command: ["node", "-e", program], what: "start the socket counters", withErrors: false };
+    const command = ["node", "-e", scriptText("docker/scripts/socket-tools.cjs")];
+    const helper = { command, what: "start the socket counters", withErrors: false };
     const { requests, answers } = await converse(docker, container, helper);
     return new Session(requests, answers);
   }

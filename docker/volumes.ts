@@ -4,7 +4,7 @@ import { ask } from "./engine.js";
 import type { RunInEngine } from "./helper-container.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 
-/** `cluster/real/disk-holder.ts` recognises mounts by this name. */
+/** `disk-holder.pl` and `confine.sh` in `cluster/scripts/` recognise mounts by this name. */
 export const volumeOf = (identity: RunIdentity, node: NodeName): string => nameOf(identity, `${node}-disk`);
 
 /** `mount`: what the engine mounts while a container uses the volume. */

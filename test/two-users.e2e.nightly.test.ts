@@ -14,7 +14,8 @@ if (!isRoot) console.warn("skipped: two users on one machine: only root can act 
 function install(folder: string): void {
   const lock = JSON.parse(readFileSync("package-lock.json", "utf8")) as { packages: Record<string, { dev?: true }> };
   const packages = Object.entries(lock.packages).flatMap(([path, { dev }]) => (dev === true ? [] : [path]));
-  for (const path of ["package.json", "dist", "system/store", ...packages].filter((one) => existsSync(one)))
+  const own = ["package.json", "dist", "system/store", "cluster/scripts", "run/scripts"];
+  for (const path of [...own, ...packages].filter((one) => existsSync(one)))
     cpSync(path, join(folder, path), { recursive: true, dereference: true });
   execFileSync("chmod", ["-R", "a+rX", folder]);
 }

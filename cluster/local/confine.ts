@@ -5,15 +5,8 @@ import { existsSync } from "node:fs";
 import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import {
-  ClusterError,
-  findProgram,
-  hasCapability,
-  quotedForShell as quoted,
-  type Launch,
-  type System,
-} from "../index.js";
-import { filesOf, sharedMemory, viewScript } from "./view.js";
+import { ClusterError, findProgram, hasCapability, scriptText, type Launch, type System } from "../index.js";
+import { filesOf, sharedMemory, viewSteps } from "./view.js";
 
 export interface Confinement {
   /** Put these words before a command. Each of their programs becomes the next, so the pid stays. */
@@ -57,7 +50,7 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   const isRoot = process.getuid?.() === 0;
   if (isRoot) await chmod(directory, (await stat(directory)).mode | 0o001);
   const files = filesOf(launch);
-  const check = ["/bin/sh", "-c", mayUse, data, ...files];
+  const check = ["/bin/sh", "-c", scriptText("cluster/scripts/check-access.sh"), "sh", data, ...files];
   // Without this capability, Minos could not see the sockets of another user's processes.
   const mayChangeUser = how === "never-root" || hasCapability("SYS_PTRACE");
   const users = isRoot ? [...(mayChangeUser ? [stranger] : []), ...(how === "never-root" ? [] : [0])] : [null];
@@ -83,10 +76,6 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   );
 }
 
-const mayUse = `
-[ -w "$0" ] || { echo "user $(id -u) cannot reach $0"; exit 1; }
-for file; do [ -r "$file" ] || { echo "user $(id -u) may not read $file"; exit 1; }; done`;
-
 /** The last line of a command that fails; null if it succeeds. */
 async function complaintOf([file = "", ...words]: readonly string[]): Promise<string | null> {
   try {
@@ -100,18 +89,9 @@ async function complaintOf([file = "", ...words]: readonly string[]): Promise<st
   }
 }
 
-/** A new namespace copies all mounts. These copies would hold the disks of runs on docker. */
-const releaseDisks = `for disk in $(grep -o '[^ ]*/volumes/minos-[^ ]*-disk/_data' /proc/self/mounts); do umount -nl "$disk" 2>/dev/null || :; done`;
-
 function wordsOf({ user, isIsolated }: Way, directory: string, files: readonly string[]): readonly string[] {
-  const view = isIsolated ? [releaseDisks, ...viewScript([directory, ...files], user === stranger)] : [];
-  const script = [
-    // Minos writes files before each start, and a roll-back brings copies.
-    ...(user === null ? [] : [`chown -hR ${user}:${user} ${quoted(`${directory}/data/.`)}`]),
-    `(umask 022\n${view.join("\n")})`,
-    `cd ${quoted(directory)}`,
-    'exec "$@"',
-  ];
+  const script = scriptText("cluster/scripts/confine.sh");
+  const steps = isIsolated ? viewSteps([directory, ...files], user === stranger) : [];
   // An ordinary user may mount only as the root of a user namespace. A second one undoes that role.
   const [asRoot, asBefore] =
     user === null && isIsolated
@@ -122,7 +102,7 @@ function wordsOf({ user, isIsolated }: Way, directory: string, files: readonly s
       : [[], []];
   return [
     isIsolated ? [pathOf("unshare"), ...asRoot, "--mount", "--propagation=slave", "--ipc"] : [],
-    ["/bin/sh", "-ec", script.join("\n"), "sh", ...asBefore],
+    ["/bin/sh", "-ec", script, "sh", directory, String(user ?? ""), ...steps.flat(), "--", ...asBefore],
     [pathOf("setpriv"), "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"],
     user === null ? [] : ["--bounding-set=-all", `--reuid=${user}`, `--regid=${user}`, "--clear-groups"],
   ].flat();

@@ -3,7 +3,7 @@
 // back at the same path, so the permissions of the machine stay as they are.
 import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
-import { findProgram, headOf, quotedForShell as quoted, withoutImage, type Launch } from "../index.js";
+import { findProgram, headOf, withoutImage, type Launch } from "../index.js";
 
 /** The node gets its own, so that nothing in it outlives the node. */
 export const sharedMemory = "/dev/shm";
@@ -45,8 +45,11 @@ function follow(path: string, links: Set<string>, from = "/"): string {
   return real;
 }
 
-/** Lines for a shell that may mount. `isStranger`: the node's user owns none of the paths. */
-export function viewScript(paths: readonly string[], isStranger: boolean): readonly string[] {
+/** What `cluster/scripts/confine.sh` creates at `path`. `from` is a cover's mode, a link's target or a mount's source. */
+type Step = readonly [kind: "cover" | "link" | "file" | "folder", from: string, path: string];
+
+/** The steps that show these paths to a node. `isStranger`: the node's user owns none of the paths. */
+export function viewSteps(paths: readonly string[], isStranger: boolean): readonly Step[] {
   const links = new Set<string>();
   const shown = paths.flatMap((path) => {
     const real = follow(path, links);
@@ -57,17 +60,13 @@ export function viewScript(paths: readonly string[], isStranger: boolean): reado
   const hidden = [...new Set([...shown, ...links])].filter(
     (path) => coverOf(path) !== undefined && !foldersAbove(path).some((one) => shown.includes(one) && coverOf(one)),
   );
-  return [...new Set([memory, ...hidden.flatMap((path) => coverOf(path) ?? [])])].flatMap((cover) => [
-    // The working directory stays below the new mount, and so still leads to the covered files.
-    `cd ${quoted(cover)}`,
-    `mount -n -t tmpfs -o mode=${cover === memory ? 1777 : 755} minos ${quoted(cover)}`,
+  return [...new Set([memory, ...hidden.flatMap((path) => coverOf(path) ?? [])])].flatMap((cover): Step[] => [
+    ["cover", cover === memory ? "1777" : "755", cover],
     ...hidden
       .filter((path) => coverOf(path) === cover)
-      .flatMap((path) => {
-        const [folder, target] = [quoted(dirname(path)), quoted(path)];
-        if (links.has(path)) return [`mkdir -p ${folder}`, `ln -s -- ${quoted(readlinkSync(path))} ${target}`];
-        const mount = `mount -n --no-canonicalize --rbind ${quoted(`./${relative(cover, path)}`)} ${target}`;
-        return isFile(path) ? [`mkdir -p ${folder}`, `: >${target}`, mount] : [`mkdir -p ${target}`, mount];
+      .map((path): Step => {
+        if (links.has(path)) return ["link", readlinkSync(path), path];
+        return [isFile(path) ? "file" : "folder", `./${relative(cover, path)}`, path];
       }),
   ]);
 }

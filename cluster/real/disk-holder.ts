@@ -1,8 +1,5 @@
-// The program that holds one node's disk: ext4 in a loop-mounted file. It is Perl, because Node.js
-// cannot call ioctl. It uses no module, so Debian's `perl-base` is enough.
-//
-// It must run in a mount namespace of its own. The image has no name, and the loop device clears
-// itself. So the kernel removes all three when their last process ends.
+// Starts `cluster/scripts/disk-holder.pl`, the program that holds one node's disk.
+import { scriptText } from "../common/script-text.js";
 import { findProgram } from "./programs.js";
 
 /** What the disk holder runs. */
@@ -14,117 +11,6 @@ export type DiskHolderRequest = "create" | "check" | "flush" | "empty" | "hang" 
 /** The image is sparse: it takes only the room that the node uses. */
 const diskBytes = 8 * 2 ** 30;
 
-const script = String.raw`
-my ($folder, $device_name) = @ARGV;
-my ($LOOP_CTL_GET_FREE, $LOOP_CONFIGURE, $LO_FLAGS_AUTOCLEAR) = (0x4C82, 0x4C0A, 4);
-my ($FIFREEZE, $FITHAW, $EXT4_IOC_SHUTDOWN) = (0xC0045877, 0xC0045878, 0x8004587D);
-my ($FLUSH_ALL, $FLUSH_NOTHING, $O_RDWR, $O_CREAT, $O_EXCL) = (0, 2, 2, 0100, 0200);
-my ($loop, $device, $frozen);
-$0 = "minos-disk $folder";
-$| = 1;
-$ENV{PATH} .= ":/usr/sbin:/sbin:/usr/bin:/bin";
-$SIG{$_} = sub { exit } for qw(HUP INT PIPE TERM);
-# A frozen file system would outlive its processes, and they could not even die.
-END { thaw(); unlink $device_name if $device_name }
-
-sub run {
-  my $pid = open(my $output, "-|") // die "fork: $!\n";
-  if (!$pid) { open STDERR, ">&", STDOUT; exec(@_) or print $!; kill KILL => $$ }
-  my $said = join "", <$output>;
-  close $output or die "$_[0] failed: $said\n";
-}
-
-# No process can give our loop device another file while $loop is open.
-sub ours {
-  my ($handle) = @_;
-  $loop && -b $loop && (stat $handle)[0] == (stat $loop)[6] or die "$folder is not on our loop device\n";
-  $handle;
-}
-sub root { open my $root, "<", $folder or die "$folder: $!\n"; ours($root) }
-# Every ioctl on a file system goes through here. On the machine's own it would stop the machine.
-sub control {
-  my ($handle, $call, $flag) = @_;
-  ioctl(ours($handle), $call, my $argument = pack("L", $flag)) or die "ioctl: $!\n";
-}
-sub thaw { control($frozen, $FITHAW, 0) if $frozen; undef $frozen }
-
-sub attach {
-  my ($image) = @_;
-  open my $loops, "+<", "/dev/loop-control" or die "/dev/loop-control: $!\n";
-  # Another process may take the free device first.
-  for (1 .. 100) {
-    my $number = 0 + (ioctl($loops, $LOOP_CTL_GET_FREE, 0) or last);
-    $device = $device_name || "/dev/loop$number";
-    if ($device_name) {
-      open my $numbers, "<", "/sys/block/loop$number/dev" or last;
-      unlink $device_name;
-      run("mknod", $device_name, "b", <$numbers> =~ /(\d+):(\d+)/);
-    }
-    open my $free, "+<", $device or next;
-    my $config = pack("L x56 L x240", fileno $image, $LO_FLAGS_AUTOCLEAR);
-    return $loop = $free if ioctl($free, $LOOP_CONFIGURE, $config);
-  }
-  die "no loop device (it takes Linux 5.8): $!\n";
-}
-
-sub mount {
-  # While the old file system is mounted anywhere, a mount would return that dead one.
-  for (my $tries = 0; !sysopen(my $alone, $device, $O_EXCL); $tries++) {
-    $tries < 500 or die "another process or mount namespace still holds $device\n";
-    select undef, undef, undef, 0.01;
-  }
-  run("mount", "-n", "-t", "ext4", "-o", "noinit_itable", $device, $folder);
-}
-sub empty { root(); run("find", $folder, "-xdev", "-mindepth", "1", "-delete") }
-
-sub create {
-  # A new namespace copies all mounts. These copies would hold the disks of runs on docker.
-  open my $mounts, "<", "/proc/self/mounts" or die "mounts: $!\n";
-  eval { run("umount", "-nl", $_) } for map m{^\S+ (\S+/volumes/minos-\S+-disk/_data) ext4 }, <$mounts>;
-  mkdir $folder;
-  sysopen my $image, "$folder/image", $O_RDWR | $O_CREAT | $O_EXCL, 0600 or die "$folder/image: $!\n";
-  unlink "$folder/image";
-  truncate $image, ${diskBytes} or die "$folder/image: $!\n";
-  attach($image);
-  run("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init,lazy_journal_init", $device);
-  mount();
-  empty();
-}
-
-sub cut {
-  my ($flag) = @_;
-  my ($root, $path, $text) = (root(), "$folder/.minos-marker", "" . rand);
-  open my $marker, ">", $path or die "marker: $!\n";
-  syswrite $marker, $text or die "marker: $!\n";
-  control($root, $EXT4_IOC_SHUTDOWN, $flag);
-  close $_ for $marker, $root;
-  run("umount", "-nl", $folder);
-  mount();
-  root();
-  my $found = "";
-  if (open $marker, "<", $path) { sysread($marker, $found, 100) // die "marker: $!\n" }
-  elsif ($! != 2) { die "marker: $!\n" }
-  unlink $path;
-  $found eq $text ? "kept" : "lost";
-}
-
-my %requests = (
-  create => \&create,
-  check => sub { root(); "" },
-  flush => sub { root(); run("sync", "-f", $folder) },
-  empty => \&empty,
-  hang => sub { control($frozen = root(), $FIFREEZE, 0) },
-  thaw => \&thaw,
-  cut => sub { cut($FLUSH_NOTHING) },
-  "flush-and-cut" => sub { cut($FLUSH_ALL) },
-);
-while (my $request = <STDIN>) {
-  chomp $request;
-  my $result = eval { $requests{$request}->() };
-  print $@ ? "error " . join(" ", split " ", $@) : "ok $result", "\n";
-}
-`;
-
 /**
  * The command of a disk holder that mounts its disk on `folder`.
  * `deviceName`: the device file that it makes, because a container's /dev shows no new devices.
@@ -132,9 +18,10 @@ while (my $request = <STDIN>) {
 export const diskHolderCommand = (folder: string, deviceName = ""): string[] => [
   "perl",
   "-e",
-  script,
+  scriptText("cluster/scripts/disk-holder.pl"),
   folder,
   deviceName,
+  String(diskBytes),
 ];
 
 /** Why this machine's programs cannot keep a disk; null if they can. */

@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { promisify } from "node:util";
 import { messageOf } from "../../history/index.js";
+import { scriptText } from "../common/script-text.js";
 
 const places = ["/usr/local/lib", "/usr/lib", "/usr/lib64"].flatMap((root) =>
   ["x86_64-linux-gnu/", "aarch64-linux-gnu/", ""].map((place) => `${root}/${place}faketime/libfaketimeMT.so.1`),
@@ -57,23 +58,14 @@ export function harmless(library: Buffer): Buffer {
   return copy;
 }
 
-/**
- * `Atomics.wait` waits on a condition variable with the monotonic clock, as Java does. If that returns
- * at once, it waits again and again, and each time the library reads its file.
- */
-const timedWait = `
-const fs = require("node:fs");
-const reads = () => (fs.existsSync("/proc/self/io") ? /syscr: (\\d+)/.exec(fs.readFileSync("/proc/self/io"))[1] : 0);
-const before = reads();
-Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
-console.log(reads() - before);`;
-/** A sound wait needs fewer than ten. */
+/** A sound timed wait needs fewer than ten reads. */
 const mostReads = 40;
 
 /** Tries the library in a process of Node.js. Returns how it would harm a node, or null. */
 export async function harmOf(environment: Readonly<Record<string, string>>): Promise<string | null> {
   try {
     const options = { env: environment, timeout: 30_000, killSignal: "SIGKILL" } as const;
+    const timedWait = scriptText("cluster/scripts/timed-wait.cjs");
     const { stdout, stderr } = await promisify(execFile)(process.execPath, ["-e", timedWait], options);
     if (stderr.includes("LD_PRELOAD")) return `it cannot be loaded: ${stderr.trim()}`;
     return Number(stdout) <= mostReads ? null : "with it, a timed wait returns at once";

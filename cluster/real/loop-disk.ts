@@ -1,4 +1,4 @@
-// A node's disk that can lose power. `disk-holder.ts` holds it; docs/durability.md explains it.
+// A node's disk that can lose power. `disk-holder.pl` holds it; docs/durability.md explains it.
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";

@@ -108,7 +108,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const own = derive({
       project,
       identity,
-      filter: { image, command: filterCommand },
+      filter: { image, command: filterCommand() },
       clientCommand,
       hasLoopDisks,
     });

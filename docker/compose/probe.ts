@@ -35,7 +35,7 @@ async function tryFilter(): Promise<string> {
   const options = {
     name: nameOf(identity, "filter"),
     Image: await filterImage(images),
-    Entrypoint: [...filterCommand],
+    Entrypoint: filterCommand(),
     OpenStdin: true,
     Labels: labelsOf(identity, "filter"),
     HostConfig: { NetworkMode: "none", CapDrop: ["ALL"], CapAdd: ["NET_ADMIN", "NET_RAW"] },

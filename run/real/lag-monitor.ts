@@ -6,6 +6,7 @@
 // waits for its timestamp, including the wait for a processor.
 import { createHistogram } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
+import { scriptText } from "../../cluster/index.js";
 
 export interface LagMonitor {
   /** The longest delay seen so far, in milliseconds. */
@@ -21,15 +22,6 @@ export interface LagMonitor {
 const everyMs = 50;
 const ringEveryMs = 50;
 
-/** Plain JavaScript, so that it needs no loader. `Atomics.wait` is finer than timers. */
-const ringing = `
-const { parentPort, workerData } = require("node:worker_threads");
-const never = new Int32Array(new SharedArrayBuffer(4));
-for (;;) {
-  Atomics.wait(never, 0, 0, workerData);
-  parentPort.postMessage(process.hrtime.bigint());
-}`;
-
 /** Calls `report` for each delay of at least `thresholdMs`. */
 export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void): LagMonitor {
   let expected = performance.now() + everyMs;
@@ -44,6 +36,7 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
     if (lag > worst) worst = lag;
     if (lag >= thresholdMs) report(lag);
   }, everyMs);
+  const ringing = scriptText("run/scripts/lag-probe.cjs");
   const ringer = new Worker(ringing, { eval: true, workerData: ringEveryMs, stdout: true, stderr: true });
   ringer.unref();
   ringer.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));

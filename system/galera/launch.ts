@@ -1,32 +1,11 @@
 // Starts a node of Galera so that all its traffic passes the proxies. README.md gives the reasons.
 import { existsSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
-import { textOf, type Address, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
+import { scriptText, textOf, type Address, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { createTable } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";
 import type { GaleraSettings } from "./index.js";
-
-/**
- * The first start of the first node founds the cluster, and the others copy its data.
- * A later start first recovers the node's position, as Debian's service does.
- * A killed transfer leaves its pids behind, and a container soon gives them to other processes.
- */
-const script = String.raw`
-cd "$DATA"
-mkdir -p bin
-rm -f mariadb/*.pid
-install transfer.sh bin/wsrep_sst_minos
-export PATH="$DATA/bin:$BASE/bin:$BASE/scripts:$PATH"
-if [ -d mariadb/mysql ]; then
-  position=$("$@" --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
-  [ -z "$position" ] || set -- "$@" "--wsrep-start-position=$position"
-elif [ "$FOUNDS" = true ] && [ ! -d mariadb ]; then
-  mariadb-install-db --defaults-file=my.cnf --basedir="$BASE" --skip-test-db --skip-name-resolve --extra-file=setup.sql
-  set -- "$@" --wsrep-new-cluster
-fi
-mkdir -p mariadb
-exec "$@"`;
 
 /** The user gets no rights outside of its database. All other users log in only through the socket. */
 const setup = `FLUSH PRIVILEGES;
@@ -35,17 +14,6 @@ CREATE USER minos IDENTIFIED BY '${password}';
 GRANT ALL ON minos.* TO minos;
 USE minos;
 ${createTable};
-`;
-
-/**
- * MariaDB's transfer by rsync, with two changes. The receiver names its proxy to the sender. And the
- * sender skips `sync`, which would flush the disks of all other nodes and runs on this machine.
- */
-const transferScript = ({ node, addressOf }: NodeContext): string => `#!/bin/bash
-set -o pipefail
-sync() { :; }
-export -f sync
-wsrep_sst_rsync "$@" | sed -u 's|^ready [^/]*|ready ${textOf(addressOf(node, "snapshot"))}|'
 `;
 
 /**
@@ -99,6 +67,7 @@ function needsOf(base: string): readonly string[] {
 export function launch(server: string, settings: GaleraSettings, context: NodeContext): Launch {
   const { node, nodes, dataDirectory } = context;
   const base = dirname(dirname(realpathSync(server)));
+  const script = scriptText("system/galera/scripts/start.sh");
   return {
     ...shellScript(script, [server, `--defaults-file=${dataDirectory}/my.cnf`], [server, ...needsOf(base)]),
     companions: relays(context),
@@ -106,12 +75,13 @@ export function launch(server: string, settings: GaleraSettings, context: NodeCo
       DATA: dataDirectory,
       BASE: base,
       FOUNDS: String(node === nodes[0]),
+      TRANSFER_PROXY: textOf(context.addressOf(node, "snapshot")),
       LANG: "C",
     },
     files: [
       { path: "my.cnf", content: configuration(settings, context) },
       { path: "setup.sql", content: setup },
-      { path: "transfer.sh", content: transferScript(context) },
+      { path: "transfer.sh", content: scriptText("system/galera/scripts/transfer.sh") },
     ],
   };
 }

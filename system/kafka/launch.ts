@@ -2,19 +2,13 @@
 import { createHash } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { dirname } from "node:path";
-import { textOf, type Launch, type NodeContext } from "../../cluster/index.js";
+import { scriptText, textOf, type Launch, type NodeContext } from "../../cluster/index.js";
 import type { Release } from "../common/entry.js";
 import { findJava, leanJavaOptions } from "../common/java.js";
 import { shellScript } from "../common/shell-script.js";
 import type { KafkaSettings } from "./index.js";
 
 export const configurationFile = "server.properties";
-
-/** The arguments are the data directory, the cluster's id, and the command that starts Java. */
-const script = `
-cd "$1"; cluster=$2; shift 2
-[ -e log/meta.properties ] || "$@" kafka.tools.StorageTool format --cluster-id="$cluster" --config ${configurationFile}
-exec "$@" kafka.Kafka ${configurationFile}`;
 
 /** This class logs hundreds of lines of settings, several times at each start. */
 const quiet = "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config.AbstractConfig=warn";
@@ -42,8 +36,9 @@ export function launch(release: Release, settings: KafkaSettings, context: NodeC
   const clusterId = createHash("sha256").update(context.clusterId).digest().toString("base64url", 0, 16);
   const java = [path, ...leanJavaOptions, quiet, "-cp", `${jars}/*`];
   const lines = Object.entries(configurationOf(context, settings)).map(([name, value]) => `${name}=${value}\n`);
+  const script = scriptText("system/kafka/scripts/start.sh");
   return {
-    ...shellScript(script, [context.dataDirectory, clusterId, ...java], [path, ...runtime, jars]),
+    ...shellScript(script, [context.dataDirectory, clusterId, configurationFile, ...java], [path, ...runtime, jars]),
     environment: {},
     files: [{ path: configurationFile, content: lines.join("") }],
   };

@@ -1,7 +1,7 @@
 // Each node runs Patroni, which starts PostgreSQL, and a member of etcd as its companion.
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
+import { scriptText, textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { shellScript } from "../common/shell-script.js";
 import { memberArgs, urlOf } from "../etcd/member.js";
@@ -15,26 +15,6 @@ export type Programs = Readonly<Record<"patroni" | "postgres" | "etcd", string>>
 
 /** How long the primary's key in etcd lasts. Patroni's default is 30 s. */
 export const leaseS = 6;
-
-/**
- * etcd holds the settings of PostgreSQL, so the first node gives it a password before any Patroni
- * starts. Patroni 3.0.2 exits if its member of etcd does not know the cluster's version yet.
- */
-const script = `
-ask() { echo "$2" | curl --silent --noproxy '*' --max-time 2 --data @- "$ETCD/v3/auth/$1" || :; }
-login='{"name":"root","password":"'$PATRONI_SUPERUSER_PASSWORD'"}'
-export PATRONI_POSTGRESQL_PGPASS="\${TMPDIR:-/tmp}/pgpass"
-while :; do
-  case $(curl --silent --noproxy '*' --max-time 2 "$ETCD/version") in *'"etcdcluster":"3.'[1-9]*)
-    case $FOUNDS$(ask authenticate "$login") in
-      *'"token"'*) exec "$@" ;;
-      true*'not enabled'*)
-        { ask user/add "$login"; ask role/add '{"name":"root"}'; } >/dev/null
-        { ask user/grant '{"user":"root","role":"root"}'; ask enable '{}'; } >/dev/null ;;
-    esac
-  esac
-  sleep 0.5
-done`;
 
 /** For an image: Debian's Python, and the modules of OpenSSL that its packages load. */
 const pythonFolders = (): readonly string[] =>
@@ -54,7 +34,7 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
   const path = "patroni.yml";
   return {
     ...shellScript(
-      script,
+      scriptText("system/patroni/scripts/start.sh"),
       [programs.patroni, `${context.dataDirectory}/${path}`],
       [...needs, ...pythonFolders(), ...environmentOf(programs.patroni), programs.patroni, "curl", "sleep"],
     ),

@@ -1,5 +1,12 @@
 // How Minos starts one PostgreSQL server.
-import { withLimit, type DocumentedWeakness, type Launch, type NodeContext, type System } from "../../cluster/index.js";
+import {
+  scriptText,
+  withLimit,
+  type DocumentedWeakness,
+  type Launch,
+  type NodeContext,
+  type System,
+} from "../../cluster/index.js";
 import {
   lostTransactionClasses,
   untriedClock,
@@ -66,22 +73,13 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
 
 const flagsOf = (options: object): string[] => Object.entries(options).map(([name, value]) => `--${name}=${value}`);
 
-/** Minos waits for the end of all old processes, but another process may have the old pid by now. */
-const script = `
-if [ ! -d "$PGDATA" ]; then
-  echo "$PASSWORD" | "$BIN/initdb" --no-sync --username=${superuser.username} --pwfile=/dev/stdin ${flagsOf(initdbOptions).join(" ")}
-  echo "host all all all ${initdbOptions.auth}" >"$PGDATA/pg_hba.conf"
-fi
-rm -f "$PGDATA/postmaster.pid"
-exec "$BIN/postgres" "$@"`;
-
 function launch(server: string, { synchronous_commit }: PostgresqlSettings, context: NodeContext): Launch {
   const { listen, dataDirectory } = context;
   const { bin, needs } = installationOf(server);
   const { host, port } = listen.client;
   return {
     ...shellScript(
-      script,
+      scriptText("system/postgresql/scripts/start.sh"),
       flagsOf({ ...parameters, ...thresholdParameters(context), synchronous_commit, listen_addresses: host, port }),
       needs,
     ),
@@ -89,6 +87,8 @@ function launch(server: string, { synchronous_commit }: PostgresqlSettings, cont
       BIN: bin,
       PGDATA: `${dataDirectory}/postgresql`,
       PASSWORD: superuser.password,
+      INITDB_OPTIONS: flagsOf({ username: superuser.username, ...initdbOptions }).join(" "),
+      AUTH_METHOD: initdbOptions.auth,
       LANG: "C",
       TZ: "UTC",
     },

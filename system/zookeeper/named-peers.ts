@@ -2,7 +2,7 @@
 //
 // `reconfig` gives all servers one list of addresses, and each listens on its own entry. So the list has
 // names. Each server resolves them to loopback addresses of its own, and a relay leads from there to its proxies.
-import type { Launch, NodeContext, NodeName } from "../../cluster/index.js";
+import { scriptText, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 
 const ports = { peer: 2890, election: 3890 } as const;
 
@@ -19,22 +19,6 @@ export const hostsFileOf = (context: NodeContext): string =>
 /** A new leader opens its port while its followers already dial it. */
 export const redialMs = 500;
 
-const script = `
-const { connect, createServer } = require("node:net");
-const { pipeline } = require("node:stream");
-for (const { from, to, redialMs } of JSON.parse(process.argv[1]))
-  createServer({ noDelay: true }, (caller) => {
-    const giveUpMs = performance.now() + redialMs;
-    const refused = () => (performance.now() < giveUpMs ? setTimeout(dial, 20) : caller.destroy());
-    function dial() {
-      const callee = connect({ ...to, noDelay: true }).on("error", refused);
-      callee.on("connect", () => pipeline(caller, callee.off("error", refused), caller, () => {}));
-    }
-    caller.on("error", () => {});
-    dial();
-  }).listen(from);
-`;
-
 /** A companion that passes the server's calls to its proxies, and the proxies' calls to the server. */
 export function namesRelay(context: NodeContext): Pick<Launch, "program" | "args"> {
   const routes = context.nodes.flatMap((node) =>
@@ -45,5 +29,6 @@ export function namesRelay(context: NodeContext): Pick<Launch, "program" | "args
         : { from: named, to: context.addressOf(node, name), redialMs: 0 };
     }),
   );
+  const script = scriptText("system/zookeeper/scripts/names-relay.cjs");
   return { program: { kind: "executable", path: process.execPath }, args: ["--eval", script, JSON.stringify(routes)] };
 }

@@ -34,6 +34,7 @@ export async function checkSources(): Promise<Tally> {
     // Several checkers repeat much of each other's work.
     await check("types", "tsc --checkers 1 && tsc --checkers 1 -p reports/viewer", rareCollections),
     await check("lint", "oxlint --type-aware", rareCollections),
+    await check("scripts", "sh tools/check-scripts.sh"),
     await check("import rules", "tsx tools/check-imports.ts"),
   ]);
 }

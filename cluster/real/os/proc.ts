@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from "node:fs";
 import { Worker } from "node:worker_threads";
+import { scriptText } from "../../common/script-text.js";
 import type { Address } from "../../names.js";
 import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
 import { oneAtATime } from "./turns.js";
@@ -200,37 +201,15 @@ function socketsByInode(): (inode: string) => OpenSocket {
 }
 
 /**
- * A thread that finds the row for each pattern. A table of 4,600 sockets took 16 ms to read, which
- * would delay the runner. `fs.promises` needs a turn of the event loop for each 4 KB of it.
- *
- * The kernel walks its whole hash table to fill a read, so small reads let the search end early.
- * It reads up to three times, because the kernel may skip a row of a table that changes.
+ * A thread reads the tables. One of 4,600 sockets took 16 ms to read, which would delay the runner.
+ * `fs.promises` needs a turn of the event loop for each 4 KB of it.
  */
-const finder = `
-const { closeSync, existsSync, openSync, readSync } = require("node:fs");
-const { parentPort, workerData } = require("node:worker_threads");
-const tables = workerData.filter(existsSync);
-const buffer = Buffer.alloc(600);
-parentPort.on("message", (patterns) => {
-  const rows = patterns.map(() => null);
-  for (const table of [...tables, ...tables, ...tables]) {
-    if (!rows.includes(null)) break;
-    const file = openSync(table, "r");
-    for (let rest = "", length; rows.includes(null) && (length = readSync(file, buffer)) > 0; ) {
-      const lines = (rest + buffer.toString("latin1", 0, length)).split("\\n");
-      rest = lines.pop();
-      for (const [index, pattern] of patterns.entries()) rows[index] ??= lines.find((line) => pattern.test(line)) ?? null;
-    }
-    closeSync(file);
-  }
-  parentPort.postMessage(rows);
-});`;
-
 let finderThread: Worker | null = null;
 const inTurn = oneAtATime();
 
 function findRows(patterns: readonly RegExp[]): Promise<readonly (string | null)[]> {
   return inTurn(async () => {
+    const finder = scriptText("cluster/scripts/find-sockets.cjs");
     const thread = finderThread ?? new Worker(finder, { eval: true, execArgv: [], workerData: tcpTables });
     // Only a thread that has answered is used again.
     finderThread = null;

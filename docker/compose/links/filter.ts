@@ -9,7 +9,7 @@ import { isFilterable } from "./filter-program.js";
 const answerWithinMs = 10_000;
 const mostComplaintCharacters = 400;
 
-/** `filter-program.ts` lists the requests. */
+/** `docker/scripts/filter.pl` lists the requests. */
 export interface Filter {
   /** Resolves with the words of the answer. Rejects if the filter has ended or stays silent. */
   ask(...words: readonly (string | number)[]): Promise<readonly string[]>;

@@ -1,0 +1,16 @@
+// Loads the programs in Perl, shell and JavaScript that lie in the folders named `scripts`.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { packageInfo } from "./package-root.js";
+
+const texts = new Map<string, string>();
+
+/**
+ * The text of a script, for `perl -e`, `sh -c` or `node -e`. `path` starts at the root of this package.
+ * An interpreter gets the text and not the path, because a container or a confined node cannot read Minos' files.
+ */
+export function scriptText(path: string): string {
+  const text = texts.get(path) ?? readFileSync(join(packageInfo().root, path), "utf8");
+  texts.set(path, text);
+  return text;
+}

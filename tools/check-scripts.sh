@@ -1,0 +1,20 @@
+#!/bin/sh
+# Checks the syntax of all programs in Perl and shell. oxlint checks those in JavaScript.
+# With --shellcheck, that linter reads the shell scripts too; `bash docker/prepare.sh --shellcheck` installs it.
+set -eu
+cd "$(dirname "$0")/.."
+status=0
+
+for file in */scripts/*.pl; do
+  # A warning does not change the exit code.
+  said=$(perl -Mstrict -wc "$file" 2>&1) || :
+  [ "$said" = "$file syntax OK" ] || { echo "$said"; status=1; }
+done
+
+for file in */scripts/*.sh system/*/scripts/*.sh system/*/*.sh cluster/real/interceptor/program/*.sh \
+  docker/*.sh tools/*.sh .ci/run; do
+  if head -n 1 "$file" | grep -q '^#!/bin/sh'; then shell='sh'; else shell=bash; fi
+  "$shell" -n "$file" || status=1
+  [ "${1:-}" != --shellcheck ] || shellcheck --external-sources --shell "$shell" "$file" || status=1
+done
+exit "$status"
