@@ -21,3 +21,12 @@ jobs:
       - run: npm run nightly
         env:
           MINOS_REQUIRE_DOCKER: "1"
+  # The job above skips this comparison, because only the compilers of Debian 12 give the committed bytes.
+  binaries:
+    runs-on: ubuntu-24.04
+    container: debian:12
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
+      - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
+        working-directory: cluster/real/interceptor/program
