@@ -6,7 +6,6 @@ import {
   isJob,
   isLie,
   isShardDone,
-  isStarved,
   openRuns,
   performRuns,
   performSession,
@@ -15,7 +14,6 @@ import {
   starvedRuns,
   summarise,
   summaryOfFolders,
-  takeStarved,
   type BatchRecord,
   type RunSummary,
   type Session,
@@ -68,7 +66,6 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
     const observer = { signal, ...runEvents(record, events) };
     const why =
       (await performShown(session, observer, terminal, events)) ?? (await repeatAlone(session, observer, terminal));
-    if (isWorker && why === null) await helpOthers(session, observer, terminal);
     return signal.aborted ? "interrupted" : why;
   }).finally(() => record.close());
   // Workers may have recorded more since a person resumed their job.
@@ -155,18 +152,6 @@ async function repeatAlone(session: Session, observer: SessionObserver, terminal
   if (session.record.isWorker || typeof session.workers === "number") return null;
   const runs = starvedRuns(session.record);
   return runs.length === 0 ? null : repeatRuns({ ...session, workers: 1 }, runs, observer, terminal);
-}
-
-/** Repeats the starved runs of other machines, unless this one is too busy as well. */
-async function helpOthers(session: Session, observer: SessionObserver, terminal: Terminal): Promise<void> {
-  const { record } = session;
-  const starves = (run: number): boolean => isStarved(record.tally.state(run).last);
-  if (starvedRuns(record).length > 0) return;
-  while (!observer.signal.aborted) {
-    const run = takeStarved(record);
-    if (run === null) return;
-    if ((await repeatRuns(session, [run], observer, terminal)) !== null || starves(run)) return;
-  }
 }
 
 /** Makes starved runs again. Returns why it stopped early, or null. */

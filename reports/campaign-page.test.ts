@@ -42,7 +42,6 @@ const page = (runs: readonly CampaignPageRun[], valid: boolean | "unknown" = "un
     runs,
     lines: ["pairs 3 of 4", "bound"],
     canary: null,
-    previous: null,
   });
 
 const marksIn = (html: string): readonly string[] =>
@@ -107,7 +106,6 @@ test("no word of a run is markup, and the page loads nothing", () => {
     headline: evil,
     lines: [evil],
     canary: [{ lie: evil, outcome: "caught", detail: evil }],
-    previous: { link: `"><script>`, stamp: evil, runs: [], canary: null },
     runs: [
       run(1, evil, evil, "violation", {
         title: evil,
@@ -169,27 +167,4 @@ test("a planted bug's score counts the runs that convicted it, and the headline 
   expect(part).toContain("missed in all</span>: 0 of 1");
   expect(html).toContain("Only runs with bug=M14 have violations.");
   expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("Only runs with");
-});
-
-test("the trend shows counts, changed verdicts, and new and vanished kinds of violations", () => {
-  const now = [run(1, "set", "none", "violation", { violations: [stale] }), run(2, "set", "brutal", "valid")];
-  const before = [run(1, "set", "none", "valid"), run(2, "set", "brutal", "violation", { violations: [lost] })];
-  const html = campaignPage({
-    name: "nightly",
-    valid: false,
-    headline: "",
-    runs: now,
-    lines: [],
-    canary: [{ lie: "stale-read", outcome: "missed", detail: "why" }],
-    previous: { link: "../before/summary.html", stamp: "20250114T031207Z", runs: before, canary: { caught: 1, of: 1 } },
-  });
-  const part = sectionOf(html, "Since the previous campaign");
-  expect(part).toContain('href="../before/summary.html"');
-  expect(part).toContain("<td>violation</td><td>1</td><td>1</td><td>as before</td>");
-  expect(part).toContain("<td>lies caught</td><td>1 of 1</td><td>0 of 1</td><td>▼ −1</td>");
-  expect(part).toContain("New kind of violation:</strong> stale read");
-  expect(part).toContain("Not seen any more:</strong> lost write");
-  expect(part).toContain("set none: was valid, is violation");
-  expect(html).toContain("Canary: 0 of 1 lies caught");
-  expect(page(now)).toContain("No earlier campaign of this name");
 });

@@ -1,8 +1,7 @@
 // The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
 import { htmlPage, looks, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-words.js";
-import { extremes, fingerprints, mark, scores, seedMark, trend } from "./campaign-sections.js";
-import type { CanaryRow, PreviousCampaign } from "./campaign-sections.js";
+import { extremes, fingerprints, mark, scores, seedMark, type CanaryRow } from "./campaign-sections.js";
 
 export type RunState = keyof typeof looks;
 
@@ -62,7 +61,6 @@ export interface CampaignPage {
   readonly lines: readonly string[];
   /** Null if the campaign had no canary. */
   readonly canary: readonly CanaryRow[] | null;
-  readonly previous: PreviousCampaign | null;
   /** The campaign may still be under way, so the page reloads itself. */
   readonly live?: boolean;
 }
@@ -71,7 +69,7 @@ export interface CampaignPage {
 const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
 export function campaignPage(page: CampaignPage): string {
-  const { name, valid, headline, runs, lines, canary, previous, allRuns, combinations = [], live = false } = page;
+  const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
   const verdict = verdictTitles[`${valid}`];
   const items = lines.map((line) => markup`<li>${line}</li>`);
   const confidence = section("Coverage and confidence", markup`<ul class="lines">${items}</ul>`);
@@ -103,7 +101,6 @@ export function campaignPage(page: CampaignPage): string {
       fingerprints(runs),
       notValid(runs),
       repeated(runs),
-      trend(runs, previous, canary),
       scores(runs, canary),
       extremes(runs),
       confidence,

@@ -1,5 +1,5 @@
 // The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
-// planted bugs, the slowest and worst runs, and the changes since the previous campaign.
+// planted bugs, and the slowest and worst runs.
 import { grouped } from "../checker/index.js";
 import { looks, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
@@ -8,16 +8,6 @@ export interface CanaryRow {
   readonly lie: string;
   readonly outcome: "caught" | "missed" | "not told" | "not finished" | "not applicable";
   readonly detail: string;
-}
-
-/** The campaign of the same name before this one. */
-export interface PreviousCampaign {
-  /** The link to its page, relative to this one; null without a page. */
-  readonly link: string | null;
-  /** When it began. */
-  readonly stamp: string;
-  readonly runs: readonly Pick<CampaignPageRun, "title" | "state" | "durationMs" | "answered" | "violations">[];
-  readonly canary: { readonly caught: number; readonly of: number } | null;
 }
 
 export function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {
@@ -124,71 +114,4 @@ export function extremes(runs: readonly CampaignPageRun[]): Content {
   const slowest = most("Slowest", "seconds", ({ durationMs }) => durationMs / 1000);
   const worst = most("Least available", "not answered, %", ({ unknownShare }) => (unknownShare ?? 0) * 100);
   return section("Slowest and worst", markup`<div class="columns">${slowest}${worst}</div>`);
-}
-
-const middle = (values: readonly number[]): number | null =>
-  values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)] ?? null;
-
-/** Compares the campaign with the previous one of the same name. */
-export function trend(
-  runs: readonly CampaignPageRun[],
-  previous: PreviousCampaign | null,
-  canary: readonly CanaryRow[] | null,
-): Content {
-  const title = "Since the previous campaign";
-  if (previous === null)
-    return section(title, markup`<p class="muted">No earlier campaign of this name is in the store.</p>`);
-  const states: readonly RunState[] = ["valid", "violation", "unknown", "crash", "bad usage", "not run"];
-  const count = (list: readonly { readonly state: RunState }[], state: RunState): number =>
-    list.filter((run) => run.state === state).length;
-  const difference = (now: number, before: number): string =>
-    now === before ? "as before" : `${now > before ? "▲ +" : "▼ −"}${Math.abs(now - before)}`;
-  const rows = states.flatMap((state) => {
-    const [before, now] = [count(previous.runs, state), count(runs, state)];
-    return before + now === 0 ? [] : [[state, String(before), String(now), difference(now, before)]];
-  });
-  const seconds = (list: readonly { readonly state: RunState; readonly durationMs: number }[]): number | null => {
-    const ms = middle(list.filter(({ state }) => state !== "not run").map(({ durationMs }) => durationMs));
-    return ms === null ? null : ms / 1000;
-  };
-  const [slowBefore, slowNow] = [seconds(previous.runs), seconds(runs)];
-  if (slowBefore !== null && slowNow !== null)
-    rows.push(["median run, seconds", slowBefore.toFixed(1), slowNow.toFixed(1), ratio(slowNow, slowBefore)]);
-  if (canary !== null && previous.canary !== null) {
-    const { caught, of } = scoreOf(canary);
-    const before = previous.canary;
-    rows.push([
-      "lies caught",
-      `${before.caught} of ${before.of}`,
-      `${caught} of ${of}`,
-      difference(caught, before.caught),
-    ]);
-  }
-  const { link, stamp } = previous;
-  return section(title, [
-    markup`<p>Before: ${link === null ? stamp : markup`<a href="${link}">${stamp}</a>`}</p>`,
-    table(["runs", "before", "now", "change"], rows),
-    changes(runs, previous),
-  ]);
-}
-
-const ratio = (now: number, before: number): string =>
-  before === 0 ? "" : `${now >= before ? "▲ +" : "▼ −"}${Math.abs(((now - before) / before) * 100).toFixed(0)} %`;
-
-/** Lists runs whose verdict changed, and kinds of violations that appeared or disappeared. */
-function changes(runs: readonly CampaignPageRun[], previous: PreviousCampaign): Html {
-  const before = new Map(previous.runs.map((run) => [run.title, run.state]));
-  const turned = runs.filter(({ title, state }) => (before.get(title) ?? state) !== state);
-  const kinds = (list: readonly Pick<CampaignPageRun, "violations">[]): ReadonlySet<string> =>
-    new Set(list.flatMap(({ violations }) => violations.map(({ fingerprint }) => fingerprint)));
-  const [old, now] = [kinds(previous.runs), kinds(runs)];
-  const items = [
-    ...[...now].filter((kind) => !old.has(kind)).map((kind) => markup`<strong>New kind of violation:</strong> ${kind}`),
-    ...[...old].filter((kind) => !now.has(kind)).map((kind) => markup`<strong>Not seen any more:</strong> ${kind}`),
-    ...turned.map((run) => markup`${seedMark(run)} ${run.title}: was ${before.get(run.title) ?? ""}, is ${run.state}`),
-  ];
-  if (items.length === 0)
-    return markup`<p class="muted">Every run ended as before, and no kind of violation came or went.</p>`;
-  const more = items.length > listed && markup`<li class="muted">and ${items.length - listed} more</li>`;
-  return markup`<ul class="changes">${items.slice(0, listed).map((item) => markup`<li>${item}</li>`)}${more}</ul>`;
 }

@@ -116,7 +116,7 @@ header.good{background:var(--good-soft)}header.bad{background:var(--bad-soft)}he
 a.mark:hover,a.mark:focus-visible{outline:2px solid currentColor;outline-offset:1px}
 .mark.good{background:var(--good-soft)}.mark.bad{background:var(--bad-soft)}.mark.unsure{background:var(--unsure-soft)}
 .mark small{margin-left:.15em;font-size:.85em}.cell{border-left:4px solid currentColor}.cell.good{background:var(--good-soft)}.cell.bad{background:var(--bad-soft)}.cell.unsure{background:var(--unsure-soft)}.cell .mark{background:var(--panel);font-size:.8rem}.cell strong{display:block;font-size:.85rem;white-space:nowrap}.matrix{border-collapse:separate;border-spacing:3px}
-h3{font-size:.95rem;margin:.8rem 0 .3rem}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(24rem,100%),1fr));gap:1rem}.columns>div{min-width:0}ul.changes{list-style:none;padding:0}ul.changes li{margin:.25rem 0}.lines li{white-space:pre-wrap}section a:not(.mark){color:inherit}
+h3{font-size:.95rem;margin:.8rem 0 .3rem}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(24rem,100%),1fr));gap:1rem}.columns>div{min-width:0}.lines li{white-space:pre-wrap}section a:not(.mark){color:inherit}
 .marks{display:flex;flex-wrap:wrap;gap:3px}.wide{overflow-x:auto}table{border-collapse:collapse}th,td{padding:.35rem .7rem;border-bottom:1px solid var(--line);text-align:left;font-weight:400;vertical-align:top}
 thead th{color:var(--muted);font-size:.85rem}tbody th{font-weight:600;white-space:nowrap}
 ul{margin:0;padding-left:1.2rem}ul.runs{list-style:none;padding:0}ul.runs li{display:flex;gap:.7rem;margin:.35rem 0;align-items:baseline}`;

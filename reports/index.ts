@@ -15,7 +15,7 @@ export {
 } from "./store-pages.js";
 export { campaignPage, type CampaignPageRun } from "./campaign-page.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";
-export type { CanaryRow, PreviousCampaign } from "./campaign-sections.js";
+export type { CanaryRow } from "./campaign-sections.js";
 export { drawPicture } from "./picture/picture.js";
 export { findChromium, writePng } from "./picture/png.js";
 export { findBreaches } from "./trace/breaches.js";

@@ -69,16 +69,13 @@ test.each([
     expect(events.match(new RegExp(`"type":"${type}","run":`, "g")), events).toHaveLength(2 * attempts);
 });
 
-test.each([
-  ["another machine", "two"],
-  ["the last step, if there is no other machine", "last"],
-])("a starved run is repeated once by %s", async (_, repeater) => {
+test("a starved run of a job is repeated once, by the last step", async () => {
   const cwd = temporaryFolder();
   const matrix = [{ plan: starving }, { plan: { on: "simulation", nodes: 3, nemesis: "none", time_limit_ms: "2s" } }];
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix }));
   const on = (machine: string, words: string) =>
     minos(words.split(" "), { cwd, environment: { MINOS_MACHINE: machine } });
-  for (const [at, machine] of ["one", repeater === "two" ? "two" : "one"].entries()) {
+  for (const [at, machine] of ["one", "two"].entries()) {
     const worker = await on(machine, `campaign c.json --job night --shard ${at + 1}/2`);
     expect(worker.code, worker.err).toBe(0);
   }
@@ -86,7 +83,7 @@ test.each([
   const [row] = documentOf(last)["results"] as { report: string; starved_before: { report: string } }[];
   expect(row, last.err).toMatchObject({
     attempts: 2,
-    machine: { name: repeater },
+    machine: { name: "last" },
     starved_before: { machine: { name: "one" } },
   });
   expect([last.code, existsSync(row?.report ?? ""), existsSync(row?.starved_before.report ?? "")]).toEqual([
@@ -95,7 +92,7 @@ test.each([
     true,
   ]);
   expect(JSON.parse(readFileSync(join(row?.report ?? "", "../machine.json"), "utf8"))).toMatchObject({
-    name: repeater,
+    name: "last",
   });
 });
 

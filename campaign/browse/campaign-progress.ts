@@ -5,7 +5,7 @@ import * as v from "valibot";
 import type { ListedCampaign } from "../../reports/index.js";
 import { DamagedFile, readStored, UsageError } from "../../run/index.js";
 import { BatchFolder } from "../record/folder.js";
-import { beganMsOf } from "../record/previous-campaign.js";
+import { beganMsOf } from "./start-time.js";
 import { tallyOf } from "../record/record.js";
 import { summaryPage } from "../record/summary-page.js";
 import { sentenceOf } from "../record/summary-text.js";

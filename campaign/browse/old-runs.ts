@@ -1,7 +1,7 @@
 // Finds old runs, campaigns and hunts to remove. Runs without a verdict may be active, and are kept.
 import { existsSync, lstatSync, readdirSync, rmSync, unlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { beganMsOf } from "../record/previous-campaign.js";
+import { beganMsOf } from "./start-time.js";
 
 export interface OldRun {
   readonly path: string;

@@ -1,18 +1,16 @@
 // Workers share a folder. Its summary holds every result that any of them recorded, and no more.
 import { appendFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import type { RunSummary } from "../batch/run-summary.js";
 import { StoreIndex } from "../browse/store-index.js";
 import { campaignWork, newRecord, newStore, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
 import { isShardDone, openRuns } from "./session.js";
-import { offerStarved, starvedOnce, starvedRuns, takeStarved } from "./starved-runs.js";
+import { starvedRuns } from "./starved-runs.js";
 import { summaryPage } from "./summary-page.js";
 import { summaryOfFolders } from "./summary.js";
-
-afterEach(() => void vi.unstubAllEnvs());
 
 /** A worker of a job with four runs. Shard 1 has the runs 0 and 2. */
 const worker = (
@@ -140,16 +138,12 @@ test("the links of a page lead to the reports wherever the folder lies", () => {
   );
 });
 
-test("one worker of another machine takes a starved run, and the page shows both results", () => {
+test("a worker leaves its starved run to the last step, and the page shows both results", () => {
   const store = newStore();
   const [busy, calm] = [worker(store, 1), worker(store, 2)];
-  vi.stubEnv("MINOS_MACHINE", "busy");
   busy.ended(0, ...result(2, "busy"));
-  offerStarved(busy, 0);
-  expect([[...openRuns(worker(store, 1))], takeStarved(busy)]).toEqual([[2], null]);
-  expect(starvedOnce(reopened(busy))).toEqual([0]);
-  vi.stubEnv("MINOS_MACHINE", "calm");
-  expect([takeStarved(calm), takeStarved(calm)]).toEqual([0, null]);
+  expect([...openRuns(worker(store, 1))]).toEqual([2]);
+  expect(starvedRuns(reopened(busy), { skipRepeated: true })).toEqual([0]);
   calm.ended(0, ...result(0, "calm"));
   const page = summaryPage(summaryOfFolder(busy.folder.directory), busy.folder.directory);
   expect(page).toMatch(/busy\/report.html.*? unknown on busy, load 7.*?calm\/report.html.*? valid on calm/);
@@ -159,7 +153,7 @@ test("a run that starves twice stays unknown, and is not repeated again", () => 
   const store = newStore();
   for (const index of [1, 2]) worker(store, index).ended(0, ...result(2, `m${index}`));
   const whole = reopened(worker(store, 1));
-  expect([starvedOnce(whole), summaryOfFolder(whole.folder.directory).starved]).toEqual([[], 1]);
+  expect([starvedRuns(whole, { skipRepeated: true }), summaryOfFolder(whole.folder.directory).starved]).toEqual([[], 1]);
   expect(starvedRuns(whole)).toEqual([0]);
 });
 
@@ -168,7 +162,7 @@ test("the last step repeats a starved run whose repeat was interrupted", () => {
   const record = worker(store, 1);
   record.ended(0, ...result(2, "busy"));
   record.ended(0, unknownFor("interrupted"), false);
-  expect(starvedOnce(reopened(record))).toEqual([0]);
+  expect(starvedRuns(reopened(record), { skipRepeated: true })).toEqual([0]);
 });
 
 test("the store lists a job's progress and violations while its workers run", async () => {

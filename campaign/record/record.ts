@@ -44,7 +44,7 @@ export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
     v.check((document) => v.is(withKnownMeasures, document)),
   );
 
-export const exitCodeSchema = v.picklist(Object.values(exitCodes));
+const exitCodeSchema = v.picklist(Object.values(exitCodes));
 const resultSchema = runSchema({ exit_code: exitCodeSchema, duration_ms: number, summary: text });
 
 const lineSchema = v.object({

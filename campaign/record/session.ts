@@ -8,7 +8,6 @@ import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
 import { cellOf, isLie, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
-import { offerStarved } from "./starved-runs.js";
 
 /** How a campaign or a hunt makes its runs. */
 export interface Runner {
@@ -63,7 +62,7 @@ export function demandSameBuild({ work }: Header, build: string | null): void {
 const hasFound = ({ header: { work }, tally }: BatchRecord): boolean =>
   work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > 0;
 
-/** The runs that a session has to make. A worker leaves its starved runs to other machines. */
+/** The runs that a session has to make. A worker leaves its starved runs to the last step of its job. */
 export function* openRuns(record: BatchRecord): Generator<number> {
   if (hasFound(record)) return;
   for (const run of runsOf(record.header, record.shard)) {
@@ -77,11 +76,7 @@ export async function performSession(session: Session, observer: SessionObserver
   const { record, runner } = session;
   await runner.settle?.();
   record.begin();
-  const onEnd = (run: number, result: RunSummary): void => {
-    if (record.isWorker && isStarved(result) && !record.tally.state(run).final) offerStarved(record, run);
-    observer.onEnd?.(run, result);
-  };
-  return performRuns(session, openRuns(record), { ...observer, onEnd });
+  return performRuns(session, openRuns(record), observer);
 }
 
 /** Makes and records these runs. Returns why it stopped early, or null. */

@@ -1,11 +1,10 @@
 // Turns a summary into its page.
 import { relative, resolve } from "node:path";
 import { strengthOf } from "../../checker/index.js";
-import { campaignPage, type CampaignPageRun, type PreviousCampaign } from "../../reports/index.js";
+import { campaignPage, type CampaignPageRun } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { wordOf } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
-import { previousCampaign } from "./previous-campaign.js";
 import { missingShardsSentence } from "./shards.js";
 import { confidenceLines, sentenceOf } from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
@@ -29,21 +28,12 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
     combinations: (combinations ?? []).map((one) => ({ ...placeOf(one), counts: one.counts })),
     lines: confidenceLines(summary),
     canary: canary === null ? null : canaryRows(canary),
-    previous: listsAll ? previousOf(summary, directory) : null,
     live,
   });
 }
 
 const linkTo = (path: string | null | undefined, directory: string): string | null =>
   path == null ? null : relative(resolve(directory), path).split("\\").join("/");
-
-function previousOf(summary: Summary, directory: string): PreviousCampaign | null {
-  const before = previousCampaign(summary, directory);
-  if (before === null) return null;
-  const { canary, results } = before.summary;
-  const runs = results.map((row) => pageRun(row, directory));
-  return { link: linkTo(before.page, directory), stamp: before.stamp, runs, canary };
-}
 
 /** The place in the grid of workloads and faults. */
 function placeOf({ workload, nemesis, on, settings }: Pick<SummaryRow, "workload" | "nemesis" | "on" | "settings">) {

@@ -10,7 +10,7 @@ import {
   headerFile,
   isJob,
   resultsOfSummary,
-  starvedOnce,
+  starvedRuns,
   summaryOfFolders,
   waitForJob,
 } from "../../campaign/index.js";
@@ -41,7 +41,7 @@ export function registerMerge(program: Command, session: Session): void {
     .argument("<parts...>", "the folder of a job, or the folder of each shard")
     .option("--out <folder>", "where to write the summary (default: the job's folder, else here)")
     .addOption(durationOption("--wait <duration>", "wait at most so long for the job's workers"))
-    .option("--repeat-starved", "make the job's starved runs once more, unless a worker has done so")
+    .option("--repeat-starved", "make the job's starved runs once more")
     .option("--keep-open", "still accept workers afterwards; for an engine that never uses a job's name twice")
     .action(async (parts: readonly string[], words: MergeWords) => {
       session.exitCode = await performMerge(parts, words, session.terminal);
@@ -115,7 +115,7 @@ async function finishJob(directory: string, words: MergeWords, signal: AbortSign
 /** Returns why it stopped early, or null. */
 async function repeatStarved(directory: string, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
   const folder = BatchFolder.at(directory);
-  const runs = folder.header.work.kind === "hunt" ? [] : starvedOnce(new BatchRecord(folder));
+  const runs = folder.header.work.kind === "hunt" ? [] : starvedRuns(new BatchRecord(folder), { skipRepeated: true });
   if (runs.length === 0) return null;
   const session = await resume({ results: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
