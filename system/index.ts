@@ -5,5 +5,7 @@ export * from "./common/entry.js";
 export { password } from "./common/password.js";
 export * from "./common/releases.js";
 export { warningOfStep } from "./common/upgrade-path.js";
+export { Channel as EtcdChannel } from "./etcd/grpc/channel.js";
+export * as etcdFields from "./etcd/grpc/fields.js";
 export * from "./faults.js";
 export { catalogue } from "./catalogue.js";

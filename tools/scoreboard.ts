@@ -22,7 +22,7 @@ export interface Conditions {
   readonly build: string;
 }
 
-export interface Size {
+interface Size {
   readonly operations: number;
   readonly faults: number;
   readonly nodes: number;
@@ -34,7 +34,7 @@ export const sizeOf = ({ plan, run, verdict }: JudgedSimulation): Size => ({
   nodes: plan.nodes,
 });
 
-export const sizeText = ({ operations, faults, nodes }: Size): string => `${operations}, ${faults}, ${nodes}`;
+const sizeText = ({ operations, faults, nodes }: Size): string => `${operations}, ${faults}, ${nodes}`;
 
 export interface Row {
   readonly id: string;
