@@ -1,4 +1,4 @@
-// The parts of `npm run bench:checker` that need their own process: cold checks and large
+// The parts of `npm run bench -- checker` that need their own process: cold checks and large
 // histories. The only argument is the task as JSON. The answer is one line of JSON.
 import { decide } from "../checker/index.js";
 import { registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";

@@ -1,4 +1,4 @@
-// Formats the figures and progress lines of `npm run bench:checker`.
+// Formats the figures and progress lines of `npm run bench -- checker`.
 
 export function shown(ms: number): string {
   return ms < 0.1 ? `${(ms * 1000).toFixed(0)} µs` : ms < 10 ? `${ms.toFixed(2)} ms` : `${ms.toFixed(0)} ms`;

@@ -1,4 +1,4 @@
-// Compares the checker with Porcupine (Go) and prints Markdown: `npm run bench:checker`.
+// Compares the checker with Porcupine (Go) and prints Markdown: `npm run bench -- checker`.
 // It takes about half an hour, mostly for Porcupine. Progress goes to standard error.
 //
 //   --repeat N       timings of each history; the median counts (default 7, after a warm-up)
@@ -282,7 +282,7 @@ try {
     if (section === undefined) throw new Error(`--only: "${name}" is not one of ${Object.keys(sections).join(", ")}`);
     const lines = await section();
     if (lines.length === 0) continue;
-    const command = `Command: \`npm run bench:checker -- --only ${name} --repeat ${repeat}\`.`;
+    const command = `Command: \`npm run bench -- checker --only ${name} --repeat ${repeat}\`.`;
     const text = [...lines, `${command} Machine: ${machine()}, ${porcupine?.version ?? "no Porcupine"}.`].join("\n");
     console.log(`${text}\n`);
     if (flags.write) await writePart(`checker-${name}`, text, peerRatios.splice(0));

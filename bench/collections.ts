@@ -1,5 +1,5 @@
 // How long `minos check` takes for sets, counters and queues with time-outs, relative to a register.
-// Usage: npm run bench:collections -- [--operations 1000000] [--only set,queue] [--write]
+// Usage: npm run bench -- collections [--operations 1000000] [--only set,queue] [--write]
 import { spawnSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -140,7 +140,7 @@ try {
 const text = [
   "## Sets, counters and queues",
   "",
-  `Command: \`npm run bench:collections\`. Machine: ${machine()}.`,
+  `Command: \`npm run bench -- collections\`. Machine: ${machine()}.`,
   "",
   `Each history is a file in EDN with ${count.toLocaleString("en")} operations, of which 5 % time out. The set has ten reads. Half of the other histories' operations are reads or dequeues.`,
   "",

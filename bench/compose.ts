@@ -1,5 +1,5 @@
 // Times each example of examples/compose from the command to the first operation, and beside it
-// `docker compose up --wait` of the same file: `npm run bench:compose`. It needs what the examples'
+// `docker compose up --wait` of the same file: `npm run bench -- compose`. It needs what the examples'
 // READMEs install. One round that is not counted builds the images.
 //
 //   --rounds N      rounds of each example (default 5)
@@ -81,7 +81,7 @@ const rows = Object.entries(clients).map(([name, client]) => {
 const text = [
   "## From the command to the first operation, with a compose file",
   "",
-  `Command: \`npm run bench:compose\`; median (least to greatest) of ${flags.rounds} rounds after one that is not counted. Each round times both. Machine: ${machine()}.`,
+  `Command: \`npm run bench -- compose\`; median (least to greatest) of ${flags.rounds} rounds after one that is not counted. Each round times both. Machine: ${machine()}.`,
   "",
   "| example | `docker compose up --wait`, s | first operation, s | difference, s | ratio |",
   "|---|--:|--:|--:|--:|",

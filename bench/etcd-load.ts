@@ -14,10 +14,16 @@ export async function loadEtcd(address: Address, options: LoadOptions): Promise<
   const call = (key: string, value: string | null) =>
     value === null
       ? channel.call("/etcdserverpb.KV/Range", [[range.key, key]])
-      : channel.call("/etcdserverpb.KV/Put", [[put.key, key], [put.value, value]]);
+      : channel.call("/etcdserverpb.KV/Put", [
+          [put.key, key],
+          [put.value, value],
+        ]);
   try {
     return await load(options, async () => (key, value, done) => {
-      call(key, value).then(() => done(true), () => done(false));
+      call(key, value).then(
+        () => done(true),
+        () => done(false),
+      );
     });
   } finally {
     channel.socket.destroy();

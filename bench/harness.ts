@@ -1,4 +1,4 @@
-// Measures what Minos itself costs, beside an earlier build, and prints Markdown: `npm run bench:harness`.
+// Measures what Minos itself costs, beside an earlier build, and prints Markdown: `npm run bench -- harness`.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -12,7 +12,7 @@ import { flatOut, type Build, type RateRow } from "./harness/rows.js";
 import { median, runInWords, tableOf } from "./harness/table.js";
 import { writePart } from "./results.js";
 
-const help = `Usage: npm run bench:harness -- --before DIR [options]
+const help = `Usage: npm run bench -- harness --before DIR [options]
 
 Runs this build and an earlier one in turn. It needs Linux, etcd, Docker and a calm machine.
 

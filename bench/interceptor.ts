@@ -1,4 +1,4 @@
-// Measures what an armed interceptor costs one etcd, for puts as fast as they go: `npm run bench:interceptor`.
+// Measures what an armed interceptor costs one etcd, for puts as fast as they go: `npm run bench -- interceptor`.
 // Two clusters take turns, so that a change in the machine's load hits both. Prints Markdown.
 //
 //   --rounds N      seconds of load for each cell (default 7)
@@ -78,7 +78,7 @@ try {
 const text = [
   "## The cost of an armed interceptor",
   "",
-  `Command: \`npm run bench:interceptor\`; one etcd ${system.version}, median (least–greatest) of ${flags.rounds} rounds. Machine: ${machine()}.`,
+  `Command: \`npm run bench -- interceptor\`; one etcd ${system.version}, median (least–greatest) of ${flags.rounds} rounds. Machine: ${machine()}.`,
   "",
   "| clients | processor time for a put, µs | with the interceptor and its own time, µs | ratio |",
   "|--:|--:|--:|--:|",

@@ -1,5 +1,5 @@
 // Measures how soon a run sees a violation, and what the checks cost until then.
-//   npm run bench:live-delay -- [operations, default 1000000]
+//   npm run bench -- live-delay [operations, default 1000000]
 // Each row feeds a generated history of one key to the code that watches a real run. One of its last
 // reads is wrong. The clock skips the pauses, and the checks take the processor time that they need.
 import { linearizable } from "../checker/index.js";

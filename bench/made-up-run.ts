@@ -178,6 +178,6 @@ export function madeUpRun(wanted: number): StreamedReport {
       cannotSee: [],
       counts: { operations: 0, ok: 0, fail: 0, info: 0 },
     },
-    rerun: "npm run bench:report",
+    rerun: "npm run bench -- report",
   };
 }

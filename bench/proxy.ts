@@ -1,4 +1,4 @@
-// Measures the cost of a proxy without toxics and prints Markdown: `npm run bench:proxy`. It
+// Measures the cost of a proxy without toxics and prints Markdown: `npm run bench -- proxy`. It
 // compares a direct loopback connection, the built-in proxy, and `toxiproxy-server` if that is on
 // PATH. Each turn times 64-byte pings and then a bulk transfer. Peer and proxy are separate,
 // unpinned processes.
@@ -183,7 +183,7 @@ function render(subjects: readonly Subject[]): string {
   return [
     "## What a proxy costs",
     "",
-    `\`npm run bench:proxy\`: one connection through loopback, no toxics, median of ${flags.rounds} turns of ${flags.pings} pings`,
+    `\`npm run bench -- proxy\`: one connection through loopback, no toxics, median of ${flags.rounds} turns of ${flags.pings} pings`,
     `of ${pingBytes} bytes and ${flags.megabytes} MB in bulk. Load, proxy and peer share the machine: ${machine()}.`,
     "",
     "| way | ping p50, µs | ping p99, µs | bulk, MB/s |",

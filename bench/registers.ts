@@ -1,5 +1,5 @@
 // Measures the search for an order of register transactions, and prints Markdown:
-// `npm run bench:registers -- [--serializable DIR]... [--snapshot-isolation DIR]... [--write]`.
+// `npm run bench -- registers [--serializable DIR]... [--snapshot-isolation DIR]... [--write]`.
 // Each folder below a DIR with a `history.bincode` or with Cobra's logs is one history.
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve, sep } from "node:path";
@@ -87,7 +87,7 @@ for (const level of ["serializable", "snapshot-isolation"] as const)
 const text = [
   "## The search for an order of register transactions",
   "",
-  `Command: \`npm run bench:registers -- --serializable DIR --snapshot-isolation DIR\`. Machine: ${machine()}.`,
+  `Command: \`npm run bench -- registers --serializable DIR --snapshot-isolation DIR\`. Machine: ${machine()}.`,
   "Times are processor time in one process, and include the verifier.",
   "",
   "Generated histories with 20 clients, 10 keys and 1 to 4 steps, half of them writes:",

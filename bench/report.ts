@@ -1,9 +1,9 @@
 // Measures a report's size, load time and redraw time, in a headless Chromium without GPU.
-//   npm run bench:report                        10k, 100k and 500k operations
-//   npm run bench:report -- --sizes 1000000     these sizes instead, separated by commas
-//   npm run bench:report -- --many              a run of five million operations besides
-//   npm run bench:report -- --stored FOLDER     a stored run besides
-//   npm run bench:report -- --write             put the table into bench/RESULTS.md
+//   npm run bench -- report                        10k, 100k and 500k operations
+//   npm run bench -- report --sizes 1000000     these sizes instead, separated by commas
+//   npm run bench -- report --many              a run of five million operations besides
+//   npm run bench -- report --stored FOLDER     a stored run besides
+//   npm run bench -- report --write             put the table into bench/RESULTS.md
 // Needs the viewer (npm run build:viewer), and /usr/bin/chromium or MINOS_CHROMIUM. A redraw is
 // timed until a pixel can be read back. The screen's refresh is not measured.
 import { mkdtempSync, rmSync, statSync } from "node:fs";
@@ -150,7 +150,7 @@ async function main(): Promise<void> {
     const version = browser.version();
     await writePart(
       "report",
-      `## The report\n\nCommand: \`npm run bench:report -- ${process.argv.slice(2).join(" ")}\`. Machine: ${machine()}, Chromium ${version} without GPU, 1400 × 1000.\n` +
+      `## The report\n\nCommand: \`npm run bench -- report ${process.argv.slice(2).join(" ")}\`. Machine: ${machine()}, Chromium ${version} without GPU, 1400 × 1000.\n` +
         `Made-up runs last a minute and have 18 threads, 16 keys and ten faults. A redraw lasts until its pixels can be read. Each row times ${redraws} zooms and ${redraws} pans\n` +
         `with lanes by process, by key and by node. Resident memory is that of the whole command, which also generates the run.\n\n${table}`,
     );

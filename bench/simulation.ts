@@ -1,4 +1,4 @@
-// Measures the speed of the simulation: `npm run bench:simulation`. `-- --write` updates
+// Measures the speed of the simulation: `npm run bench -- simulation`. `--write` updates
 // bench/RESULTS.md. Five nodes and ten clients run under the hunt's swarm, with the hunt's checks.
 import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
@@ -118,7 +118,7 @@ const perS = (amount: number, { processorMs }: Figures): string =>
 
 print("## Simulation\n");
 print(
-  `Command: \`npm run bench:simulation\`; ${seeds} seeds after ${warmUpRuns} to warm up. Machine: ${machine()}. Five nodes; ten clients under the hunt's swarm, ` +
+  `Command: \`npm run bench -- simulation\`; ${seeds} seeds after ${warmUpRuns} to warm up. Machine: ${machine()}. Five nodes; ten clients under the hunt's swarm, ` +
     "1000 without faults at full load. All figures are per second of processor time on one thread.\n",
 );
 print("| load | checked | simulated seconds | operations | messages | events |");

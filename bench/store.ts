@@ -1,4 +1,4 @@
-// Measures the store and prints Markdown: `npm run bench:store`. Three nodes on loopback, with
+// Measures the store and prints Markdown: `npm run bench -- store`. Three nodes on loopback, with
 // fdatasync, take puts of 100 bytes, and then nine gets for each put. Three members of the etcd on
 // PATH get the same loads. Then it measures the store behind proxies, and in a long run.
 //
@@ -196,7 +196,7 @@ function report(beside: readonly Row[], proxied: readonly Row[], longRun: readon
   const lines = [
     "## The store",
     "",
-    `Command: \`npm run bench:store\`. Machine: ${machine()}${flags["no-etcd"] ? "" : `, ${etcdVersion() ?? "no etcd"} (default durability)`}.`,
+    `Command: \`npm run bench -- store\`. Machine: ${machine()}${flags["no-etcd"] ? "" : `, ${etcdVersion() ?? "no etcd"} (default durability)`}.`,
     "",
     `- Each row measures ${flags.seconds} s after 1 s of warm-up, and shows the median of ${flags.rounds} rounds by rate.`,
     "- The nodes, etcd and the load share the machine. Each leader in turn gets puts of 100 bytes and linearizable gets, on 1000 keys.",

@@ -1,5 +1,5 @@
 // Compares the checker of transactions with Elle and AWDIT, and prints Markdown:
-// `npm run bench:transactions`. It needs GNU time. bench/RESULTS.md says how to get the peers.
+// `npm run bench -- transactions`. It needs GNU time. bench/RESULTS.md says how to get the peers.
 //
 //   --elle COMMAND   gets a file; prints {"valid": true, "cpuSeconds": 5.1} on a line for each check
 //   --awdit PATH     AWDIT's program
@@ -173,7 +173,7 @@ try {
   const text = [
     "## Transactions",
     "",
-    `Command: \`npm run bench:transactions -- --elle COMMAND --awdit PATH\`. Machine: ${machine()}, load average ${(loadavg()[1] ?? 0).toFixed(1)}.`,
+    `Command: \`npm run bench -- transactions --elle COMMAND --awdit PATH\`. Machine: ${machine()}, load average ${(loadavg()[1] ?? 0).toFixed(1)}.`,
     "",
     `- The histories are valid: ${clients} clients, 1 to ${mostSteps} steps, half of them reads, ${keys} keys at a time, ${writesPerKey} writes to each key.`,
     "- Times are processor seconds of all threads. Those of Minos include reading the file and verifying the order.",

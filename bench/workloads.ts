@@ -1,5 +1,5 @@
 // How long Minos takes to judge a workload's history, relative to a register's of the same size.
-// Usage: npm run bench:workloads -- [--events 1000000] [--repeats 3] [--write]
+// Usage: npm run bench -- workloads [--events 1000000] [--repeats 3] [--write]
 import { parseArgs } from "node:util";
 import { judge } from "../checker/index.js";
 import type { History } from "../history/index.js";
@@ -45,7 +45,7 @@ const lines = rows.map((row) => {
 const text = [
   "## Logs and watches",
   "",
-  `Command: \`npm run bench:workloads\`. Machine: ${machine()}.`,
+  `Command: \`npm run bench -- workloads\`. Machine: ${machine()}.`,
   "",
   `Each workload runs with its final reads on three correct nodes, and 1 % of the load times out. The times are those of the verdict on the history in memory, as the median of ${flags.repeats}.`,
   "",

@@ -1,4 +1,4 @@
-// What `npm run bench:store` gets without Minos and without proxies, with 50 outstanding puts.
+// What `npm run bench -- store` gets without Minos and without proxies, with 50 outstanding puts.
 import { shippedBuild, storeSystem } from "../../system/index.js";
 import { DirectCluster } from "../direct-cluster.js";
 import { EtcdCluster } from "../etcd-cluster.js";

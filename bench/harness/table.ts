@@ -5,7 +5,7 @@ import type { MeasuredRun } from "./one-run.js";
 import * as rows from "./rows.js";
 import { builds, type Build } from "./rows.js";
 
-/** The report alone took so long for 5 million operations, in `npm run bench:report` before the harness was made light. */
+/** The report alone took so long for 5 million operations, in `npm run bench -- report` before the harness was made light. */
 const reportAloneS = 68.2;
 const mostBytesPerOperation = 150;
 const leastSpeedUp = 6;
@@ -123,7 +123,7 @@ function notes(journal: Journal): readonly string[] {
     "- Processor time counts the runner with its threads, the built-in proxy, and Minos' tools in containers with their `ss`. It leaves out nodes, Toxiproxy and the engine. Helpers are read four times a second, so their last moments are missing.",
     `- Operations a second count only \`ok\`, over ${rows.rateLoadS} s of load without faults. This build has \`--rate max\`, and the older one a rate that it cannot reach.`,
     "- Links between nodes pass proxies in both builds. On local, only the clients of the older build pass one.",
-    "- The plain load is that of `npm run bench:store`, with 50 outstanding puts and no proxies, measured between these runs.",
+    "- The plain load is that of `npm run bench -- store`, with 50 outstanding puts and no proxies, measured between these runs.",
     ...(Number.isNaN(share)
       ? []
       : [`  On etcd it gets ${shown(plain)} a second, and this build ${shown(share)} % of that.`]),
@@ -198,7 +198,7 @@ export function tableOf(journal: Journal): string {
     "## The harness",
     "",
     ...(journal.isQuick ? ["**A trial with short loads. Its figures mean nothing.**", ""] : []),
-    `Command: \`npm run bench:harness -- --before DIR\`. Machine: ${machine()}. Before: ${commits("before")}. Now: ${commits("now")}.`,
+    `Command: \`npm run bench -- harness --before DIR\`. Machine: ${machine()}. Before: ${commits("before")}. Now: ${commits("now")}.`,
     "",
     "| figure | before | now | now ÷ before | target | |",
     "|---|--:|--:|--:|---|---|",

@@ -1,4 +1,4 @@
-// Runs Porcupine on history files, for `npm run bench:checker`. The models are our own.
+// Runs Porcupine on history files, for `npm run bench -- checker`. The models are our own.
 //
 //	go run . -timeout 30s -limit-mb 4096 -repeat 5 FILE…
 //

@@ -28,7 +28,7 @@ const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const [name = "", ...words] = positionals;
 const part = parts[name];
 if (part === undefined) {
-  console.error("usage: npm run bench:programs -- PART [--fresh] [--write]");
+  console.error("usage: npm run bench -- programs PART [--fresh] [--write]");
   for (const [known, { title }] of Object.entries(parts)) console.error(`  ${known}: ${title}`);
   process.exit(2);
 }
@@ -46,6 +46,6 @@ async function once<T>(what: string, measure: () => T | Promise<T>): Promise<T> 
 }
 
 const result = await part.measure({ folder, words, once });
-const text = `## ${part.title}\n\n\`npm run bench:programs -- ${name}\` on ${machine()}.\n\n${result}`;
+const text = `## ${part.title}\n\n\`npm run bench -- programs ${name}\` on ${machine()}.\n\n${result}`;
 console.log(text);
 if (values.write === true) await writePart(`programs-${name}`, text);

@@ -1,4 +1,4 @@
-// What the parts of `npm run bench:programs` share.
+// What the parts of `npm run bench -- programs` share.
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -153,7 +153,10 @@ test("a run that starves twice stays unknown, and is not repeated again", () => 
   const store = newStore();
   for (const index of [1, 2]) worker(store, index).ended(0, ...result(2, `m${index}`));
   const whole = reopened(worker(store, 1));
-  expect([starvedRuns(whole, { skipRepeated: true }), summaryOfFolder(whole.folder.directory).starved]).toEqual([[], 1]);
+  expect([starvedRuns(whole, { skipRepeated: true }), summaryOfFolder(whole.folder.directory).starved]).toEqual([
+    [],
+    1,
+  ]);
   expect(starvedRuns(whole)).toEqual([0]);
 });
 

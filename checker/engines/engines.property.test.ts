@@ -1,6 +1,6 @@
 // Every engine against brute force on small random histories, each asked by itself, without
 // validation and explanation around it; and against each other on larger ones. This is what
-// mutation testing tries its mutants on; the long fuzz of the same is `npm run fuzz:checker`. The
+// mutation testing tries its mutants on; the long fuzz of the same is `npm run fuzz -- checker`. The
 // seed of a failure is in its message.
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";

@@ -1,10 +1,10 @@
 // The long fuzz of the linearizability engines against brute force:
-//   npm run fuzz:checker -- --count 5000000 --seed 1      random histories; a failure prints seed,
+//   npm run fuzz -- checker --count 5000000 --seed 1      random histories; a failure prints seed,
 //   number and history
-//   npm run fuzz:checker -- --seed 1 --case 4711          one of them again
-//   npm run fuzz:checker -- --texts …                     the same, of texts that are put and
+//   npm run fuzz -- checker --seed 1 --case 4711          one of them again
+//   npm run fuzz -- checker --texts …                     the same, of texts that are put and
 //                                                         appended to
-//   npm run fuzz:checker -- --exhaustive                  every small history (exhaustive.ts says
+//   npm run fuzz -- checker --exhaustive                  every small history (exhaustive.ts says
 //                                                         which), of up to --operations 4
 // Exits with 1 at the first wrong answer.
 import { parseArgs } from "node:util";

@@ -148,5 +148,5 @@ function requireVerdict(document: HistoryDocument, expected: boolean | "unknown"
 /** For a person to repeat it. */
 export function describeCase(seed: number, number: number, { bytes, options }: FormatCase): string {
   const text = JSON.stringify(Buffer.from(bytes).toString("latin1"));
-  return `npm run fuzz:formats -- --seed ${seed} --case ${number}\noptions ${JSON.stringify(options)}\nfile (latin1) ${text}`;
+  return `npm run fuzz -- formats --seed ${seed} --case ${number}\noptions ${JSON.stringify(options)}\nfile (latin1) ${text}`;
 }

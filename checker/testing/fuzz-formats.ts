@@ -1,7 +1,7 @@
 // The long fuzz of the readers of history files:
-//   npm run fuzz:formats -- --count 1000000 --seed 1      damaged files of every format; a failure
+//   npm run fuzz -- formats --count 1000000 --seed 1      damaged files of every format; a failure
 //   prints seed, number and file
-//   npm run fuzz:formats -- --seed 1 --case 4711          one of them again
+//   npm run fuzz -- formats --seed 1 --case 4711          one of them again
 // Each file ends in an error that names a place inside it, or in a verdict that stands up; a
 // watchdog on a thread of its own ends the fuzz when one file takes longer than 20 s. Exits with 1
 // at the first file that fails.
@@ -25,7 +25,7 @@ function startWatchdog(seed: number): {
     setInterval(() => {
       const now = Atomics.load(beats, 0);
       if (now === last) {
-        require("node:fs").writeSync(2, "hangs: npm run fuzz:formats -- --seed " + seed + " --case " + now + "\\n");
+        require("node:fs").writeSync(2, "hangs: npm run fuzz -- formats --seed " + seed + " --case " + now + "\\n");
         process.kill(process.pid, "SIGKILL");
       }
       last = now;

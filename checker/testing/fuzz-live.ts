@@ -1,5 +1,5 @@
 // The check of a growing history against brute force and the batch check, for as long as one likes.
-//   npm run fuzz:live -- [histories, default 200000] [first seed, default 0]
+//   npm run fuzz -- live [histories, default 200000] [first seed, default 0]
 // Ends with a count, or at the first disagreement with its seed.
 import { compareWhileGrowing } from "./growing-case.js";
 

@@ -47,7 +47,7 @@ export function compareWhileGrowing(seed: number): boolean {
     const { valid } = growing.check(history);
     if (valid === "unknown" || expected === "unknown") continue;
     if (valid !== expected)
-      throw new Error(`${valid} after ${length} events, but ${expected} as a whole (npm run fuzz:live -- 1 ${seed})`);
+      throw new Error(`${valid} after ${length} events, but ${expected} as a whole (npm run fuzz -- live 1 ${seed})`);
     if (!valid) return true;
   }
   return false;

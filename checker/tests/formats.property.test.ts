@@ -1,5 +1,5 @@
 // Damaged history files of every format: each is an error that names a place inside the file, or a
-// verdict that stands up. A small part of `npm run fuzz:formats`, whose line in the failure repeats
+// verdict that stands up. A small part of `npm run fuzz -- formats`, whose line in the failure repeats
 // a case.
 import { expect, test } from "vitest";
 import { describeCase, formatCase, runFormatCase, type FormatOutcome } from "../testing/fuzz-format-case.js";

@@ -1,4 +1,4 @@
-// A sample of `npm run fuzz:transactions`.
+// A sample of `npm run fuzz -- transactions`.
 import { expect, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
 import { databaseCase, smallCase } from "../testing/transactions/fuzz-case.js";

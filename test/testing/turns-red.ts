@@ -10,7 +10,8 @@ import { minos, temporaryFolder } from "./minos.js";
 /** A copy of the package with a bug planted in its system. */
 async function packageWithBug(id: string): Promise<string> {
   const root = temporaryFolder();
-  for (const name of ["package.json", "dist", "system", "cluster/scripts", "run/scripts"]) cpSync(resolve(name), join(root, name), { recursive: true });
+  for (const name of ["package.json", "dist", "system", "cluster/scripts", "run/scripts"])
+    cpSync(resolve(name), join(root, name), { recursive: true });
   symlinkSync(resolve("node_modules"), join(root, "node_modules"));
   const mutant = mutants.get(id);
   if (mutant === undefined) throw new Error(`there is no mutant ${id}`);

@@ -1,7 +1,7 @@
 // Strings judged without a search, against every order: 20,000 random histories of 2 to 8
 // operations, by the engine as it is chosen, by the general search and without any. Each
 // linearization is replayed by the verifier. A failure names seed and case and prints the history.
-// `npm run fuzz:checker -- --texts` does the same for as many as one likes.
+// `npm run fuzz -- checker --texts` does the same for as many as one likes.
 import { expect, test } from "vitest";
 import { appendedStringsCase } from "../../testing/compare-appended-strings.js";
 import { cases } from "../../../test/testing/cases.js";

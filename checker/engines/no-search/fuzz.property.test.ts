@@ -1,7 +1,7 @@
 // Every engine against brute force: random histories of 2 to 9 operations, every history of up to
 // two operations over three values (at night of three), and a part of those of four. Each
 // linearization is replayed and each conflict checked to be one. A failure names seed and case and
-// prints the history. `npm run fuzz:checker` does the same for millions.
+// prints the history. `npm run fuzz -- checker` does the same for millions.
 import { describe, expect, test } from "vitest";
 import { smallHistories } from "../../testing/exhaustive.js";
 import { describe as inWords, fuzzCase, judgeCase } from "../../testing/fuzz-case.js";

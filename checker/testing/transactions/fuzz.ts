@@ -1,7 +1,7 @@
 // The long fuzz of the checker of transactions. It exits with 1 at the first wrong answer.
-//   npm run fuzz:transactions -- --count 100000 --seed 1     small histories against the oracle
-//   npm run fuzz:transactions -- --count 1 --seed 4711       one of them again
-//   npm run fuzz:transactions -- --database --transactions 200 --count 1000
+//   npm run fuzz -- transactions --count 100000 --seed 1     small histories against the oracle
+//   npm run fuzz -- transactions --count 1 --seed 4711       one of them again
+//   npm run fuzz -- transactions --database --transactions 200 --count 1000
 //                                                            histories of correct databases
 import { parseArgs } from "node:util";
 import { databaseCase, smallCase } from "./fuzz-case.js";

@@ -1,0 +1,47 @@
+// What `npm run bench -- NAME` and `npm run fuzz -- NAME` start.
+
+export interface Launchable {
+  readonly file: string;
+  readonly description: string;
+  /** It runs the code in dist/, so that is built first. */
+  readonly needsBuild?: true;
+  /** They also reach the processes that it starts. */
+  readonly nodeOptions?: string;
+}
+
+export const launchables: Readonly<Record<string, Readonly<Record<string, Launchable>>>> = {
+  bench: {
+    checker: { file: "bench/checker.ts", description: "the linearizability checker, beside Porcupine" },
+    collections: { file: "bench/collections.ts", description: "checks of sets, counters and queues", needsBuild: true },
+    compose: { file: "bench/compose.ts", description: "the start of the compose examples", needsBuild: true },
+    harness: { file: "bench/harness.ts", description: "Minos itself, beside an earlier build", needsBuild: true },
+    interceptor: { file: "bench/interceptor.ts", description: "what an armed interceptor costs etcd" },
+    "live-delay": { file: "bench/live-delay.ts", description: "how soon a run sees a violation" },
+    programs: { file: "bench/programs/main.ts", description: "hunts and runs of Maelstrom programs", needsBuild: true },
+    proxy: { file: "bench/proxy.ts", description: "the built-in proxy, beside Toxiproxy" },
+    registers: { file: "bench/registers.ts", description: "the search for an order of register transactions" },
+    report: { file: "bench/report.ts", description: "the size and speed of the report" },
+    simulation: {
+      file: "bench/simulation.ts",
+      description: "the speed of the simulation",
+      needsBuild: true,
+      nodeOptions: "--max-semi-space-size=64",
+    },
+    store: { file: "bench/store.ts", description: "the included store, beside etcd" },
+    transactions: {
+      file: "bench/transactions.ts",
+      description: "the checker of transactions, beside Elle and AWDIT",
+      needsBuild: true,
+    },
+    workloads: { file: "bench/workloads.ts", description: "the checker of each workload", nodeOptions: "--expose-gc" },
+  },
+  fuzz: {
+    checker: { file: "checker/testing/fuzz-checker.ts", description: "linearizability, against brute force" },
+    formats: { file: "checker/testing/fuzz-formats.ts", description: "the readers, with damaged history files" },
+    live: { file: "checker/testing/fuzz-live.ts", description: "the check of a growing history" },
+    transactions: {
+      file: "checker/testing/transactions/fuzz.ts",
+      description: "isolation levels, against every order",
+    },
+  },
+};
