@@ -1,4 +1,5 @@
 // A command that cannot do what it is asked says why, with exit code 254, before it starts anything.
+import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { readReplayFile } from "../campaign/index.js";
 import { systemNamed } from "../plan/index.js";
@@ -19,16 +20,10 @@ test.each([
   expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
 });
 
-test.each(["local", "simulation"])("%s: a roll-back of our store is refused, with the reason", async (on) => {
-  const target = { by: "name", nodes: ["n1"] };
-  const faults = [{ kind: "roll-back", target, forgets_ms: 1_000, at_ms: 2_000, for_ms: 1_500 }];
-  const { minos } = folderWith({ "plan.yaml": JSON.stringify({ nodes: 3, nemesis: { faults } }) });
-  const { code, err } = await minos("run", "--plan", "plan.yaml", "--on", on);
-  expect(code).toBe(254);
-  expect(err).toContain(
-    'faults[0] (roll-back): the cluster cannot do "roll-back": store does not say that it survives a disk that forgets what was durable: ' +
-      "a node that forgets what it promised or accepted may lie, and cannot notice",
-  );
+test("a replay on real nodes refuses the faults that only a simulated disk has", async () => {
+  const file = resolve("system/store/regressions/m22/replay.json");
+  const { code, err } = await folderWith({}).minos("replay", file, "--any-build", "--on", "local");
+  expect([code, err]).toEqual([254, expect.stringMatching(/fail-fsync.*only a simulated disk/)]);
 });
 
 const plans = {

@@ -32,16 +32,6 @@ test("a cluster's own reason limits a part, and explains a missing one", () => {
   });
 });
 
-test("a system that does not say that it survives a roll-back is refused one, with the reason", () => {
-  const reason =
-    "tiny does not say that it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice";
-  const rollBack = (more: object) =>
-    capabilitiesOf(clusterWith({ backups: {} }), { ...tinySystem(), ...more })["roll-back"];
-  expect(rollBack({})).toEqual({ able: false, reason });
-  expect(rollBack({ survivesRollBack: false })).toEqual({ able: false, reason });
-  expect(rollBack({ survivesRollBack: true })).toEqual({ able: true });
-});
-
 test("a system that needs survivors takes no fault that costs it its majority", () => {
   expect(ableOn(clusterWith(), { ...tinySystem(), needsSurvivor: true })).not.toContain("lose-majority");
 });

@@ -27,7 +27,8 @@ const partFor = {
   clock: "clocks",
   "disk-full": "resources",
   "disk-slow": "resources",
-  "roll-back": "backups",
+  /** Failing and slow disks, as only the simulation has them. */
+  "simulated-disk": "disks",
   "power-cut": "power",
   "crash-points": "interceptors",
   operations: "operations",
@@ -75,7 +76,7 @@ function whyNoRelay(system: System): string | null {
 
 /** What no cluster may do to the system. */
 export function refusalsOfSystem(system: System): Refusals {
-  const { name, survivesRollBack, repeatsRequests, membership } = system;
+  const { name, repeatsRequests, membership } = system;
   const unless = (isSaid: boolean | undefined, what: string) =>
     isSaid === true ? null : `${name} does not say that ${what}`;
   const fixed = unless(membership !== undefined, "it can change its members (membership)");
@@ -85,11 +86,6 @@ export function refusalsOfSystem(system: System): Refusals {
       : `a node of ${name} does not serve outside of its group; the other changes of members add their targets again`;
   const noSpare = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
   return {
-    // If a consensus node forgets what it promised or accepted, its group may decide twice without any bug.
-    "roll-back": unless(
-      survivesRollBack,
-      "it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice",
-    ),
     "replace-leader": system.electsLeaders === false ? `${name} has no leader` : null,
     "lose-answers": whyNoRelay(system),
     "repeat-requests": unless(repeatsRequests, "its clients can send a request again, byte for byte"),

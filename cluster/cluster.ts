@@ -57,7 +57,6 @@ export interface Parts {
   readonly packets: parts.Packets;
   readonly clocks: parts.Clocks;
   readonly disks: parts.Disks;
-  readonly backups: parts.Backups;
   readonly power: parts.Power;
   readonly interceptors: Interceptors;
   readonly operations: Operations;

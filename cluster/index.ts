@@ -14,7 +14,6 @@ export * from "./client.js";
 export * from "./clients.js";
 export * from "./cluster.js";
 export * from "./deterministic.js";
-export * from "./common/disk-contents.js";
 export * from "./real/disk-holder.js";
 export * from "./driver.js";
 export * from "./common/duration.js";

@@ -4,7 +4,6 @@
 // observation confirms the effect. Every method waits at most ten seconds.
 import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
-import type { DiskContents } from "./common/disk-contents.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
 import type { DiskFile } from "./system.js";
@@ -69,7 +68,11 @@ export interface ClockReading {
   readonly monotonicMs: number;
 }
 
-/** The disks of stopped nodes. */
+/** What a simulated disk can do wrong while its node runs. */
+export const diskFaults = ["fail-fsync", "fill-disk", "slow-disk"] as const;
+export type DiskFault = (typeof diskFaults)[number];
+
+/** The disks of stopped nodes, and in the simulation also of running ones. */
 export interface Disks {
   /** Makes the next start begin on an empty disk. A replaced node must serve again. */
   wipe(node: NodeName, isReplaced?: boolean): Promise<void>;
@@ -83,19 +86,9 @@ export interface Disks {
   keepCache?(node: NodeName): void;
   /** Makes a sector unreadable. */
   breakSector(node: NodeName): Promise<void>;
-}
-
-/** One saved copy of each node's disk. */
-export interface Backups {
-  /**
-   * Replaces the saved copy, and returns a summary of it.
-   * The node must be paused or stopped, so that the copy is a state that a crash could leave.
-   */
-  keep(node: NodeName): Promise<DiskContents>;
-  /** Replaces the disk of a stopped node with the saved copy, which is then used up. */
-  rollBack(node: NodeName): Promise<void>;
-  /** Reads the disk of a stopped node and returns a summary. */
-  observeFiles(node: NodeName): Promise<DiskContents>;
+  /** Starts a fault of a simulated disk. Null ends it, and restarts the node if it is down or has met an error. */
+  setFault?(node: NodeName, fault: DiskFault | null): void;
+  faultOf?(node: NodeName): DiskFault | null;
 }
 
 export interface Power {

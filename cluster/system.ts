@@ -280,12 +280,6 @@ export interface System extends Upgradable {
   readonly dataFiles?: readonly string[] | undefined;
   /** What its documentation says about damaged files. The verdict of a run with such faults quotes it. */
   readonly damagePromise?: Pick<DocumentedWeakness, "sentence" | "source">;
-  /**
-   * The system survives a node whose disk returns to an earlier state. Default: false.
-   * Acknowledged writes must remain if only a minority of a group is affected at a time, and the
-   * node must become ready by itself. Without this, faults roll back no disk.
-   */
-  readonly survivesRollBack?: boolean;
   /** With its settings, it promises that a power cut loses no acknowledged write. Default: false (`deep` cuts no power). */
   readonly claimsDurability?: boolean;
   /** What an operator may ask of a running node, by name. The fault `operation` does that. */

@@ -8,7 +8,7 @@ import { ask } from "./engine.js";
 import { behindInterceptor } from "./interceptor.js";
 import { dataDirectory } from "./host-files.js";
 import { unlessImageGone } from "./images.js";
-import { diskFiles, NodeDisk } from "./node-disk.js";
+import { NodeDisk } from "./node-disk.js";
 import { NamespaceTools } from "./tools.js";
 
 /** What a node's container is made from. */
@@ -31,8 +31,6 @@ const toolsIdleMs = 20_000;
 export class NodeContainer extends ContainerNode<NodeContainerOptions> implements RealNode {
   readonly clock = this.options.clock;
   #tools: NamespaceTools | null = null;
-  /** The saved copy of the disk. */
-  #kept: Buffer | null = null;
   /** The container is new and its disk not yet restored. A start now would be an unwanted wipe. */
   #withoutDisk = false;
   /** The disk holds only the configuration files. */
@@ -100,26 +98,10 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
 
   /** Recreates the container with an empty disk. */
   async wipe(): Promise<void> {
-    await this.#volumeToEmpty()?.empty();
+    const { volume } = this.options;
+    if (volume === "limited") throw new ClusterError("a disk of a limited size cannot be emptied in the same run");
+    await volume?.empty();
     await this.create();
-  }
-
-  async keepDisk(): Promise<readonly DiskFile[]> {
-    this.#kept = await this.#disk().pack();
-    return diskFiles(this.#kept);
-  }
-
-  /** Recreates the container with the saved disk. */
-  async rollBackDisk(): Promise<void> {
-    this.#volumeToEmpty();
-    const kept = this.#kept;
-    if (kept === null) throw new ClusterError(`nothing was kept of the disk of ${this.node}`);
-    this.#withoutDisk = true;
-    await this.wipe();
-    await this.#disk().unpack(kept);
-    this.#kept = null;
-    this.#isBlank = false;
-    this.#withoutDisk = false;
   }
 
   readDisk(isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]> {
@@ -143,12 +125,6 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
     this.clock?.stop();
     this.#tools?.close();
     await super.close();
-  }
-
-  /** Returns the volume, which survives the container. Throws if it cannot be emptied. */
-  #volumeToEmpty(): LoopDisk | null {
-    if (this.options.volume !== "limited") return this.options.volume;
-    throw new ClusterError("a disk of a limited size cannot be emptied or set back in the same run");
   }
 
   #disk(): NodeDisk {

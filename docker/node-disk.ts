@@ -40,7 +40,8 @@ export class NodeDisk {
 
   /** Default: all files. */
   async read(isWanted = (_path: string) => true): Promise<readonly DiskFile[]> {
-    return (await diskFiles(await this.pack())).filter(({ path }) => isWanted(path));
+    const files = await filesOf(await this.pack());
+    return files.filter(({ path }) => isWanted(path)).map(({ path, content }) => ({ path, bytes: content }));
   }
 
   async writeDamage({ path, before, after }: DamagedFile): Promise<void> {
@@ -73,11 +74,6 @@ export class NodeDisk {
   async #put(what: string, archive: Buffer, path: string): Promise<void> {
     await ask(what, (abortSignal) => this.container.putArchive(archive, { path, abortSignal }));
   }
-}
-
-/** Reads the files from the result of `pack`. */
-export async function diskFiles(packed: Buffer): Promise<readonly DiskFile[]> {
-  return (await filesOf(packed)).map(({ path, content }) => ({ path, bytes: content }));
 }
 
 /** Reads the entries, and strips the directory's own name from their paths. */

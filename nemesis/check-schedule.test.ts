@@ -38,27 +38,19 @@ describe("the check", () => {
     expect(problems([kill, { ...cut, scope: "all", at_ms: 3_000 }])).toHaveLength(1);
   });
 
-  test("adds forgets_ms to the length of a roll-back", () => {
-    const back = (forgets_ms: number): Fault => ({
-      ...kill,
-      kind: "roll-back",
-      at_ms: 18_000,
-      for_ms: 1_500,
-      forgets_ms,
-    });
-    expect(problems([back(500)])).toEqual([]);
-    expect(problems([back(501)])).toEqual(["faults[0] (roll-back): ends at 20001 ms, after the load (20000 ms)"]);
+  test("adds the time until a power cut begins to its length", () => {
+    const late = (hang_ms: number): Fault => ({ ...kill, kind: "power-cut", at_ms: 18_000, for_ms: 1_500, hang_ms });
+    expect(problems([late(500)])).toEqual([]);
+    expect(problems([late(501)])).toEqual(["faults[0] (power-cut): ends at 20001 ms, after the load (20000 ms)"]);
   });
 
-  test("refuses wipe-disk and roll-back in a run with disk-full", () => {
+  test("refuses wipe-disk in a run with disk-full", () => {
     const full: Fault = { ...kill, kind: "disk-full" };
     const wipe: Fault = { ...kill, kind: "wipe-disk", at_ms: 8_000 };
-    const back: Fault = { ...kill, kind: "roll-back", forgets_ms: 500, at_ms: 8_000 };
     const about = (faults: readonly Fault[]) =>
       problems(faults).filter((problem) => problem.includes("disk-full cannot"));
     expect(about([full, wipe])).toEqual(["faults[1] (wipe-disk): a run with disk-full cannot wipe disks"]);
-    expect(about([full, back])).toEqual(["faults[1] (roll-back): a run with disk-full cannot roll disks back"]);
-    expect([...about([full]), ...about([wipe]), ...about([back])]).toEqual([]);
+    expect([...about([full]), ...about([wipe])]).toEqual([]);
   });
 
   test("counts faults that overlap in one group as one disturbance", () => {

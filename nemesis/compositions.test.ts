@@ -17,9 +17,9 @@ const times = (faults: readonly Fault[]) => faults.map(({ at_ms, for_ms }) => [a
 const seriesOf = (faults: readonly Fault[]) => new Set(faults.map(({ series }) => series));
 
 test.each(compositions)("the documented $composition is a schedule that may run", ({ example }) => {
-  const faults = parseBuiltIn([example], { seed: 1, limits });
-  // A black hole is one fault, and `any` may draw one. All others expand to several.
-  const isOne = ["black-hole", "any"].includes(String(example["composition"]));
+  const faults = parseBuiltIn([example]);
+  // A black hole is one fault. All others expand to several.
+  const isOne = example["composition"] === "black-hole";
   expect(faults.length).toBeGreaterThanOrEqual(isOne ? 1 : 2);
   expect(checkSchedule(faults, limits)).toEqual([]);
 });
@@ -31,11 +31,7 @@ test("the published schema knows each composition with its fields, and no others
   for (const { example } of compositions) {
     expect(validate(example), JSON.stringify(validate.errors)).toBe(true);
     expect(validate({ ...example, speed: 3 })).toBe(false);
-    const fields = Object.keys(example).filter(
-      (name) => name !== "for_ms" && name !== "until_ms" && name !== "at_once",
-    );
-    const optional = example["composition"] === "any" ? ["at_ms"] : [];
-    for (const name of fields.filter((one) => !optional.includes(one))) {
+    for (const name of Object.keys(example)) {
       const { [name]: _, ...rest } = example;
       expect(validate(rest), `${String(example["composition"])} without ${name}`).toBe(false);
     }
@@ -76,7 +72,7 @@ describe("a composition becomes single faults", () => {
 
   test("a swizzle cuts every link of its nodes once, and heals them in the order of release", () => {
     const example = { ...exampleOf("swizzle"), nodes: ["n1", "n2"], release: ["n2", "n1"] };
-    const faults = parseBuiltIn([example], { seed: 1, limits });
+    const faults = parseBuiltIn([example]);
     expect(faults.map((fault) => fault.kind === "partition" && fault.shape === "custom" && fault.links)).toEqual([
       ["n1>n2", "n2>n1", "n1>n3", "n3>n1"],
       ["n2>n3", "n3>n2"],

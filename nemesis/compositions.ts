@@ -2,17 +2,7 @@
 // plan expands them into single faults, and each is confirmed separately.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
-import {
-  defineComposition,
-  inner,
-  length,
-  start,
-  times,
-  type Composition,
-  type Item,
-  type Surroundings,
-} from "./composition.js";
-import { any, drawInner, mix } from "./drawn-compositions.js";
+import { defineComposition, inner, length, start, times, type Composition, type Item } from "./composition.js";
 import { name, names, oneOf, read, target, type Frozen } from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
 
@@ -44,10 +34,6 @@ export const rolling = (
   const faultOf = (time: number) => ({ kind, target: { by: "name" as const, nodes: nodes.slice(time, time + 1) } });
   return repeated({ ...timing, times: nodes.length }, faultOf, series);
 };
-
-/** Returns the nested fault, or draws one if it is an `any`. */
-const innerFault = (fault: Item, where: string, around: Surroundings, time: number): Item =>
-  isComposition(fault) ? drawInner(fault, `${where}.fault`, around, time) : fault;
 
 const swizzle = {
   mode: oneOf(cutModes),
@@ -91,10 +77,7 @@ export const compositions: readonly Composition[] = [
         off_ms: 300,
         times: 5,
       },
-      expand: (fields, where, around) => {
-        const fault = innerFault(fields.fault as Item, where, around, 0);
-        return repeated(fields, () => fault, around.series);
-      },
+      expand: (fields, _, series) => repeated(fields, () => fields.fault as Item, series),
     },
   ),
   defineComposition(
@@ -110,8 +93,7 @@ export const compositions: readonly Composition[] = [
         off_ms: 3000,
         times: 4,
       },
-      expand: (fields, where, around) =>
-        repeated(fields, (time) => innerFault(fields.fault as Item, where, around, time), null),
+      expand: (fields) => repeated(fields, () => fields.fault as Item, null),
     },
   ),
   defineComposition(
@@ -127,7 +109,7 @@ export const compositions: readonly Composition[] = [
         off_ms: 300,
         times: 5,
       },
-      expand: (fields, _, { series }) => repeated(fields, () => ({ kind: "kill", target: fields.target }), series),
+      expand: (fields, _, series) => repeated(fields, () => ({ kind: "kill", target: fields.target }), series),
     },
   ),
   defineComposition(
@@ -149,7 +131,7 @@ export const compositions: readonly Composition[] = [
         on_ms: 500,
         off_ms: 500,
       },
-      expand: (fields, _, { series }) => rolling(fields, series),
+      expand: (fields, _, series) => rolling(fields, series),
     },
   ),
   defineComposition(
@@ -186,16 +168,10 @@ export const compositions: readonly Composition[] = [
       return swizzled(fields);
     },
   }),
-  any,
-  mix,
 ];
 
 export const isComposition = (value: unknown): value is Item =>
   value !== null && typeof value === "object" && !Array.isArray(value) && "composition" in value;
-
-/** Whether expanding the item needs a seed. */
-export const isDrawn = (value: unknown): boolean =>
-  isComposition(value) && (value["composition"] === "any" || value["composition"] === "mix" || isDrawn(value["fault"]));
 
 const named = v.looseObject({ composition: oneOf(compositions.map(({ composition }) => composition)) });
 
@@ -203,13 +179,8 @@ const named = v.looseObject({ composition: oneOf(compositions.map(({ composition
  * Expands a composition into faults. `label` must be unique in the schedule. Throws an Error that
  * names the wrong field.
  */
-export function expandComposition(
-  value: JsonValue,
-  where: string,
-  label: string,
-  around: Omit<Surroundings, "series">,
-): readonly JsonValue[] {
+export function expandComposition(value: JsonValue, where: string, label: string): readonly JsonValue[] {
   const { composition } = read(named, value, where);
   const entry = compositions.find((one) => one.composition === composition);
-  return entry?.expand(read(entry.schema, value, where), where, { ...around, series: `${composition} ${label}` }) ?? [];
+  return entry?.expand(read(entry.schema, value, where), where, `${composition} ${label}`) ?? [];
 }

@@ -60,9 +60,6 @@ ${table(
   asking.map(({ kind, needsOfSystem = "" }) => [code(kind), needsOfSystem]),
 )}
 
-The store does not survive \`roll-back\`. A node that forgets a promise may help to decide twice, and it
-cannot notice this. So a violation would not mean that the store has a bug.
-
 ## Targets
 
 | \`by\` | which nodes it means when the fault starts |

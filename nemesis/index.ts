@@ -4,7 +4,6 @@ export * from "./check-schedule.js";
 export type { ClientControl, ClientCounts, ClientTrouble } from "./faults/client-control.js";
 export type { FaultAction } from "./faults/actions.js";
 export { NodeControl, type NodeControlOptions } from "./faults/node-control.js";
-export { choices } from "./composition.js";
 export { compositions } from "./compositions.js";
 export { faultsDocument } from "./document.js";
 export * as fields from "./faults/fields.js";
@@ -26,7 +25,6 @@ export { roleName } from "./faults/roles.js";
 export * from "./executors/fault-host.js";
 export * from "./executors/overlapping.js";
 export {
-  diskTroubles,
   linksCutBy,
   newFile,
   nodesStruckBy,

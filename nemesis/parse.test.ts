@@ -32,7 +32,9 @@ const good = [
   { kind: "partition", ...timed, shape: "bridge", mode: "drop", group: 0, scope: "all" },
   { kind: "pause", ...timed, target: { by: "ring-neighbours", group: 1 } },
   { kind: "damage-file", ...timed, target: { by: "leader", group: 0 }, how: "flip" },
-  { kind: "roll-back", ...timed, target: { by: "minority", group: 0 }, forgets_ms: 500 },
+  { kind: "fail-fsync", ...timed, target: { by: "minority", group: 0 } },
+  { kind: "fill-disk", ...timed, target: { by: "minority", group: 0 } },
+  { kind: "slow-disk", ...timed, target: { by: "minority", group: 0 } },
   { kind: "crash-point", ...timed, target: { by: "all" }, how: "EIO", point: "sync wal/#.wal", power_cut: true },
   { kind: "kill-after", ...timed, target: { by: "all" }, operation: "compact" },
   { kind: "left-behind", ...timed, target: { by: "follower", group: 0 }, writes: 300 },
@@ -71,14 +73,6 @@ const bad: readonly (readonly [object, string])[] = [
     "faults[0].every_ms: expected a whole number of at least 1",
   ],
   [{ kind: "client-death", ...timed }, "faults[0].target"],
-  [
-    { kind: "roll-back", ...timed, target: { by: "all" }, forgets_ms: 99 },
-    "faults[0].forgets_ms: expected a whole number of at least 100, got 99",
-  ],
-  [
-    { kind: "roll-back", ...timed, target: { by: "all" }, forgets_ms: 4_001 },
-    "faults[0].forgets_ms: expected at most 4000, got 4001",
-  ],
   [
     { kind: "packet-loss", ...timed, target: { by: "all" }, percent: 101 },
     "faults[0].percent: expected at most 100, got 101",

@@ -1,14 +1,12 @@
 // Triggers are faults that wait for a kind of message and then strike its sender or receiver. They
 // never name a planted bug. `nemesis/generators/hunt/triggers.ts` and `nemesis/generators/rough/patterns.ts` draw them.
 import * as v from "valibot";
-import type { DirectedLink, NodeName } from "../cluster/index.js";
+import { diskFaults, type DirectedLink, type NodeName } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import * as fields from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
 import { linksBetween } from "./faults/view.js";
 
-/** Only simulated disks have these. */
-export const diskTroubles = ["fail-fsync", "fill-disk", "slow-disk"] as const;
 export const triggersMax = 50;
 /** A trigger may wait for this like for a sent message: a node begins to sync a file that has grown. */
 export const newFile = "new file";
@@ -33,7 +31,7 @@ const trigger = fields.object({
   skips: fields.number(0),
   /** From the event to the fault. */
   delay_ms: fields.number(0),
-  do: fields.oneOf(["kill", "pause", "cut", ...diskTroubles, "power-cut"]),
+  do: fields.oneOf(["kill", "pause", "cut", ...diskFaults, "power-cut"]),
   /** For `cut`, which isolates the node. */
   mode: fields.oneOf(cutModes),
   /** For `cut`: only what the node sends, or only what it gets. Default: both. */

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { parse } from "yaml";
 import { messageOf, type JsonValue } from "../history/index.js";
-import { checkFaults, type FaultKinds } from "../nemesis/index.js";
+import { parseFaults, type FaultKinds } from "../nemesis/index.js";
 import {
   floorNames,
   optionNamed,
@@ -104,7 +104,9 @@ function hintForField(given: string): string {
 /** Without `kinds`, any kind passes, because the system may bring it. Throws UsageError. */
 export function faultsFrom(given: unknown, what: string, kinds: FaultKinds | null = null): PlanFile["faults"] {
   try {
-    return checkFaults(given as JsonValue, kinds);
+    parseFaults(given as JsonValue, kinds);
+    // Compositions stay as they are written, so that later errors name the entries of the file.
+    return given as readonly JsonValue[];
   } catch (error) {
     throw new UsageError(`${what}: ${messageOf(error)}`);
   }

@@ -43,6 +43,7 @@ export { packageInfo } from "../cluster/index.js";
 export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
 export {
   demandFunctions,
+  assertFaultsSupported,
   isolationOf,
   serverCountOf,
   orRefusal,

@@ -10,7 +10,7 @@ const fieldsOf = {
     "upgradeTo", "runningVersion", "completeUpgrade",
     "version", "settings", "buildHash", "initialValue", "functions", "peerAddressing", "stopSignal", "timing",
     "defaults", "faults", "documentedWeaknesses", "crashPatterns", "filesToCollect", "wipedNodeMayRejoin",
-    "refusesWipedNodes", "dataFiles", "damagePromise", "survivesRollBack", "membership", "repeatsRequests",
+    "refusesWipedNodes", "dataFiles", "damagePromise", "membership", "repeatsRequests",
     "reportsClock", "electsLeaders", "onlyLeaderServes", "owesRecovery", "checker", "refuses", "launch", "setUp",
     "servers", "clientsRoute", "status", "groupOfKey", "decisions", "connect", "libraryFlaws",
     "clientCommand", "clientsAt", "wrapDriver", "deterministic", "operations", "thresholds", "snapshotLines",

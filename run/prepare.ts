@@ -18,6 +18,7 @@ import {
   faults,
   hasUpgrade,
   kindsWith,
+  needsOf,
   parseFaults,
   schedule,
   whyNoFaults,
@@ -119,6 +120,22 @@ export function withKindsLoaded(test: PreparedTest): PreparedTest {
   if (planned.some(({ kind }) => !builtInKinds.has(kind)))
     orRefusal(() => parseFaults(planned, kindsWith(test.system.faults)));
   return test;
+}
+
+/** Throws UsageError if a stored plan, which was made for another cluster, has faults that this one cannot inject. */
+export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
+  const limits = await scheduleLimits(test);
+  const reasons = test.plan.nemesis.faults.flatMap((fault) =>
+    needsOf(fault, limits.kinds).flatMap((name) => {
+      const capability = limits.capabilities[name];
+      return capability.able ? [] : `${fault.kind}: ${capability.reason}`;
+    }),
+  );
+  if (reasons.length > 0)
+    throw new UsageError(
+      `--on ${test.on.name} cannot inject all faults of this run: ${[...new Set(reasons)].join("; ")}`,
+      "see docs/faults.md",
+    );
 }
 
 /** Throws UsageError, because the run would otherwise be valid under faults that never were. */

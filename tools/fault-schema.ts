@@ -1,7 +1,7 @@
 // The JSON Schemas of faults and of compositions, made from the fields that the parser reads.
 import { toJsonSchema } from "@valibot/to-json-schema";
 import * as v from "valibot";
-import { choices, compositions, builtInKinds, group, target } from "../nemesis/index.js";
+import { compositions, builtInKinds, group, target } from "../nemesis/index.js";
 
 type Described = { readonly schema: v.GenericSchema; readonly description: string };
 
@@ -39,5 +39,5 @@ export const compositionSchemaText = (): string =>
     "Composition",
     "Faults made of faults, in the schedule of a plan file: docs/faults.md has an example of each. Nested items are checked when the file is read.",
     compositions,
-    { group, target, choices },
+    { group, target },
   );

@@ -31,7 +31,6 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "duplicate-requests": { copies: 2, every_ms: 10 },
   "retry-storm": { every_ms: 2 },
   "disk-slow": { rate_kb_per_s: 64 },
-  "roll-back": { forgets_ms: 500 },
   "member-add": { target: { by: "name", nodes: ["n3"] } },
   "slow-close": { delay_ms: 1_000 },
 };

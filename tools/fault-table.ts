@@ -80,6 +80,7 @@ ${table(["kind", "simulation", "local", "docker"], rows)}
   verdict, and judges the rest as usual.
 - Minos never damages the disks of more than a minority of a group. It skips a further fault.
 - For \`disk-full\`, each node's data is on a volume of 32 MB in memory. Your own disk never fills up.
+- \`fail-fsync\`, \`fill-disk\` and \`slow-disk\` exist only in the simulation. Hunts inject them, and a plan file may list them.
 
 ### Changes of members
 

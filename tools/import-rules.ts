@@ -39,7 +39,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   checker: { may: value("history") },
   cluster: { may: { ...value("history"), ...type("checker", "nemesis") } },
   "cluster/toxiproxy": { may: value("cluster") },
-  "cluster/simulation": { may: { ...value("history", "checker", "cluster"), ...type("nemesis") } },
+  "cluster/simulation": { may: value("history", "checker", "cluster") },
   "cluster/local": { may: value("cluster", "cluster/toxiproxy") },
   "cluster/clients/command": { may: value("history", "cluster", "cluster/local") },
   workloads: { may: value("history", "checker", "cluster") },

@@ -1,7 +1,7 @@
 // minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run.
 import { faultsCarriedOut, realPlan, reproductionOf, type ReplayFile, rerunOfReplay } from "../../campaign/index.js";
 import { simulateAndJudge, storedTest } from "../../plan/index.js";
-import { exitCodes, type ExitCode } from "../../run/index.js";
+import { assertFaultsSupported, exitCodes, type ExitCode } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import { performRun } from "../perform-run.js";
@@ -16,6 +16,7 @@ export async function replayOn(
   const { plan } = file;
   const simulated = await simulateAndJudge(plan, system);
   const faults = faultsCarriedOut(simulated.run.events);
+  await assertFaultsSupported(storedTest(realPlan(plan, faults, { on, seed: plan.seed, ratePerS }), system));
   terminal.err(
     `${plan.nodes} nodes on ${on}, ${faults.length} faults in ${plan.time_limit_ms / 1000} s, ${repeats} tries of ${file.summary}`,
   );

@@ -27,7 +27,6 @@ import {
 import { refusalsOf, type LocalClusterOptions } from "./options.js";
 import { planPorts, type PortPlan } from "./addresses.js";
 import { Callers } from "./callers.js";
-import { dropKept } from "./disk.js";
 import { NodeProcess } from "./node-process.js";
 import { PrivateDisk } from "./private-disk.js";
 import { RunProcesses } from "./run-processes.js";
@@ -112,7 +111,6 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
     await this.proxies?.close();
     const leftBehind = (await this.#registration?.end()) ?? [];
-    await Promise.all([...this.realNodes.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
     await this.closeLoopDisks();
     if (leftBehind.length === 0) {
       this.#registration = null;

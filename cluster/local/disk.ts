@@ -1,6 +1,6 @@
-// Writes, damages, saves and restores the files of a stopped node.
+// Writes, reads and damages the files of a stopped node.
 import { existsSync } from "node:fs";
-import { cp, mkdir, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { ClusterError, type DamagedFile, type DiskFile, type Launch } from "../index.js";
 
@@ -44,29 +44,3 @@ export async function writeDamage(directory: string, { path, before, after }: Da
   const read = await readFile(target);
   if (read.equals(before) || !read.equals(after)) throw new ClusterError(`${path} could not be damaged`);
 }
-
-/** The path of the saved copy. */
-const keptBeside = (dataDirectory: string): string => `${dataDirectory}.kept`;
-
-/** Replaces the saved copy of the directory, and returns its files. */
-export async function keepFiles(dataDirectory: string): Promise<readonly DiskFile[]> {
-  const kept = keptBeside(dataDirectory);
-  await rm(kept, { recursive: true, force: true });
-  await cp(dataDirectory, kept, { recursive: true, preserveTimestamps: true });
-  return readFiles(kept);
-}
-
-/** Replaces the directory with its saved copy. */
-export async function putBack(dataDirectory: string): Promise<void> {
-  const forgotten = `${dataDirectory}.forgotten`;
-  // Only rename, so that a failure leaves one of the two states and never a mixture.
-  await rename(dataDirectory, forgotten);
-  await rename(keptBeside(dataDirectory), dataDirectory).catch(async (error: unknown) => {
-    await rename(forgotten, dataDirectory);
-    throw error;
-  });
-  await rm(forgotten, { recursive: true, force: true });
-}
-
-export const dropKept = (dataDirectory: string): Promise<void> =>
-  rm(keptBeside(dataDirectory), { recursive: true, force: true });

@@ -21,7 +21,7 @@ import {
   type System,
 } from "../index.js";
 import { confine, type Confinement } from "./confine.js";
-import { keepFiles, putBack, readFiles, writeConfiguration, writeDamage } from "./disk.js";
+import { readFiles, writeConfiguration, writeDamage } from "./disk.js";
 import { endsWithin, howItEnded, incarnationOf, isOutlived, type Incarnation } from "./incarnation.js";
 import { markOf } from "./marks.js";
 import { NodeProcesses, type NodeSight } from "./node-processes.js";
@@ -253,8 +253,6 @@ export class NodeProcess {
   readonly readDisk = (isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]> =>
     readFiles(this.dataDirectory, isWanted);
   readonly writeDamage = (damage: DamagedFile): Promise<void> => writeDamage(this.dataDirectory, damage);
-  readonly keepDisk = (): Promise<readonly DiskFile[]> => keepFiles(this.dataDirectory);
-  readonly rollBackDisk = (): Promise<void> => putBack(this.dataDirectory);
 
   /** Kills the node, even if paused. The wait is limited, because the kernel may hold a process. */
   async destroy(): Promise<void> {

@@ -9,7 +9,6 @@ import type { Clients, ClientSite } from "../clients.js";
 import { readingInside, tryClocks, type ClockOfNode } from "./clock-trial.js";
 import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
-import { contentsOf } from "../common/disk-contents.js";
 import { NodeClock } from "./fake-clock.js";
 import { findFaketime } from "./faketime.js";
 import { excuseDamaged, isRewritten, withoutLog, type DiskState } from "../damage.js";
@@ -22,7 +21,7 @@ import { logFile, LogTimes, logTimesFile } from "./log-times.js";
 import type { LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
 import { operationsOf, type Operations } from "../operations.js";
-import type { Backups, Clocks, Disks, Links, Power, Processes } from "../parts.js";
+import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
 import type { RealNode } from "./real-node.js";
 import { refuseUnfit } from "./refuse-unfit.js";
 import { SystemMembers } from "../clients/system-members.js";
@@ -216,23 +215,6 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       this.damaged.set(node, "corrupt");
       await member.writeDamage(damage);
     },
-  };
-
-  readonly backups: Backups = {
-    keep: async (node) => {
-      this.demand("roll-back");
-      const member = this.member(node);
-      if ((await member.observe()).state === "running")
-        throw new ClusterError(
-          `${node} must be paused or stopped, so that its disk does not change while it is copied`,
-        );
-      return contentsOf(await member.keepDisk());
-    },
-    rollBack: async (node) => {
-      this.demand("roll-back");
-      await (await this.#stopped(node)).rollBackDisk();
-    },
-    observeFiles: async (node) => contentsOf(await (await this.#stopped(node)).readDisk()),
   };
 
   readonly power: Power = {

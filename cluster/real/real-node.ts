@@ -27,10 +27,6 @@ export interface RealNode {
   readDisk(isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]>;
   /** Damages a file of a stopped node. Rejects unless the change can be read back. */
   writeDamage(damage: DamagedFile): Promise<void>;
-  /** Replaces the saved copy of a paused or stopped node's disk, and returns its files. */
-  keepDisk(): Promise<readonly DiskFile[]>;
-  /** Replaces a stopped node's disk with the saved copy. */
-  rollBackDisk(): Promise<void>;
   /** Describes the node's last exit. */
   ending(): Promise<string>;
 }

@@ -26,6 +26,7 @@ export function realRefusals({ system, faketime = findFaketime() }: RealClusterO
     ),
     "crash-points": whyNoInterceptors(),
     "latent-error": "only the simulation has sectors that cannot be read",
+    "simulated-disk": "only a simulated disk has this fault; real nodes take disk-full, disk-slow and crash-point",
     upgrade: unless(
       system.runningVersion !== undefined,
       `${name} does not say which version a node runs (runningVersion)`,

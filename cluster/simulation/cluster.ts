@@ -42,11 +42,10 @@ const refusals: Refusals = {
   "memory-limit": "a simulated node has no memory of its own to run out of; use kills",
   "cpu-quota": "a simulated node takes no CPU time; use pauses",
   upgrade: "all simulated nodes run one version; use --on local",
-  "disk-full": "a simulated disk has no size; hunts let writes fail by themselves",
-  "disk-slow": "a schedule cannot ask for it; hunts draw slow disks by themselves",
+  "disk-full": "a simulated disk has no size; use fill-disk",
+  "disk-slow": "a simulated disk has no rate; use slow-disk",
   "power-cut": "a simulated `kill` already loses what was not synced",
   "crash-points": "a simulated node makes no system calls; hunts crash it around its writes by themselves",
-  "roll-back": "a simulated disk keeps no earlier state of itself; hunts wipe disks and lose what was not durable",
 };
 
 const bootLimitNs = 60e9;
@@ -157,6 +156,16 @@ export class SimulatedCluster implements Cluster {
     overwrite: async (node, file) => this.#with(node, ["exited"], "damaged").overwrite(node, file),
     keepCache: (node) => void (this.world.nodeNamed(node).disk.keepsCache = true),
     breakSector: async (node) => this.#with(node, ["exited"], "damaged").breakSector(node),
+    setFault: (node, fault) => {
+      const { world } = this;
+      if (fault !== null) return world.troubleDisk(node, fault);
+      world.healDisk(node);
+      // Only a crash shows what a node has lost by going on after an error.
+      if (world.nodeNamed(node).disk.hasFailedUnderNode) world.stop(node, "SIGKILL");
+      // This also restarts a node that died of a disk error.
+      if (!world.nodeNamed(node).alive) world.start(node);
+    },
+    faultOf: (node) => this.world.nodeNamed(node).disk.troubled,
   };
 
   #members: Members | undefined;

@@ -3,20 +3,13 @@
 //
 // In some worlds the system's real storage code takes each batch, and writes it to simulated files.
 // Each start must then find exactly what that code had called durable, or one batch more.
-import type { DamagedFile, DeterministicSystem, DiskFile, NodeOutput } from "../index.js";
+import type { DamagedFile, DeterministicSystem, DiskFault, DiskFile, NodeOutput } from "../index.js";
 import { messageOf, type Random } from "../../history/index.js";
-import type { diskTroubles } from "../../nemesis/index.js";
 import { SimulatedFiles } from "./files.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
 type Write = NonNullable<NodeOutput["write"]>;
-
-/**
- * Disk faults: the next fsync fails, the disk is full, or fsyncs are slow.
- * The first two end the process, because the page cache is undefined after a failed fsync.
- */
-export type DiskTrouble = (typeof diskTroubles)[number];
 
 export type CrashOutcome = "nothing under way" | "kept" | "torn" | "lost";
 
@@ -46,7 +39,7 @@ export class SimulatedDisk {
   #doubtful: Write | null = null;
   /** With files: how the last start differed from what was durable; null if it did not. */
   forgotten: string | null = null;
-  #trouble: DiskTrouble | null = null;
+  #trouble: DiskFault | null = null;
   /** Grows with each crash: an fsync that was planned before it never returns. */
   #epoch = 0;
   /** Owned by the system; what it holds survives every crash. */
@@ -141,7 +134,7 @@ export class SimulatedDisk {
   }
 
   /** Starts a fault, which lasts until `heal`. */
-  trouble(how: DiskTrouble): void {
+  trouble(how: DiskFault): void {
     this.#trouble = how;
   }
 
@@ -151,7 +144,7 @@ export class SimulatedDisk {
     for (const held of this.#held.splice(0)) this.queue.after(this.#fsyncNs(), held);
   }
 
-  get troubled(): DiskTrouble | null {
+  get troubled(): DiskFault | null {
     return this.#trouble;
   }
 

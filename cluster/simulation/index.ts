@@ -2,7 +2,6 @@
 // runs any `DeterministicSystem`. The seed decides everything, so it reproduces a bug.
 export { simulation } from "./backend.js";
 export * from "./cluster.js";
-export type { DiskTrouble } from "./disk.js";
 export * from "./driver.js";
 export * from "./invariants.js";
 export type { SimulatedNode } from "./node.js";

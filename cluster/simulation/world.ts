@@ -5,9 +5,10 @@ import {
   type ClockTrouble,
   type ClusterEvent,
   type CutMode,
+  type DamagedFile,
   type DeterministicSystem,
   type DirectedLink,
-  type DamagedFile,
+  type DiskFault,
   type LinkObservation,
   type LinkShape,
   type NodeName,
@@ -16,7 +17,7 @@ import {
 } from "../index.js";
 import { createRandom, type Random } from "../../history/index.js";
 import { ClientConnections, SimulatedClient } from "./clients.js";
-import { DiskFailed, DiskRefused, type DiskTrouble } from "./disk.js";
+import { DiskFailed, DiskRefused } from "./disk.js";
 import { Invariants, type InvariantViolation } from "./invariants.js";
 import type { Link } from "./link.js";
 import { SimulatedNetwork, type NetworkHosts } from "./network.js";
@@ -216,7 +217,7 @@ export class World {
     this.nodeNamed(name).machine.setClock(trouble);
   }
 
-  troubleDisk(name: NodeName, how: DiskTrouble): void {
+  troubleDisk(name: NodeName, how: DiskFault): void {
     this.#noteDisk(this.nodeNamed(name), how);
     this.nodeNamed(name).disk.trouble(how);
   }

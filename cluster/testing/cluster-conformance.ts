@@ -9,7 +9,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { crashTiny, tinyHeard, tinySystem } from "../../test/tiny-system/description.js";
 import { sharingSystem } from "../../test/tiny-system/sharing.js";
 import {
-  capabilitiesOf,
   ClusterError,
   linkName,
   partOf,
@@ -343,16 +342,6 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       for (const name of cluster.nodes) await bench.untilState(name, "running");
       await bench.untilReady();
       await bench.untilFlowing();
-    });
-
-    test("a rollback is refused unless the system declares that it survives one", async () => {
-      const capability = capabilitiesOf(cluster, system)["roll-back"];
-      if (capability.able) throw new Error(`${system.name} says that it survives a roll-back`);
-      expect(capability.reason).toContain("does not say that it survives");
-      if (cluster.backups !== undefined)
-        await expect(partOf(cluster, "backups").keep(node(0))).rejects.toThrow(capability.reason);
-      if (cluster.backups !== undefined)
-        await expect(partOf(cluster, "backups").rollBack(node(0))).rejects.toThrow(capability.reason);
     });
 
     test("a size that the system refuses is an error in the system's words", async () => {

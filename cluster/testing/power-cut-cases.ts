@@ -16,7 +16,6 @@ export const loopFiles = (text: string): readonly string[] =>
 export async function showPowerCuts(create: CreateCluster, tiny: System): Promise<void> {
   const system: System = {
     ...tiny,
-    survivesRollBack: true,
     filesToCollect: ["registers.json", "once.conf"],
     launch: (context) => ({
       ...tiny.launch(context),
@@ -43,7 +42,6 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
 
   await put(1);
   expect(await Promise.all([cut(), cut(n2)])).toEqual(["lost", "lost"]);
-  await partOf(cluster, "backups").keep(n1);
   expect(await startAndGet(), "a synced write stays").toBe(1);
 
   // A node that waits for a hanging disk cannot even die.
@@ -55,11 +53,6 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
 
   await put(0);
   expect(await cut(n1, { flush: true })).toBe("kept");
-  await partOf(cluster, "backups").rollBack(n1);
-  expect(await startAndGet(), "a roll-back works").toBe(1);
-  await cut();
-  expect(await startAndGet(), "a cut does not undo it").toBe(1);
-  await cut();
   await partOf(cluster, "disks").wipe(n1);
   expect(await startAndGet(), "a wipe works").toBeNull();
   await put(77);

@@ -48,14 +48,13 @@ export function refusalsOf({ model, roles }: Pick<Project, "model" | "roles">, s
       ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close"],
       "it needs a proxy, and the services of a compose file talk directly",
     ),
-    ...all(["wipe-disk", "replace-member", "latent-error", "disk-full", "disk-slow"], noFiles),
+    ...all(["wipe-disk", "replace-member", "latent-error", "disk-full", "disk-slow", "simulated-disk"], noFiles),
     "damage-file": noData ?? noOwnData,
     "change-members":
       refusalsOfSystem(system)["change-members"] ??
       (system.membership?.removedNode === "serves"
         ? null
         : "a removed node needs another command to join again, and the compose file decides its command"),
-    "roll-back": refusalsOfSystem(system)["roll-back"] ?? noFiles,
     clock: "this machine's libfaketime fits only images that are made of this machine's own programs",
     "cpu-quota": first((node) =>
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,

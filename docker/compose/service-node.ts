@@ -202,6 +202,4 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   readonly readDisk: RealNode["readDisk"] = async (isWanted) => this.#files().read(isWanted);
   readonly writeDamage: RealNode["writeDamage"] = async (damage) => this.#files().writeDamage(damage);
   readonly wipe = refuseFiles;
-  readonly keepDisk = refuseFiles;
-  readonly rollBackDisk = refuseFiles;
 }

@@ -1,8 +1,14 @@
 // A cluster of programs as the arena of a swarm, on either clock. A program names no leader, so the
 // node that sends most stands for it.
 import { doubt, listOf, resultOf, type Checker } from "../../checker/index.js";
-import { linkName, type DirectedLink, type NodeName, type ProcessObservation } from "../../cluster/index.js";
-import { definitionOf, diskTroubles, linksCutBy, nodesStruckBy, swarmOptions } from "../../nemesis/index.js";
+import {
+  diskFaults,
+  linkName,
+  type DirectedLink,
+  type NodeName,
+  type ProcessObservation,
+} from "../../cluster/index.js";
+import { definitionOf, linksCutBy, nodesStruckBy, swarmOptions } from "../../nemesis/index.js";
 import type {
   Arena,
   ClusterView,
@@ -124,7 +130,7 @@ export class ProgramArena implements Arena {
   }
 
   takes(trigger: Trigger): boolean {
-    return trigger.what === "sent" && diskTroubles.every((how) => how !== trigger.do);
+    return trigger.what === "sent" && diskFaults.every((how) => how !== trigger.do);
   }
 
   strikeOf(trigger: Trigger, node: NodeName, { nowMs, forMs }: Moment, open: Iterable<Strike>): Strike | null {

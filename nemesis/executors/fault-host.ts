@@ -13,7 +13,7 @@ import type { Notice, Trigger } from "../triggers.js";
 export interface Strike {
   readonly spec: Fault;
   readonly targets: readonly string[];
-  readonly action: FaultAction | (Pick<FaultAction, "begin" | "end"> & { readonly nodes: readonly NodeName[] });
+  readonly action: FaultAction;
 }
 
 /** Starts and records a fault. The returned function ends it. */

@@ -203,7 +203,7 @@ export class SwarmExecutor implements Executor {
   async #step(open: OpenFault, step: "begin" | "end"): Promise<boolean> {
     const { confirmed, evidence } = await this.#see(open, step, open.action[step](this.options.cluster, this.#control));
     if (!confirmed && isChange(open.spec) && this.#loading !== null) return false;
-    if (step === "end" && !confirmed && "watchOn" in open.action && open.action.outlastsFinalHeal?.() === true)
+    if (step === "end" && !confirmed && open.action.outlastsFinalHeal?.() === true)
       this.#stillOn.push(`${unseen(open)}, and may still be on: ${JSON.stringify(evidence)}`);
     if (step === "end") this.#open.delete(open);
     else if (confirmed) open.stage = "confirmed-on";
@@ -213,7 +213,7 @@ export class SwarmExecutor implements Executor {
 
   async #see(strike: Strike, step: "begin" | "end", call: Promise<unknown>): Promise<Sight> {
     const { spec, action } = strike;
-    const isOwn = "watchOn" in action && !builtInKinds.has(spec.kind);
+    const isOwn = !builtInKinds.has(spec.kind);
     try {
       const result = await call;
       if (isChange(spec)) return { confirmed: true, evidence: result as JsonValue };

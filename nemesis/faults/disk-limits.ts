@@ -20,11 +20,10 @@ export const diskLimitFaults = [
       unseenWithout: { sentence: "No disk was full, so failing writes were not tested." },
       layer: "processes",
       needs: ["disk-full"],
-      // Such a disk outlives its container, but wiping or rolling back needs a new container.
+      // Such a disk outlives its container, but wiping needs a new container.
       excludes: {
         "disk-slow": "disk-full keeps disks in memory, so the same run cannot slow them",
         "wipe-disk": "a run with disk-full cannot wipe disks",
-        "roll-back": "a run with disk-full cannot roll disks back",
       },
       plan: strikeNodes((nodes) => fillDisk(nodes)),
       draw: ({ target }) => ({ target: target(oneNode) }),

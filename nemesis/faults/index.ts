@@ -20,8 +20,8 @@ import { partitionFaults } from "./partitions.js";
 import { powerCutFaults } from "./power-cut.js";
 import { processFaults } from "./processes.js";
 import { resourceFaults } from "./resources.js";
-import { rollBackFaults } from "./roll-back.js";
 import { shortConnectionFaults } from "./short-connections.js";
+import { simulatedDiskFaults } from "./simulated-disks.js";
 import { slowCloseFaults } from "./slow-close.js";
 import { upgradeNode } from "./upgrade-node.js";
 
@@ -40,7 +40,7 @@ const definitions = [
   ...diskLimitFaults,
   damageFile,
   ...diskDamageFaults,
-  ...rollBackFaults,
+  ...simulatedDiskFaults,
   ...powerCutFaults,
   ...crashPointFaults,
   ...killAgainFaults,

@@ -1,4 +1,4 @@
-// What faults do to nodes in several calls: stop and wait, restart, pause for a moment.
+// What faults do to nodes in several calls: stop and wait, and restart.
 import { partOf, type Cluster, type NodeName, type NodeStatus } from "../../cluster/index.js";
 import { messageOf, type JsonValue } from "../../history/index.js";
 import type { ClientControl } from "./client-control.js";
@@ -230,16 +230,6 @@ export class NodeControl {
       // The new leader gets a moment to write under its ballot.
       if (statuses.every(follows)) return this.wait(firstWritesMs);
       giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs);
-    }
-  }
-
-  async whilePaused<T>(node: NodeName, act: () => Promise<T>): Promise<T> {
-    await this.cluster.processes.pause(node);
-    try {
-      if (!(await this.until(node, "paused"))) throw new Error(`${node} did not pause`);
-      return await act();
-    } finally {
-      await this.cluster.processes.resume(node);
     }
   }
 }

@@ -7,7 +7,6 @@ import {
   whyNotReady,
   type Cluster,
   type DirectedLink,
-  type DiskContents,
   type DiskSpace,
   type PacketCounts,
   type WriteProbe,
@@ -32,8 +31,6 @@ export interface Looks {
   readonly packets?: boolean;
   /** Nodes whose free disk space is read. */
   readonly disks?: readonly NodeName[];
-  /** Stopped nodes whose files are read. */
-  readonly files?: readonly NodeName[];
   /** Nodes whose client counters are read. */
   readonly clients?: readonly NodeName[];
   /** A look that a user's fault brings. It is bounded, and never rejects. */
@@ -57,7 +54,6 @@ export interface Sample {
   readonly clocks?: ReadonlyMap<NodeName, NonNullable<NodeStatus["clock"]>>;
   readonly clients?: ReadonlyMap<NodeName, ClientCounts>;
   readonly disks?: ReadonlyMap<NodeName, DiskSpace>;
-  readonly files?: ReadonlyMap<NodeName, DiskContents>;
   readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
   /** By link name. Absent if not requested or unreadable. */
   readonly packets?: ReadonlyMap<string, PacketCounts>;
@@ -143,7 +139,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
       const status = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(lookTimeoutMs));
       const dialled = new Map(looks.attempts?.map((link) => [linkName(link), link]));
       const startedMs = nowMs();
-      const [processes, reasons, clocks, packets, writes, disks, files, links, attempts] = await Promise.all([
+      const [processes, reasons, clocks, packets, writes, disks, links, attempts] = await Promise.all([
         read("process", looks.processes, (node) => cluster.processes.observe(node)),
         // A node that does not answer is not ready. That is not a failed read.
         Promise.all((looks.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
@@ -160,7 +156,6 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
           probeTimeoutMs,
         ),
         read("disk", looks.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
-        read("files", looks.files, (node) => partOf(cluster, "backups").observeFiles(node), probeTimeoutMs),
         read("bytes", looks.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
         read(
           "attempt",
@@ -185,7 +180,6 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         attempts,
         clients: new Map(clients === null ? [] : looks.clients?.map((node) => [node, clients.counts(node)])),
         disks,
-        files,
         writes,
         own,
         failures,

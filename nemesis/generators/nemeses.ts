@@ -44,7 +44,7 @@ export interface Nemesis {
 export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLimits): Schedule {
   const drawn = nemesis.draw(seed, limits);
   // Anybody may write a nemesis, and the stored plan must be readable again.
-  parsed(drawn, seed, limits);
+  parsed(drawn, limits);
   const problems = checkSchedule(drawn, { ...limits, isSwarm: nemesis.drawSwarmOptions !== undefined });
   if (problems.length > 0) throw new Error(`the schedule of faults cannot run: ${problems.join("; ")}`);
   return drawn;
@@ -68,9 +68,9 @@ export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimi
 const amplyMs = (limits: ScheduleLimits): number =>
   20_000 + 4 * (limits.operationTimeoutMs + 2 * limits.electionTimeoutMs);
 
-function parsed(list: readonly JsonValue[], seed: number, limits: ScheduleLimits): Schedule {
+function parsed(list: readonly JsonValue[], limits: ScheduleLimits): Schedule {
   try {
-    return parseFaults(list, limits.kinds, { seed, limits });
+    return parseFaults(list, limits.kinds);
   } catch (error) {
     throw new Error(`the schedule of faults: ${messageOf(error)}`, { cause: error });
   }
@@ -84,7 +84,7 @@ function parsed(list: readonly JsonValue[], seed: number, limits: ScheduleLimits
 export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDefinition[]): Nemesis => ({
   name: "listed",
   kinds,
-  draw: (seed, limits) => parsed(list, seed, limits),
+  draw: (_, limits) => parsed(list, limits),
 });
 
 /**

@@ -4,7 +4,7 @@ import type { ScheduleLimits } from "../check-schedule.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import { builtInKinds, definitionOf, type BuiltInFault, type Fault } from "../faults/index.js";
 import { faults } from "../generators/nemeses.js";
-import { parseFaults, type Drawing } from "../parse.js";
+import { parseFaults } from "../parse.js";
 import type { ClusterView } from "../faults/view.js";
 import { allCapabilities } from "./fake-cluster.js";
 
@@ -42,8 +42,8 @@ export interface Asked extends ScheduleLimits {
 export const drawn = ({ nemesis, seed, ...limits }: Asked): readonly BuiltInFault[] =>
   faults(...nemesis.split(",")).draw(seed, limits) as readonly BuiltInFault[];
 
-export const parseBuiltIn = (list: JsonValue, drawing?: Drawing): readonly BuiltInFault[] =>
-  parseFaults(list, builtInKinds, drawing) as readonly BuiltInFault[];
+export const parseBuiltIn = (list: JsonValue): readonly BuiltInFault[] =>
+  parseFaults(list, builtInKinds) as readonly BuiltInFault[];
 
 export const planFault = (fault: Fault, view: ClusterView, random: Random) =>
   definitionOf(fault, builtInKinds).plan(fault, view, random);

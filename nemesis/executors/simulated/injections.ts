@@ -1,7 +1,7 @@
 // What a trigger or a scene does, as a fault of the swarm. It strikes at once, whatever else is on.
 import { linkName, type CutMode, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import { createRandom } from "../../../history/index.js";
-import type { DiskTrouble, World } from "../../../cluster/simulation/index.js";
+import type { World } from "../../../cluster/simulation/index.js";
 import { builtInKinds, definitionOf, type Fault } from "../../faults/index.js";
 import type { ClusterView } from "../../faults/view.js";
 import type { Strike } from "../fault-host.js";
@@ -21,19 +21,6 @@ function planNamed(world: World, fault: Fault): Omit<Strike, "spec"> | null {
   const planned = definitionOf(fault, builtInKinds).plan(fault, openView(world), createRandom(0, "unused"));
   return planned.type === "planned" ? planned : null;
 }
-
-/** A failing or slow disk, which exists only in simulation. */
-const troubleDisk = (world: World, node: NodeName, how: DiskTrouble): Strike["action"] => ({
-  nodes: [node],
-  begin: async () => world.troubleDisk(node, how),
-  async end() {
-    world.healDisk(node);
-    // Only a crash shows what a node has lost by going on after an error.
-    if (world.nodeNamed(node).disk.hasFailedUnderNode) world.stop(node, "SIGKILL");
-    // Also restarts a node that died of a disk error.
-    if (!world.nodeNamed(node).alive) world.start(node);
-  },
-});
 
 /** Cuts these links, in the name of `spec`. Null if there are none. */
 export function cutLinks(world: World, spec: Fault & { mode: CutMode }, links: readonly DirectedLink[]): Strike | null {
@@ -56,7 +43,6 @@ export function strikeNode(
   if (kind === "cut")
     return cutLinks(world, { ...timed, kind: "partition", shape: "isolate-one", mode, group, scope: "group" }, links);
   const spec = { ...timed, kind, target: { by: "name", nodes: [node] } } as const;
-  if (kind !== "kill" && kind !== "pause") return { spec, targets: [node], action: troubleDisk(world, node, kind) };
   const planned = planNamed(world, spec);
   return planned && { ...planned, spec };
 }

@@ -1,10 +1,10 @@
 // A simulated world as the arena of a swarm. It adds scenes, and reads the effect of each fault at once.
-import { linkName, type NodeName, type System } from "../../../cluster/index.js";
+import { diskFaults, linkName, type NodeName, type System } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { ScenePlayer, ServingWatch } from "./play-scenes.js";
 import { parseScenes } from "../../scenes.js";
 import { strikeNode } from "./injections.js";
-import { diskTroubles, linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
+import { linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
 import type { World } from "../../../cluster/simulation/index.js";
 import { definitionOf, type Fault } from "../../faults/index.js";
 import { isChangeOfMembers, type Arena, type BeginStrike, type Moment, type Strike } from "../fault-host.js";
@@ -75,7 +75,7 @@ export class WorldArena implements Arena {
     const isStruck =
       trigger.do === "cut"
         ? links.some((link) => world.link(link).cut !== null)
-        : node.state !== "running" || (diskTroubles.some((how) => how === trigger.do) && node.disk.troubled !== null);
+        : node.state !== "running" || (diskFaults.some((how) => how === trigger.do) && node.disk.troubled !== null);
     return isStruck ? null : strikeNode(world, name, trigger, { ...moment, group: group.group, links });
   }
 

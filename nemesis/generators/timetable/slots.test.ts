@@ -269,7 +269,7 @@ describe("a drawn schedule", () => {
     const usual = limitsOf();
     const spares = [nodeName("spare")];
     const limits = { ...usual, groups: usual.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
-    const inPlansOnly = ["latent-error", "wipe-disk", "roll-back", "upgrade-node"];
+    const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "fill-disk", "slow-disk", "upgrade-node"];
     for (const kind of builtInKinds.keys()) {
       const ask = () => drawn({ ...limits, seed: 3, nemesis: kind });
       if (inPlansOnly.includes(kind)) {

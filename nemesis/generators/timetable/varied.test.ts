@@ -44,7 +44,7 @@ test("a seed has some kinds and lacks most, and over many seeds each kind meets 
 });
 
 test("nothing harms a disk for good, whatever the cluster can do", () => {
-  const forGood = ["wipe-disk", "damage-file", "latent-error", "roll-back"];
+  const forGood = ["wipe-disk", "damage-file", "latent-error"];
   expect(varied.filter(({ needs }) => needs.some((name) => forGood.includes(name)))).toEqual([]);
 });
 

@@ -1,0 +1,56 @@
+// Faults that only a simulated disk can have. A hunt's triggers inject them, and real clusters refuse them.
+import { partOf, type DiskFault, type Disks, type NodeName } from "../../cluster/index.js";
+import type { Action } from "./actions.js";
+import { defineKind } from "./definition.js";
+import { strikeNodes } from "./planning.js";
+import { watchNodes } from "./watcher.js";
+
+const defineDiskFault = <const K extends DiskFault>(kind: K, description: string) =>
+  defineKind(
+    kind,
+    {},
+    {
+      description,
+      confirmedOn: "the simulated disk has the fault",
+      confirmedOff: "the disk no longer has it, and the node runs",
+      layer: "processes",
+      needs: ["simulated-disk"],
+      plan: strikeNodes((nodes) => setFault(nodes, kind)),
+    },
+  );
+
+export const simulatedDiskFaults = [
+  defineDiskFault(
+    "fail-fsync",
+    "Makes the next fsync of the target's simulated disk fail. A node that has met the error restarts afterwards.",
+  ),
+  defineDiskFault(
+    "fill-disk",
+    "Makes writes to the target's simulated disk fail. A node that has met the error restarts afterwards.",
+  ),
+  defineDiskFault("slow-disk", "Holds the fsyncs of the target's simulated disk until the fault ends."),
+] as const;
+
+function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
+  let disks: Disks | undefined;
+  const watch = (wanted: DiskFault | null) =>
+    watchNodes(nodes, { processes: nodes }, (node, sample) => {
+      const [fault = null, state = "unseen"] = [disks?.faultOf?.(node), sample.processes.get(node)?.state];
+      return {
+        confirmed: fault === wanted && (wanted !== null || state === "running"),
+        evidence: { disk: fault, state },
+      };
+    });
+  return {
+    async begin(cluster) {
+      disks = partOf(cluster, "disks");
+      for (const node of nodes) disks.setFault?.(node, kind);
+    },
+    async end() {
+      for (const node of nodes) disks?.setFault?.(node, null);
+    },
+    startsNodes: true,
+    watchOn: () => watch(kind),
+    watchOff: () => watch(null),
+  };
+}
