@@ -1,5 +1,6 @@
 // Provokes every cause of an unknown verdict. The type of the table demands a case for each.
 import { expect, test } from "vitest";
+import { circumstancesIn, findingsOf } from "./findings.js";
 import type { FaultEvent, HistoryEvent, JsonValue } from "../history/index.js";
 import { linearizable } from "./built-in.js";
 import { causes, doubt, type Cause } from "./common/causes.js";
@@ -135,7 +136,10 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /bypass the proxies/,
   ],
   "no-leader-known": [
-    faultsEnding("requested", "void", { reason: "group 0 has no leader that its members agree on" }),
+    faultsEnding("requested", "void", {
+      reason: "group 0 has no leader that its members agree on",
+      cause: "no-leader",
+    }),
     /void: group 0 has no leader/,
     /`status` name the same leader/,
   ],
@@ -360,7 +364,12 @@ test.each<[string, Change]>([
       "info",
     ),
   ],
-  ["does not say when it calls", { interrupted: "a client answered `ok` and never called `hooks.called()`" }],
+  ["does not say when it calls", { interrupted: "it never called `hooks.called()`", interruptedByClient: true }],
 ])("a client that %s is named as the cause", (_, change) => {
   expect(withoutSymptoms(judged(change).unknown).map(({ cause }) => cause)).toEqual(["client-broke-contract"]);
+});
+
+test.each([true, false])("a stored history knows whether a client cut its run short: %s", (interruptedByClient) => {
+  const run = { interrupted: "a client or something else", interruptedByClient };
+  expect(circumstancesIn(findingsOf(judged(run), [], run))).toMatchObject(run);
 });

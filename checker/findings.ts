@@ -9,7 +9,7 @@ import { resultOf, type CheckerResult, type Result, type Verdict, type Violation
 /** Of each checker. The run's verdict.json has all. */
 const keptAtMost = 20;
 
-type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted">;
+type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedByClient">;
 
 /** The findings of a run about these operations. They hold no measured duration, so a seed repeats them. */
 export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, run: Circumstances): JsonValue {
@@ -45,10 +45,14 @@ function briefly(violations: readonly Violation[]) {
 export function circumstancesIn(findings: JsonValue): Circumstances {
   const interrupted = fieldOf(findings, "interrupted");
   const nodes = listOf(fieldOf(findings, "nodes")).filter((node) => typeof node === "string");
+  const reasons = listOf(fieldOf(findings, "results")).flatMap((result) => listOf(fieldOf(result, "unknown")));
   return {
     ...(nodes.length === 0 ? {} : { nodes }),
     onlyLeaderServes: fieldOf(findings, "onlyLeaderServes") === true,
     interrupted: typeof interrupted === "string" ? interrupted : null,
+    interruptedByClient: reasons.some(
+      (reason) => fieldOf(reason, "code") === "interrupted" && fieldOf(reason, "cause") === "client-broke-contract",
+    ),
   };
 }
 

@@ -252,8 +252,7 @@ function doubtsOf(run: PackedRun): readonly UnknownReason[] {
 function troubleOf(input: PackedRun): readonly UnknownReason[] {
   const reasons: UnknownReason[] = [];
   const { interrupted = null } = input;
-  // The run loop ends a run whose client leaves it without the time of a call.
-  const cause = interrupted?.startsWith("a client ") === true ? "client-broke-contract" : "cut-short";
+  const cause = input.interruptedByClient === true ? "client-broke-contract" : "cut-short";
   if (interrupted !== null) reasons.push(doubt(cause, `the run was cut short: ${interrupted}`, "interrupted"));
   for (const event of input.history.others) {
     if (event.type !== "runner") continue;

@@ -2,7 +2,7 @@
 import { Command, CommanderError } from "commander";
 import { exitCodes, moduleErrorOf, packageInfo, type ExitCode } from "../run/index.js";
 import { printError } from "./print-error.js";
-import { createTerminal, type CommandTerminal } from "./terminal.js";
+import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
 
 /** The terminal of a command, and its exit code. The code stays 0 unless the command sets it. */
 export interface Session {
@@ -62,8 +62,7 @@ export function programOf(commands: readonly Register[], session: Session): Comm
   const writeErr = (text: string): void => terminal.err(text.trimEnd());
   for (const command of allOf(program)) {
     command.exitOverride().configureOutput({ outputError: () => undefined, writeOut, writeErr });
-    if (!command.options.some(({ long }) => long === "--json"))
-      command.option("--json", "print one JSON document on standard output");
+    if (!command.options.some(({ long }) => long === "--json")) command.option("--json", jsonHelp);
   }
   return program;
 }

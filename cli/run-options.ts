@@ -11,6 +11,7 @@ import {
   type RunOption,
 } from "../run/index.js";
 import { resultsOption } from "./options.js";
+import { jsonHelp } from "./terminal.js";
 
 function describe({ help, type, usual }: RunOption): string {
   const choices = type.placeholder === "choice" ? ` [${type.allowed}]` : "";
@@ -44,7 +45,7 @@ export function addRunOptions(command: Command, except: readonly OptionName[] = 
     .option("--require-system", "refuse to run if no option or plan names a system, instead of testing the store")
     .addOption(resultsOption())
     .option("--explain", "for a single run: also print how each key was judged, and the test strength");
-  return addClusterOptions(command).option("--json", "print one JSON document on standard output");
+  return addClusterOptions(command).option("--json", jsonHelp);
 }
 
 /** Adds the options that `settingsFrom` reads. */

@@ -151,3 +151,6 @@ function jsonOutput(
     },
   };
 }
+
+/** The help of `--json`, for a command that does not describe its document. */
+export const jsonHelp = "print one JSON document on standard output";

@@ -11,8 +11,8 @@ export interface ClientProcess {
   readonly input: Writable;
   readonly output: Readable;
   readonly errors: Readable;
-  /** How it ended, such as `code 1` or `SIGKILL`. Never rejects. */
-  readonly ended: Promise<string>;
+  /** Its exit code, or else how it ended, such as `SIGKILL`. Never rejects. */
+  readonly ended: Promise<number | string>;
   /** Ends it with all its children. Safe to call twice. */
   kill(): void;
 }

@@ -102,8 +102,8 @@ export type ClusterEvent =
   | { readonly type: "output"; readonly line: string }
   | { readonly type: "panic"; readonly node: NodeName; readonly line: string }
   | { readonly type: "proxy-died"; readonly detail: string }
-  /** `endsRun`: the machine has failed, so later events say nothing about the system. */
-  | { readonly type: "error"; readonly detail: string; readonly endsRun?: true }
+  /** `endsRun`: the machine has failed, or a client if `cause` says so. Later events say nothing about the system. */
+  | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }
   /** A harmless event for the run's record, such as a recreated proxy. */
   | { readonly type: "notice"; readonly detail: string };
 
@@ -140,6 +140,9 @@ export function made<T>(thing: T | null | undefined, what: string): T {
 
 /** The system under test cannot be tested: a node did not boot, or a client broke its contract. */
 export class SystemFailed extends ClusterError {}
+
+/** A client broke its contract in a way that leaves the run without an honest history. */
+export class ClientFailed extends SystemFailed {}
 
 /** The boot failed because the system's description gave an invalid status. */
 export class DescriptionError extends SystemFailed {}

@@ -11,6 +11,13 @@ export class UsageError extends Error {
   }
 }
 
+/** The cluster lacks a capability that a fault needs. On another machine, it may have it. */
+export class UnsupportedFault extends UsageError {
+  constructor(message: string, hint: string | null = "see docs/faults.md") {
+    super(message, hint);
+  }
+}
+
 /** The first use of `Intl` loads its data, so it must not happen at the start of `minos check`. */
 export const either = (words: Iterable<string>): string =>
   new Intl.ListFormat("en", { type: "disjunction" }).format(words);

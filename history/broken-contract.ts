@@ -1,6 +1,7 @@
-// How a history shows that a client broke its contract.
+// The errors that Minos itself gives to operations. An operation has only one field for its error, so these texts
+// are codes of the history format. To reword one would change the verdicts of stored runs.
 
-/** Prefixes of the errors for clients that broke their contract. Histories store only the text. */
+/** Prefixes of the errors for clients that broke their contract. */
 export const brokenContract = {
   late: "the client gave no answer",
   threw: "the client threw",
@@ -17,3 +18,13 @@ export function brokenContractIn(error: string): BrokenContract | null {
 
 /** Begins the error of an operation that was not sent, because the client's processes were starting or busy. */
 export const noProcess = "the client had no free process";
+
+/** Whether the operation may never have left the client, because its process had ended or was not ready. */
+export const lackedProcess = (error: string): boolean =>
+  brokenContractIn(error) === "exited" || error.startsWith(noProcess);
+
+/** The error of a request to a Maelstrom node whose time ran out. */
+export const noReply = "no reply";
+
+/** Begins the error of a write that failed before it was sent. Users' clients may say this too. */
+export const notSent = "not sent";

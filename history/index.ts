@@ -38,6 +38,6 @@ export { stepWords } from "./transactions/step-words.js";
 export * from "./transactions/transaction-history.js";
 export { startWorker } from "./worker-file.js";
 export { draftOf, syncToDisk, writerOfDraft, writeWhole } from "./write-whole.js";
-export { brokenContract, brokenContractIn, noProcess } from "./broken-contract.js";
+export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";
 export { digestOf } from "./digest.js";
 export { logTransaction } from "./jepsen/log.js";

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { nodeName, type ClusterEvent } from "../cluster/index.js";
+import { ClientFailed, nodeName, type ClusterEvent } from "../cluster/index.js";
 import { FileSink, Recorder } from "../history/index.js";
 import { Recording } from "./recording.js";
 
@@ -40,7 +40,7 @@ test.for(["in mid-run", "at the last write"])("a disk that is full %s ends the r
   recording.closeFile(recorder);
   recording.record({ type: "phase", phase: "end" });
   expect(recording.diskFull).toContain("the disk is full");
-  expect([recording.brokenOff, recording.stopLoad.signal.aborted]).toEqual([recording.diskFull, true]);
+  expect([recording.brokenOff?.reason, recording.stopLoad.signal.aborted]).toEqual([recording.diskFull, true]);
   expect(recorder.history.others.map(({ type }) => type)).toEqual(["header"]);
   expect(text().split("\n").at(-1)).toBe('{"type":"o');
 });
@@ -62,7 +62,7 @@ function afterCrash(crash: ClusterEvent, ...fullness: boolean[]) {
   recording.begin(recorder);
   for (isFull of fullness) recording.see(crash);
   const accusations = recorder.history.others.filter((event) => event.type === "node" && !event.expected).length;
-  return { accusations, brokenOff: recording.brokenOff, diskFull: recording.diskFull };
+  return { accusations, brokenOff: recording.brokenOff?.reason ?? null, diskFull: recording.diskFull };
 }
 
 test.for(crashes)("a node is blamed if the disk has room ($type)", (crash) => {
@@ -83,6 +83,19 @@ test("a crash on a full disk breaks off a run that has a violation, ends its wai
   recording.begin(recorder);
   recording.cut({ reason: "a violation was seen", cause: "violation" });
   recording.see({ type: "exited", node, code: 1, signal: null, expected: false, logTail: ["ENOSPC"], endsRun: true });
-  expect([recording.brokenOff, recording.decided.signal.aborted]).toEqual([recording.diskFull, true]);
+  expect([recording.brokenOff?.reason, recording.decided.signal.aborted]).toEqual([recording.diskFull, true]);
   expect(JSON.stringify(recorder.history.others.at(-1))).toContain("ENOSPC");
+});
+
+test("the error's class or the event's cause says that a client ended the run, whatever the message is", () => {
+  const causeAfter = (end: (recording: Recording) => void) => {
+    const recording = new Recording(() => undefined);
+    end(recording);
+    return recording.brokenOff?.cause;
+  };
+  expect([
+    causeAfter((recording) => recording.cutByError(new ClientFailed("x"))),
+    causeAfter((recording) => recording.see({ type: "error", detail: "x", endsRun: true, cause: "client" })),
+    causeAfter((recording) => recording.cutByError(new Error("a client is not to blame"))),
+  ]).toEqual(["client", "client", "infrastructure"]);
 });

@@ -1,11 +1,14 @@
 // Records a run, and why it ended early. A full disk ends the run without a crash.
 import { setMaxListeners } from "node:events";
 import { messageOf, SinkError, type Recorder } from "../history/index.js";
-import type { ClusterEvent } from "../cluster/index.js";
+import { ClientFailed, type ClusterEvent } from "../cluster/index.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
 
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
-export type CutShort = { readonly reason: string; readonly cause: "interrupted" | "infrastructure" | "violation" };
+export interface CutShort {
+  readonly reason: string;
+  readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
+}
 
 type Crash = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
 
@@ -33,8 +36,8 @@ export class Recording {
   }
 
   /** Why the run is incomplete; null if it finished or a violation ended it. */
-  get brokenOff(): string | null {
-    return this.#cutShort === null || this.#cutShort.cause === "violation" ? null : this.#cutShort.reason;
+  get brokenOff(): CutShort | null {
+    return this.endedByViolation ? null : this.#cutShort;
   }
 
   get endedByViolation(): boolean {
@@ -83,7 +86,8 @@ export class Recording {
     if (this.isOn && isCrash(event) && (this.#diskFull !== null || this.isFullNow())) return this.#excuse(event);
     this.record(recordOfClusterEvent(event));
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
-    if (event.type === "error" && event.endsRun === true) this.cut({ reason: event.detail, cause: "infrastructure" });
+    if (event.type === "error" && event.endsRun === true)
+      this.cut({ reason: event.detail, cause: event.cause ?? "infrastructure" });
     if (!this.isOn) return;
     if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
     if (event.type === "exited" && !event.expected)
@@ -117,7 +121,7 @@ export class Recording {
     // The file may end in a torn line, so the run gets no last one.
     if (error instanceof SinkError) this.end();
     if (isDiskFull(error)) this.#diskFull ??= reason;
-    this.cut({ reason, cause: "infrastructure" });
+    this.cut({ reason, cause: error instanceof ClientFailed ? "client" : "infrastructure" });
   }
 
   /** Ends the run early. Keeps the first reason. */

@@ -1,5 +1,5 @@
 // The loop of real and simulated runs: sends generated operations to a driver and records them.
-import { neverCalled, SystemFailed, type Driver, type NodeName } from "../cluster/index.js";
+import { ClientFailed, neverCalled, type Driver, type NodeName } from "../cluster/index.js";
 import { countWhile, type Recorder, type Ticket } from "../history/index.js";
 import type { Generator, PlannedOperation } from "../workloads/index.js";
 import { ClientFaults, deathAfterNs, onlyReads } from "./client-faults.js";
@@ -210,7 +210,7 @@ class Drive {
       },
       {
         called: () => {
-          if (call.called) throw new SystemFailed("a client stamped two calls for one invocation");
+          if (call.called) throw new ClientFailed("a client stamped two calls for one invocation");
           try {
             record();
           } catch (error) {
@@ -230,7 +230,7 @@ class Drive {
           try {
             if (!call.called) {
               // Nothing was handed to the socket: the call is recorded late, with its end.
-              if (reply.outcome === "ok") throw new SystemFailed(neverCalled);
+              if (reply.outcome === "ok") throw new ClientFailed(neverCalled);
               record();
             }
             recorder.complete(

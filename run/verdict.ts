@@ -53,5 +53,6 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
 /** What the checkers of the answers know of a run. Its stored history keeps this too. */
 export function circumstancesOf(run: Executed, test: PreparedTest) {
   const { answering, onlyLeaderServes } = servingIn(test);
-  return { nodes: answering, onlyLeaderServes, interrupted: run.cutShort };
+  const { reason = null, cause } = run.cutShort ?? {};
+  return { nodes: answering, onlyLeaderServes, interrupted: reason, interruptedByClient: cause === "client" };
 }

@@ -42,7 +42,7 @@ test("a client that prints to standard output makes the run unknown, and the ter
   const { cwd, client, words } = project();
   const { code, err } = await minos([...words, "--client", client, "--set", "MODE=prints"], { cwd });
   expect(code).toBe(2);
-  expect(err).toMatch(/the run ends early: a client answered `writing minos-\w+-k0`, which is not JSON/);
+  expect(err).toMatch(/the run ends early: the client answered `writing minos-\w+-k0`, which is not JSON/);
 });
 
 test("a client of a system that Minos starts gets the password of its nodes", async () => {

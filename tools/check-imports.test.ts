@@ -115,3 +115,20 @@ test("types of cluster are allowed to system, and tests may join rooms", () => {
   });
   expect(checkTree(root, names)).toEqual({ files: 1, problems: [] });
 });
+
+test.each([
+  ['error.message.includes("cannot do")', 1],
+  ['trouble?.why.includes("no leader")', 1],
+  ['interrupted?.startsWith("a client ")', 1],
+  ['error === "no reply"', 1],
+  ["/timed out/.test(messageOf(thrown))", 1],
+  ['lane.label.replace("thread ", "t")', 1],
+  ['violation.class === "stale read"', 0],
+  ['guarantees.includes("monotonic writes")', 0],
+  ['error.reason === "disk-full"', 0],
+  ['summary.split("\\n")', 0],
+])("%s decides by the wording of a message %i times, which only a reader of another program may", (code, count) => {
+  const root = tree({ "run/one.ts": `${code};`, "system/etcd/errors.ts": `${code};` });
+  const problem = "run/one.ts:1: decide by a value, and not by the wording of a message";
+  expect(checkTree(root, names).problems).toEqual(Array.from({ length: count }, () => problem));
+});

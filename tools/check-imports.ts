@@ -1,13 +1,23 @@
 // Checks the import rules of ARCHITECTURE.md. A room is a folder with a row there. It may import only the
 // index.ts of the rooms in its row, and some only as types. A pure folder imports only itself.
-// No files import values from each other in a circle, and only some folders compare names.
+// No files import values from each other in a circle, only some folders compare names,
+// and no file decides by the wording of a message of Minos.
 //   npx tsx tools/check-imports.ts [ROOT]
 // Exits with 1 and one line per violation, or with 2 if it found no files to check.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync, type ParseResult } from "oxc-parser";
 import { comparedNames, type Names } from "./compared-names.js";
-import { isTest, knowsNames, pureFolders, removableFolders, rooms, shippedNames } from "./import-rules.js";
+import {
+  isTest,
+  knowsNames,
+  pureFolders,
+  readsOtherPrograms,
+  removableFolders,
+  rooms,
+  shippedNames,
+} from "./import-rules.js";
+import { matchedMessages } from "./matched-messages.js";
 
 export interface ImportFound {
   readonly specifier: string;
@@ -114,6 +124,8 @@ export function checkTree(
       if (found.typeOnly) continue;
       edges.push({ from: path.replace(/\.tsx?$/, ""), to: targetOf(path, found).replace(/\.js$/, ""), place });
     }
+    for (const start of readsOtherPrograms(path) ? [] : matchedMessages(parsed.program, source))
+      problems.push(`${path}:${lineAt(source, start)}: decide by a value, and not by the wording of a message`);
     if (knowsNames(path)) continue;
     for (const { start, name } of comparedNames(parsed.program, source, names))
       problems.push(`${path}:${lineAt(source, start)}: only plan/ and cli/ may compare the name "${name}"`);

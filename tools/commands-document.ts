@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { exitCodes } from "../run/index.js";
 import { commands as registered } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
-import { createTerminal } from "../cli/terminal.js";
+import { createTerminal, jsonHelp } from "../cli/terminal.js";
 import { table } from "./table.js";
 
 /** The page that explains a command; the others need none. */
@@ -49,7 +49,7 @@ function optionRows(command: Command): readonly (readonly string[])[] {
   const help = command.createHelp();
   return help
     .visibleOptions(command)
-    .filter((option) => option.long !== "--help" && option.description !== "print one JSON document on standard output")
+    .filter((option) => option.long !== "--help" && option.description !== jsonHelp)
     .map((option) => [`\`${option.flags}\``, help.optionDescription(option)]);
 }
 

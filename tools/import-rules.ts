@@ -79,6 +79,16 @@ export function isTest(path: string): boolean {
 /** These folders turn a user's words into values. bench/ is not part of the product. */
 export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path);
 
+/** These files read the messages of other programs, such as databases, Docker and Node.js, which give no values. */
+export const readsOtherPrograms = (path: string): boolean =>
+  /^(?:system\/(?!store\/)|bench\/|docker\/(?:container-node|engine|images)\.ts)/.test(path) ||
+  [
+    "cli/print-error.ts",
+    "cluster/toxiproxy/remote.ts",
+    "maelstrom/guest/node/process.ts",
+    "run/module-errors.ts",
+  ].includes(path);
+
 /** Loads the tables of names. */
 export async function shippedNames(): Promise<Names> {
   const { catalogue } = await import("../system/catalogue.js");

@@ -1,6 +1,6 @@
 // Availability: after all faults are healed, each group answers within the bound. This checker also
 // measures the longest gap between answers, and the recovery time after each fault.
-import { brokenContractIn, noProcess, transactionFunction } from "../../history/index.js";
+import { lackedProcess, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, TimeNs } from "../../history/index.js";
 import { doubt } from "../common/causes.js";
 import { commonestError, withCommonestError } from "../common/errors.js";
@@ -59,8 +59,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     const how = first === null ? `served nothing` : `served nothing until ${firstAnswer}`;
     const unserved = () => history.where((index) => isOwn(index) && history.callNs(index) < answered);
     const errors = withCommonestError(unserved());
-    const reason = commonestError(unserved())?.reason ?? "";
-    if (brokenContractIn(reason) === "exited" || reason.startsWith(noProcess)) {
+    if (lackedProcess(commonestError(unserved())?.reason ?? "")) {
       unknown.push(doubt("client-broke-contract", `group ${group} ${how}, but it may not have been asked${errors}`));
       continue;
     }

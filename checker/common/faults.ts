@@ -15,6 +15,8 @@ export interface FaultSpan {
   readonly confirmedOff: TimeNs | null;
   /** The stage `void` or `unconfirmed` was recorded, and why. */
   readonly trouble: { readonly stage: "void" | "unconfirmed"; readonly why: string } | null;
+  /** The fault was void because its group had no leader. */
+  readonly lackedLeader?: true;
   /** Summed over all cut links. Null if the evidence has no byte counts. */
   readonly offeredBytes: number | null;
   readonly deliveredBytes: number | null;
@@ -58,6 +60,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
       bad === undefined || (bad.stage !== "void" && bad.stage !== "unconfirmed")
         ? null
         : { stage: bad.stage, why: whyOf(bad.evidence) },
+    ...(fieldOf(bad?.evidence, "cause") === "no-leader" ? { lackedLeader: true } : {}),
     offeredBytes: sumOf(on?.evidence ?? null, "offered_bytes"),
     deliveredBytes: sumOf(on?.evidence ?? null, "delivered_bytes"),
     cuts:

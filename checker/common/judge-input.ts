@@ -116,6 +116,8 @@ export interface Observed {
   readonly decisions?: readonly NodeDecisions[];
   /** Why the run was cut short; then it is unknown at best. */
   readonly interrupted?: string | null;
+  /** The run was cut short because a client broke its contract. */
+  readonly interruptedByClient?: boolean;
   /** mode run: the load stopped at a live violation, so skipped work is not reported. */
   readonly endedByViolation?: boolean;
   /** Warnings about the file (a torn last line) or the infrastructure. */

@@ -3,7 +3,7 @@ import { listed, type Operation, type Sequence } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 import type { Found } from "../engines/direct/answer.js";
 import { denial, type Claim } from "./claims.js";
-import { withMoments, type Clock } from "./moments.js";
+import { withMoments, withoutMoments, type Clock } from "./moments.js";
 import { line, describeClaims } from "./sentence.js";
 
 /** A violation before its claims are put into words. */
@@ -72,7 +72,7 @@ export function legendOf(
 
 /** A sentence without claims cannot be written again. Its seconds mean nothing, so its operations follow it. */
 function withoutSeconds(violation: Violation, operations: readonly Operation[], clock: Clock): Violation {
-  const plain = violation.sentence.replaceAll(/ at \d+\.\d{3} s| \(\d+\.\d{3} s\)/g, "");
+  const plain = withoutMoments(violation.sentence);
   if (plain === violation.sentence) return violation;
   const lines = legendOf(new Set(violation.operations), operations, clock).map(({ text }) => text);
   return { ...violation, sentence: lines.length === 0 ? plain : `${plain} See ${lines.join("; ")}.` };

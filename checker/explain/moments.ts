@@ -37,6 +37,9 @@ export function seconds(timeNs: number, digits = leastDigits): string {
   return `${(timeNs / 1e9).toFixed(digits)} s`;
 }
 
+/** Removes the times that `seconds` has formatted from a text, with their "at" or their parentheses. */
+export const withoutMoments = (text: string): string => text.replaceAll(/ at \d+\.\d{3} s| \(\d+\.\d{3} s\)/g, "");
+
 const leastDigits = 3;
 const mostDigits = 9;
 

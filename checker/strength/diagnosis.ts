@@ -71,6 +71,7 @@ const unansweredIn = (history: History) => history.where((index) => history.outc
 export const hasAnswer = (history: History): boolean =>
   history.where((index) => history.outcome(index) === "ok").next().done !== true;
 
+/** Clients word their time-outs freely. The last two are part of the error codes of Minos. */
 const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
 /**

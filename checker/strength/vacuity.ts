@@ -59,8 +59,7 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
   return gaps;
 }
 
-const causeOfVoid = ({ trouble }: FaultSpan): Cause =>
-  trouble?.why.includes("no leader") === true ? "no-leader-known" : "fault-not-begun";
+const causeOfVoid = ({ lackedLeader }: FaultSpan): Cause => (lackedLeader ? "no-leader-known" : "fault-not-begun");
 
 function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): UnknownReason {
   return trouble === null ? vacuous(cause, sentence) : reasonWith(cause, sentence, trouble.why);

@@ -9,11 +9,12 @@ import {
 } from "../../checker/index.js";
 import { type StatusSample, type System } from "../../cluster/index.js";
 import {
-  fieldOf,
-  operationsOf,
   brokenContractIn,
-  ReasonTally,
+  fieldOf,
+  notSent,
+  operationsOf,
   plural,
+  ReasonTally,
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
@@ -203,7 +204,7 @@ function* ofClients(seen: Seen): Generator<Finding> {
 
 const aboutTime = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
 /** A client may know that the time ran out before it sent the write, as while it connected. */
-const aboutUnsent = /\bnot sent\b/i;
+const aboutUnsent = new RegExp(`\\b${notSent}\\b`, "i");
 
 function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads, advice }: Seen): Generator<Finding> {
   const { violations, unknown } = verdict;
@@ -229,7 +230,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
   if (first !== undefined && happened.length === 0)
     yield wrong(
       `${plural(doubtful.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "not sent" into the error`,
+      `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
     );
   const misfit = unknown.find(({ code }) => code === "malformed");
   if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.sentence}`, advice.answers);

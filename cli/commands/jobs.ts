@@ -1,5 +1,6 @@
 // minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions needs to run a campaign or a hunt.
 import { Argument, type Command } from "commander";
+import { UnsupportedFault } from "../../cluster/index.js";
 import {
   engineNames,
   huntOf,
@@ -129,7 +130,7 @@ async function refuseForAll(request: PlanRequest, prepare: () => Promise<unknown
   );
   if (!(error instanceof UsageError)) return;
   const given = givenOptions(request);
-  if (error.message.includes("cannot do") && given.on !== "simulation") return;
+  if (error instanceof UnsupportedFault && given.on !== "simulation") return;
   const mayLack = given.program !== undefined || needsOf(given).files.length > 0;
   if (
     !mayLack ||

@@ -72,7 +72,7 @@ function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean)
       install.debian,
       ...(install.image === null ? [] : [`or --on docker, with ${install.image}`]),
       // Where Debian has no package at all, both ways are one script.
-      ...details(install.version === `run: ${install.debian}` ? [] : [`or, beside other versions, ${install.version}`]),
+      ...details(install.version.endsWith(install.debian) ? [] : [`or, beside other versions, ${install.version}`]),
     ]),
     ...list("client", install.client === null ? [] : [`missing: ${install.client}`]),
     ...details(faultLines(system.faults)),

@@ -1,7 +1,7 @@
 // Makes an honest `Client` of a client library. It connects, keeps the time limit, calls the hooks
 // and turns errors into outcomes, so that a description only has to send requests.
 import { getEventListeners } from "node:events";
-import type { JsonValue, Outcome } from "../../history/index.js";
+import { notSent, type JsonValue, type Outcome } from "../../history/index.js";
 import { errorText } from "./ask-status.js";
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../client.js";
 
@@ -46,7 +46,7 @@ export interface LibraryClientOptions {
 /** Throw this from `perform` if the operation ended before it sent any request that writes. */
 export class NotSent extends Error {
   constructor(cause: unknown) {
-    super("not sent", { cause });
+    super(notSent, { cause });
   }
 }
 

@@ -27,7 +27,7 @@ export const startIn =
     const ended = new Promise((resolve) => input.on("error", resolve).once("end", resolve).once("close", resolve)).then(
       async () => {
         for (const stream of [output, errors]) stream.end();
-        return isKilled ? "SIGKILL" : `code ${(await exitCode().catch(() => null)) ?? "unknown"}`;
+        return isKilled ? "SIGKILL" : ((await exitCode().catch(() => null)) ?? "code unknown");
       },
     );
     // The engine cannot signal such a process. It ends with its input, and at last with its container.

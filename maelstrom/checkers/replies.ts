@@ -1,6 +1,7 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
 import {
   fieldOf,
+  noReply,
   transactionFunction,
   transactionModels,
   type JsonValue,
@@ -113,7 +114,7 @@ export function checkReplies(
   const doubts: UnknownReason[] = [];
   const warnings: string[] = [];
   const byFunction = grouped(operations, ({ function: name }) => name);
-  const isSilent = ({ error }: Operation): boolean => error === "no reply";
+  const isSilent = ({ error }: Operation): boolean => error === noReply;
   const mistakes = mistakesOf(run);
   for (const { node, violation } of mistakes.filter(({ shape }) => shape === "no-setup")) {
     const fault = faultDuringSetup(run, node, violation.timeNs);

@@ -1,6 +1,6 @@
 // The clients `c0`, `c1`, …: each sends one request at a time, and judges the form of its reply.
 import type { ClientAnswer, ClientHooks, NodeName } from "../../cluster/index.js";
-import type { JsonValue } from "../../history/index.js";
+import { noReply, type JsonValue } from "../../history/index.js";
 import type { Call } from "./calls.js";
 import type { Clock } from "./clock.js";
 import { briefOf, type Journal } from "./journal.js";
@@ -174,7 +174,7 @@ export class Caller {
       const what = `did not answer ${request} within ${timeoutMs / 1000} s.${hints.join("")}`;
       this.#complain(open, node, operation === null ? "no-setup" : "no-reply", what);
     }
-    this.#end({ outcome: "info", error: "no reply" });
+    this.#end({ outcome: "info", error: noReply });
   }
 
   #complain({ call, id, operation }: Open, node: NodeName, mistake: ProtocolMistake["mistake"], what: string): void {

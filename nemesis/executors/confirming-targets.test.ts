@@ -86,7 +86,10 @@ describe("targets", () => {
     const { time, nemesis, stages, stage, cluster } = setUp([partition("drop")], { leaderOf: () => null });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(["0 void"]);
-    expect(stage("void").evidence).toEqual({ reason: "group 0 has no leader that its members agree on" });
+    expect(stage("void").evidence).toEqual({
+      reason: "group 0 has no leader that its members agree on",
+      cause: "no-leader",
+    });
     expect(cluster.calls).toEqual([]);
   });
 

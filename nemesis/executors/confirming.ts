@@ -162,7 +162,7 @@ class ConfirmingExecutor implements Executor {
   async #begin(spec: Fault, index: number, signal: AbortSignal): Promise<OpenFault | null> {
     const planned = await this.#resolve(spec, index, signal);
     if (planned.type === "void") {
-      this.#record({ fault: index, spec, targets: [] }, "void", { reason: planned.reason });
+      this.#record({ fault: index, spec, targets: [] }, "void", planned.evidence ?? { reason: planned.reason });
       return null;
     }
     const { action, targets } = planned;

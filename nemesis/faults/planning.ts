@@ -1,4 +1,5 @@
 // Plans a fault's action in the cluster's current state, or gives the reason why it cannot. Pure.
+import type { NoTarget } from "./targets.js";
 import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { Action, FaultAction } from "./actions.js";
 import { linksBetween, uniqueLinks, whyNoMajority, type ClusterView } from "./view.js";
@@ -11,7 +12,7 @@ export interface Planned {
   /** The nodes that the fault's `target` meant. */
   readonly aimedAt?: readonly NodeName[];
 }
-export type PlannedFault = Planned | { readonly type: "void"; readonly reason: string; readonly transient: boolean };
+export type PlannedFault = Planned | NoTarget;
 
 /** Plans a fault on running processes. A target that is down makes the fault void. */
 export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, action: Action): PlannedFault {

@@ -4,13 +4,21 @@ import type { Random } from "../../history/index.js";
 import type { Target } from "./fields.js";
 import { majoritySize, type ClusterView } from "./view.js";
 
-/** A value, or why there is none. `transient`: waiting may help, e.g. until there is a leader. */
-export type Resolved<T> =
-  | { readonly type: "found"; readonly value: T }
-  | { readonly type: "void"; readonly reason: string; readonly transient: boolean };
+/** Why a fault cannot be injected now. */
+export interface NoTarget {
+  readonly type: "void";
+  readonly reason: string;
+  /** Waiting may help, for example until there is a leader. */
+  readonly transient: boolean;
+  /** What the history keeps, if the verdict's advice needs more than the reason. */
+  readonly evidence?: { readonly reason: string; readonly cause: "no-leader" };
+}
+
+/** A value, or why there is none. */
+export type Resolved<T> = { readonly type: "found"; readonly value: T } | NoTarget;
 
 const found = <T>(value: T): Resolved<T> => ({ type: "found", value });
-const none = (reason: string, transient: boolean): Resolved<never> => ({ type: "void", reason, transient });
+const none = (reason: string, transient: boolean): NoTarget => ({ type: "void", reason, transient });
 
 export function resolveGroup(group: number | "random", view: ClusterView, random: Random): Resolved<GroupLayout> {
   if (view.groups.length === 0) return none("no group is known yet", true);
@@ -21,7 +29,9 @@ export function resolveGroup(group: number | "random", view: ClusterView, random
 
 export function resolveLeader(layout: GroupLayout, view: ClusterView): Resolved<NodeName> {
   const leader = view.leaders.get(layout.group) ?? null;
-  return leader === null ? none(`group ${layout.group} has no leader that its members agree on`, true) : found(leader);
+  if (leader !== null) return found(leader);
+  const reason = `group ${layout.group} has no leader that its members agree on`;
+  return { ...none(reason, true), evidence: { reason, cause: "no-leader" } };
 }
 
 function resolveInGroup(

@@ -1,11 +1,11 @@
 // A nemesis decides which faults a run gets, and when. The executor carries its schedule out.
 import { createRandom, messageOf, type JsonValue, type Random } from "../../history/index.js";
-import { nodeNames } from "../../cluster/index.js";
+import { nodeNames, UnsupportedFault } from "../../cluster/index.js";
 import { kindsOn, type Card } from "./timetable/templates.js";
 import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
 import { damage } from "./paced/damage.js";
 import { deep } from "./paced/deep.js";
-import { builtInKinds, definitionOf, type Fault, type FaultDefinition } from "../faults/index.js";
+import { builtInKinds, definitionOf, needsOf, type Fault, type FaultDefinition } from "../faults/index.js";
 import { members } from "./paced/members.js";
 import { parseFaults } from "../parse.js";
 import { unseatsLeader, type FloorsBeyond } from "../preset-floors.js";
@@ -46,8 +46,11 @@ export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLim
   // Anybody may write a nemesis, and the stored plan must be readable again.
   parsed(drawn, limits);
   const problems = checkSchedule(drawn, { ...limits, isSwarm: nemesis.drawSwarmOptions !== undefined });
-  if (problems.length > 0) throw new Error(`the schedule of faults cannot run: ${problems.join("; ")}`);
-  return drawn;
+  if (problems.length === 0) return drawn;
+  const isUnsupported = drawn.some((fault) =>
+    needsOf(fault, limits.kinds).some((name) => !limits.capabilities[name].able),
+  );
+  throw new (isUnsupported ? UnsupportedFault : Error)(`the schedule of faults cannot run: ${problems.join("; ")}`);
 }
 
 /** Why a nemesis drew no fault, and what gives it room for one. */
@@ -204,5 +207,6 @@ function demand(kinds: readonly string[], limits: ScheduleLimits): void {
     if (unable !== null) return `${kind}: the cluster cannot do it: ${unable}`;
     return isDrawn ? [] : `${kind}: this kind is never drawn; list it under faults in a plan file`;
   });
-  if (missing.length > 0) throw new Error(`--nemesis: ${missing.join("; ")}`);
+  const isUnsupported = kinds.some((kind) => whyUnable(kind, limits) !== null);
+  if (missing.length > 0) throw new (isUnsupported ? UnsupportedFault : Error)(`--nemesis: ${missing.join("; ")}`);
 }

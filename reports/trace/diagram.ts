@@ -1,4 +1,5 @@
 // Selects the part of a trace that goes into the report: the story and the events around it.
+import type { Rule } from "./steps.js";
 import type { TraceDocument, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
@@ -39,6 +40,8 @@ export function isChatter(event: TraceEvent): boolean {
   return event.message.topic === "liveness" || event.message.topic === "election";
 }
 
+const rulesOfQuorums: readonly Rule[] = ["decided without a quorum", "answered without a quorum"];
+
 export function drawTrace(input: DiagramInput): Diagram | null {
   const { trace, groups, violations } = input;
   const isOpaque = trace.header.opaque === true;
@@ -51,7 +54,7 @@ export function drawTrace(input: DiagramInput): Diagram | null {
   // A trace does not say who was a member when, so it cannot count a quorum after a change.
   const changesMembers = input.faults.some(({ kind }) => kind.startsWith("member-"));
   const breaches = found.filter(({ rule }) =>
-    isOpaque ? rule === "an invariant" : !changesMembers || !rule.endsWith("without a quorum"),
+    isOpaque ? rule === "an invariant" : !changesMembers || !rulesOfQuorums.includes(rule),
   );
   const story = storyOf({ ...input, events, breaches, groups: members, isOpaque });
   const { fromNs, toNs } = story ?? usualWindow(input);

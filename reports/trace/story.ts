@@ -212,7 +212,8 @@ function related(
   });
   const sorted = picked.toSorted((a, b) => a.timeNs - b.timeNs);
   // Breaches after the logs have diverged are only consequences.
-  const last = ["decided two different commands", ...(about.length === 0 ? ["an invariant"] : [])];
+  const last: Breach["rule"][] = ["decided two different commands"];
+  if (about.length === 0) last.push("an invariant");
   const parted = sorted.findIndex(({ rule }) => last.includes(rule));
   if (parted !== -1) return sorted.slice(0, parted + 1);
   if (subjects.length === 0 || about.length === 0) return sorted.slice(0, 3);

@@ -32,8 +32,8 @@ export const phases = {
   boot: /plan\.json$/m,
   load: /history\.jsonl$/m,
   end: /decisions\.jsonl$/m,
-  search: /^hunting from/m,
-  shrink: /^summary /m,
+  search: /batch\.json$/m,
+  shrink: / \/\S+\/summary\.html$/m,
   serving: /http:\/\/127\.0\.0\.1:\d+\//,
 };
 type Phase = keyof typeof phases;

@@ -110,7 +110,7 @@ export async function brokenPages(url: string, store: string): Promise<readonly 
       const answer = await fetch(url + page, { signal: AbortSignal.timeout(patienceMs) });
       const text = await answer.text();
       if (!answer.ok) problems.push(`the page /${page} has status ${answer.status}`);
-      else if (page === "" && !text.includes("page 1 of"))
+      else if (page === "" && !text.includes("page=2"))
         problems.push(...runs.filter((run) => !text.includes(run)).map((run) => `the list lacks ${run}`));
     } catch (error) {
       problems.push(`the page /${page} does not load: ${String(error)}`);

@@ -59,22 +59,18 @@ export const answerBeforeLog: Symptom = {
   isShown: (seen) => seen.nodes.length === 1 && has(seen, loss) && defragmented(seen).length === 0,
 };
 
-/** The sentence of a violation of this class matches, and the node in its first group has logged the line. */
-function showsOnNode(
-  seen: Evidence,
-  name: string,
-  sentence: RegExp,
-  line: (match: RegExpExecArray) => RegExp,
-): boolean {
-  return seen.verdict.violations.some((one) => {
-    const match = one.class === name ? sentence.exec(one.sentence) : null;
-    return match !== null && seen.nodes.some((node) => node.name === match[1] && line(match).test(node.log));
+/** The watchers that show a violation of this class: the log of each one's node, and the change that it has missed. */
+function watchers({ verdict, nodes }: Evidence, name: Verdict["violations"][number]["class"]) {
+  return verdict.violations.flatMap((one) => {
+    const rows = (one.class === name ? one.sideBySide?.rows : undefined) ?? [];
+    const node = nodes.find((candidate) => rows.at(-1)?.label.split(/\W/).includes(candidate.name));
+    return node === undefined ? [] : { log: node.log, missed: rows[0]?.cells.at(-1) };
   });
 }
 
 export const replayAfterSnapshot: Symptom = {
   words: "a watcher goes back in time, on a member that has got a snapshot",
-  isShown: (seen) => showsOnNode(seen, "watch goes back", /^A watcher on (\w+) /, () => /"applied snapshot"/),
+  isShown: (seen) => watchers(seen, "watch goes back").some(({ log }) => log.includes('"applied snapshot"')),
 };
 
 export const revisionCompactedAway: Symptom = {
@@ -87,12 +83,11 @@ export const revisionCompactedAway: Symptom = {
 export const deleteCompactedAway: Symptom = {
   words: "a watcher misses a delete, and its member has compacted at exactly that revision",
   isShown: (seen) =>
-    showsOnNode(
-      seen,
-      "missed event",
-      /^A watcher on (\w+) .* saw the delete of \w+ as revision (\d+) /,
-      ([, , revision]) => new RegExp(`compact-revision":${revision}\\b`),
-    ),
+    watchers(seen, "missed event").some(({ log, missed }) => {
+      // The cell of a put shows `key = value`, and its title has the revision.
+      const revision = missed?.text.includes("=") === false ? /\d+/.exec(missed.title ?? "")?.[0] : undefined;
+      return revision !== undefined && new RegExp(`compact-revision":${revision}\\b`).test(log);
+    }),
 };
 
 export const twoUpdates: Symptom = {

@@ -60,7 +60,7 @@ describe("an operation", () => {
     const { outcome, error } = await perform(client, name, input);
     expect([outcome, brokenContractIn(error ?? "")]).toEqual(["info", "answered"]);
     expect(error).toContain(words);
-    expect(events).toEqual([{ type: "error", detail: error?.replace("the client", "a client"), endsRun: true }]);
+    expect(events).toEqual([{ type: "error", detail: error, endsRun: true, cause: "client" }]);
   });
 
   test.each<[JsonValue, JsonValue, string]>([

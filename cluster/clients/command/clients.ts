@@ -169,8 +169,8 @@ export class CommandClients implements Clients {
   #report({ kind, error }: Trouble): void {
     if (kind === "mistake") this.#mistake ??= error;
     if (!this.#isSetUp || !this.#isNews(kind)) return;
-    // No run is valid after a mistake. The judge knows a client's fault by these first words.
-    if (kind === "mistake") this.site.emit({ type: "error", detail: error.replace(/^the/, "a"), endsRun: true });
+    // No run is valid after a mistake.
+    if (kind === "mistake") this.site.emit({ type: "error", detail: error, endsRun: true, cause: "client" });
     else if (kind === "silence") this.site.emit({ type: "output", line: error });
     else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });
   }

@@ -33,8 +33,8 @@ const mostTailLineLength = 200;
 const mostLogLineLength = 16_384;
 
 export class Conversation {
-  /** How the process ended. Never rejects. */
-  readonly ended: Promise<string>;
+  /** The exit code of the process, or else how it ended. Never rejects. */
+  readonly ended: ClientProcess["ended"];
   /** The last lines of its standard error. */
   readonly errors: string[] = [];
   readonly #started: Promise<ClientProcess | null>;
@@ -120,7 +120,7 @@ export class Conversation {
     else void this.#started.then((process) => process !== null && use(process));
   }
 
-  async #follow(process: ClientProcess): Promise<string> {
+  async #follow(process: ClientProcess): Promise<number | string> {
     // A write to a dead process fails, and its exit is reported anyway.
     process.input.on("error", () => undefined);
     const read = Promise.all([

@@ -69,7 +69,7 @@ export async function describeClient(command: string, options: DescribeOptions =
   try {
     const reply = await firstReply(begin);
     // A program that ends with code 0 and no answer is no client at all.
-    const hasStumbled = reply.kind === "exit" && (await begun.at(-1)?.ended) !== "code 0";
+    const hasStumbled = reply.kind === "exit" && (await begun.at(-1)?.ended) !== 0;
     const isTolerated = hasStumbled && (await runsWithoutInput(begin()));
     if (reply.kind === "mistake" || reply.kind === "silence" || (reply.kind === "exit" && !isTolerated))
       throw new UsageError(`--client ${shown(command)}: ${reply.error}`, seeProtocol);
@@ -115,7 +115,7 @@ async function firstReply(begin: () => Conversation): Promise<Reply> {
 /** Tells a client that stumbles over an unknown request from one that cannot start. */
 async function runsWithoutInput(conversation: Conversation): Promise<boolean> {
   conversation.endInput();
-  return (await within(secondStartMs, conversation.ended)) === "code 0";
+  return (await within(secondStartMs, conversation.ended)) === 0;
 }
 
 function problemOf(output: JsonValue): string | null {

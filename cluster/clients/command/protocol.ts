@@ -57,11 +57,14 @@ export const timedOut = (withinMs: number): string => `timed out: no answer ${in
 const inTime = (ms: number): string => `within ${Math.round(ms / 100) / 10} s`;
 
 /** `errors` are the last lines of its standard error. */
-export function exit(how: string, asked: Asked | null, errors: readonly string[]): Trouble {
+export function exit(how: number | string, asked: Asked | null, errors: readonly string[]): Trouble {
   const when = asked === null ? "before the end of its input" : `without an answer to \`${shown(asked.line)}\``;
   const expected = asked === null ? "" : `; expected ${usualAnswer(asked.id)}`;
   const tail = errors.length === 0 ? "" : `. Its standard error ends with \`${errors.join(" | ")}\``;
-  return { kind: "exit", error: `${brokenContract.exited} (${how}) ${when}${expected}${tail}` };
+  return {
+    kind: "exit",
+    error: `${brokenContract.exited} (${typeof how === "number" ? `code ${how}` : how}) ${when}${expected}${tail}`,
+  };
 }
 
 /** Reads a line of standard output. `asked` is null if no request is open. */

@@ -53,6 +53,7 @@ export async function setUpClients(options: SetUpOptions, signal: AbortSignal): 
 
 class Waiting {
   why = "the client has not answered open";
+  #hasError = false;
 
   constructor(private readonly options: SetUpOptions) {}
 
@@ -81,7 +82,7 @@ class Waiting {
         const error = await attempt(lease);
         this.#demandProtocol();
         if (error === null) return;
-        this.why = error;
+        [this.why, this.#hasError] = [error, true];
       }
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
@@ -95,7 +96,7 @@ class Waiting {
   async #ask(lease: Lease, request: Request, limitMs: number, check?: OutputCheck): Promise<string | null> {
     const error = await lease.prepare(this.options.site.system.timing.bootTimeoutMs);
     if (error !== null) return error;
-    if (this.why.startsWith("the client has not")) this.why = `the client has not answered ${request.f}`;
+    if (!this.#hasError) this.why = `the client has not answered ${request.f}`;
     const reply = await lease.ask(request, limitMs, check);
     if (reply.kind === "ok") return null;
     return reply.kind === "fail" || reply.kind === "unknown" ? `${request.f}: ${reply.error}` : reply.error;

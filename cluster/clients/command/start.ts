@@ -29,12 +29,12 @@ export async function startHere(
   const kill = (): void => {
     if (!hasEnded && child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
   };
-  const ended = new Promise<string>((resolve) =>
+  const ended = new Promise<number | string>((resolve) =>
     child.once("exit", (code, signal) => {
       kill();
       hasEnded = true;
       child.stdio[3]?.destroy();
-      resolve(signal ?? `code ${code}`);
+      resolve(code ?? String(signal));
     }),
   );
   await once(child, "spawn");

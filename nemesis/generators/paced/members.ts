@@ -1,5 +1,5 @@
 // The preset `members`: rounds of paced changes, with kills and partitions between and during them.
-import type { GroupLayout } from "../../../cluster/index.js";
+import { UnsupportedFault, type GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { mostAmidMs } from "../../faults/amid.js";
@@ -32,7 +32,7 @@ export const members = {
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const { capabilities, timeLimitMs } = limits;
   const changes = capabilities["change-members"];
-  if (!changes.able) throw new Error(`--nemesis members: the cluster cannot do it: ${changes.reason}`);
+  if (!changes.able) throw new UnsupportedFault(`--nemesis members: the cluster cannot do it: ${changes.reason}`);
   const groups = limits.groups.filter((group) => group.members.length >= 3);
   const count = Math.max(owedFaults, countToOutlast("members", limits, leastMeanMs));
   const faults: Fault[] = [];

@@ -1,5 +1,5 @@
 // The preset `upgrade`: a rolling upgrade, with paced faults while the versions are mixed (docs/upgrades.md).
-import type { NodeName } from "../../../cluster/index.js";
+import { UnsupportedFault, type NodeName } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { Fault, Target } from "../../faults/index.js";
@@ -25,7 +25,7 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const { upgradeTo: steps = [], nodes, groups, capabilities, timeLimitMs, needsSurvivor = false } = limits;
   if (steps.length === 0) throw new Error("--nemesis upgrade needs a version: add --upgrade-to VERSION");
   if (!capabilities.upgrade.able)
-    throw new Error(`--upgrade-to: the cluster cannot do it: ${capabilities.upgrade.reason}`);
+    throw new UnsupportedFault(`--upgrade-to: the cluster cannot do it: ${capabilities.upgrade.reason}`);
   if (needsSurvivor && groups.some(({ members }) => members.length < 3))
     throw new Error("an upgrade stops nodes, and this system needs survivors: give each group three or more");
   const mixes = steps.length * (nodes.length - 1);

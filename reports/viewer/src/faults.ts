@@ -16,7 +16,8 @@ export interface FaultSpan extends Span {
 export const isConfirmed = ({ state }: FaultRecord): boolean => state === "confirmed" || state === "still on";
 
 /** A fault's title where there is little room: `isolate-leader, stall`. */
-export const faultShort = ({ title }: FaultRecord): string => title.replace(/^partition /, "");
+export const faultShort = ({ kind, title }: FaultRecord): string =>
+  kind === "partition" ? title.replace(`${kind} `, "") : title;
 
 /** Nodes of targets such as `n1` and links such as `n2>n1`. */
 function ends(target: string): readonly string[] {

@@ -33,9 +33,9 @@ export function scripted(script: Script) {
   const processes: Scripted[] = [];
   const start: StartClient = async () => {
     const [input, output, errors] = [new PassThrough(), new PassThrough(), new PassThrough()];
-    let end = (_how: string): void => undefined;
-    const ended = new Promise<string>((resolve) => (end = resolve));
-    const stop = (how: string, lastWords = ""): void => {
+    let end = (_how: number | string): void => undefined;
+    const ended = new Promise<number | string>((resolve) => (end = resolve));
+    const stop = (how: number | string, lastWords = ""): void => {
       if (!process.isAlive) return;
       process.isAlive = false;
       output.end();
@@ -47,7 +47,7 @@ export function scripted(script: Script) {
       isAlive: true,
       atEnd: () => process.exit(0),
       print: (text) => void (process.isAlive && output.write(text)),
-      exit: (code, lastWords) => stop(`code ${code}`, lastWords),
+      exit: (code, lastWords) => stop(code, lastWords),
     };
     processes.push(process);
     input.on("end", () => process.atEnd());

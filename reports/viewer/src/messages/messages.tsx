@@ -294,7 +294,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
 /** Lanes of the story's clients at the left, then the nodes. */
 function lanesOf({ story }: Diagram, nodes: readonly string[], left: number, right: number): readonly Lane[] {
   const names = [
-    ...(story?.threads ?? []).map((thread) => ({ name: clientLane(thread), client: true })),
+    ...(story?.threads ?? []).map((thread) => ({ name: clientLane(thread), shortName: `c${thread}`, client: true })),
     ...nodes.map((name) => ({ name, client: false })),
   ];
   const gap = (right - left - 40) / names.length;

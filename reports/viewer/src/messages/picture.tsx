@@ -10,6 +10,8 @@ import { clientLane, type DrawnMessage } from "./shapes.js";
 
 export interface Lane {
   readonly name: string;
+  /** For lanes that stand close together. */
+  readonly shortName?: string;
   readonly x: number;
   readonly client: boolean;
 }
@@ -70,13 +72,11 @@ export function Picture(properties: PictureProperties) {
           stroke-dasharray={properties.active === number ? undefined : "1 3"}
         />
       ))}
-      {lanes.map(({ name, x: at, client }) => (
+      {lanes.map(({ name, shortName = name, x: at, client }) => (
         <g key={name} class={client ? "lane client" : "lane"}>
           <line x1={at} x2={at} y1={headHeight - 4} y2={bottom + 4} />
           <text x={at} y={17} text-anchor="middle">
-            {client && lanes.length > 1 && (lanes[1]?.x ?? 0) - (lanes[0]?.x ?? 0) < 60
-              ? name.replace("client ", "c")
-              : name}
+            {lanes.length > 1 && (lanes[1]?.x ?? 0) - (lanes[0]?.x ?? 0) < 60 ? shortName : name}
           </text>
         </g>
       ))}

@@ -49,7 +49,7 @@ function laneFrames(picture: LanesPicture): void {
     const middle = top + lane.height / 2;
     context.fillStyle = colours.text;
     context.textAlign = "left";
-    const label = narrow ? lane.label.replace("thread ", "t") : lane.label;
+    const label = narrow ? (lane.shortLabel ?? lane.label) : lane.label;
     const detailPx = Math.min(context.measureText(lane.detail).width, (scale.left - 14) / 2);
     drawName(context, label, 2, middle, scale.left - 14 - detailPx);
     context.fillStyle = colours.muted;

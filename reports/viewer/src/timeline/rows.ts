@@ -18,6 +18,8 @@ export interface Row {
 
 export interface Lane {
   readonly label: string;
+  /** For a narrow window. */
+  readonly shortLabel?: string;
   readonly detail: string;
   /** The node that its operations went to, -1 for many. */
   readonly node: number;
@@ -163,6 +165,7 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
     top += pad / 2;
     lanes.push({
       label: laneLabel(operations, kind, lane),
+      ...(kind === "process" ? { shortLabel: `t${lane}` } : {}),
       detail: detailOf(operations, kind, own, node),
       node,
       top: laneTop,
