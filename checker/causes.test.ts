@@ -132,7 +132,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   ],
   "links-unused": [
     faultsEnding("confirmed-on", "unconfirmed", { unused_links: ["n1"] }),
-    /no fault struck a link that the system uses/,
+    /no fault affected a link that the system uses/,
     /bypass the proxies/,
   ],
   "no-leader-known": [
@@ -184,7 +184,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
       () => "connection refused",
       "info",
     ),
-    /unknown outcomes.* ended with "connection refused"/,
+    /indeterminate operations.* ended with "connection refused"/,
     /answer `fail`/,
   ],
   "final-reads-missing": [
@@ -215,11 +215,11 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /read what it writes/,
   ],
   "leader-kept": [withFloors({ leaders_deposed: 1 }), /deposed a leader: 0/, /longer than an election/],
-  "faults-met-no-load": [withFloors({ called_during_fault: 500 }), /called during a fault/, /more load on each fault/],
+  "faults-met-no-load": [withFloors({ called_during_fault: 500 }), /invoked during a fault/, /more load on each fault/],
   "no-contention": [withFloors({ mean_concurrency: 50 }), /concurrency/, /meet on a key/],
   "reads-show-little": [
     { ...withFloors({ exposing_read_share: 1.1 }), corruptions: { count: 10 } },
-    /exposed an older value/,
+    /detect a stale value/,
     /reads follow a write/,
   ],
   "too-short": [withFloors({ completed_operations: 1000 }), /completed operations/, /raise --time-limit/],

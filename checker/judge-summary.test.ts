@@ -89,7 +89,7 @@ describe("warnings and blind spots", () => {
     expect(verdict.warnings).toEqual([
       "a torn last line",
       'cluster error at 1.500 s: "docker: no such container"',
-      "12 arrivals found every client busy and were dropped: load that was owed and not given",
+      "12 operations were skipped because every client was busy, so the load was below the requested rate",
       "cluster error at 3.000 s: null",
     ]);
     expect(verdict.cannotSee).toEqual(["the moon"]);

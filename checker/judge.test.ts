@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { linearizable } from "./built-in.js";
 import type { HistoryEvent } from "../history/index.js";
 import { defineModel } from "./models/define-model.js";
-import type { MeasureId } from "./common/measure.js";
+import type { MeasureId } from "./strength/measure.js";
 import { judge, type JudgeInput } from "./judge.js";
 import { wholeRun } from "./testing/run-events.js";
 import type { Verdict } from "./common/verdict.js";
@@ -236,7 +236,7 @@ describe("a weak run", () => {
     ["completed operations", { completed_operations: 100_000 }, "weak"],
     ["confirmed faults", { confirmed_faults: 3 }, "weak"],
     ["fewest completed operations on a node", { operations_per_node: 10_000 }, "weak"],
-    ["share of unknown outcomes", { max_info_share: 0 }, "weak"],
+    ["share of indeterminate operations", { max_info_share: 0 }, "weak"],
     ["runner lag", { max_runner_lag_ms: 2 }, "starved"],
   ] as const)("%s below the floor: unknown, saying so", (name, floors, code) => {
     const verdict = judged({ floors });

@@ -21,11 +21,10 @@ import { withRecorded } from "./findings.js";
 import { nothingAnswered } from "./linearizability/observation.js";
 import { endsUnsettled, notSettled } from "./checkers/not-settled.js";
 import { brokenClient, diagnosed, hasAnswer, runnerAsLimit, starvedBefore } from "./strength/diagnosis.js";
-import { isStarved } from "./strength/runner-lag.js";
-import { measureStrength, weaknesses } from "./strength/test-strength.js";
+import { isStarved, measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
 import { fieldOf, freezeDeeply } from "./common/values.js";
-import type { Measure } from "./common/measure.js";
+import type { Measure } from "./strength/measure.js";
 import { headlineOf, worstFirst } from "./common/worst-first.js";
 import {
   composeValidity,
@@ -283,7 +282,7 @@ function warningsOf(history: History): string[] {
     if (dropped !== undefined)
       return [
         runnerAsLimit(history) ??
-          `${JSON.stringify(dropped)} arrivals found every client busy and were dropped: load that was owed and not given`,
+          `${JSON.stringify(dropped)} operations were skipped because every client was busy, so the load was below the requested rate`,
       ];
     return [`cluster error at ${(event.time / 1e9).toFixed(3)} s: ${JSON.stringify(event.detail)}`];
   });

@@ -15,7 +15,7 @@ const valid: Verdict = {
   summary: "Valid: 1234567 operations are consistent.",
   violations: [],
   unknown: [],
-  warnings: ["121 arrivals found every client busy and were dropped: load that was owed and not given"],
+  warnings: ["121 operations were skipped because every client was busy, so the load was below the requested rate"],
   checkers: [
     {
       checker: "set",

@@ -1,7 +1,7 @@
 // Tests how the terminal shows test strength.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
-import { boundOf, measureRun, type Measure, type Verdict } from "../checker/index.js";
+import { measureRun, type Measure, type Verdict } from "../checker/index.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength } from "./verdict-text.js";
 
@@ -30,8 +30,8 @@ test("only measures with a bound are shown, and each reason for a waived floor a
   const notAsked = (reason: string) => ({ kind: "not-asked", reason }) as const;
   expect(
     printed([
-      measureRun("completed_operations", 12, boundOf("at-least", 10)),
-      measureRun("runner_lag_ms", 3, boundOf("at-most", 2000)),
+      measureRun("completed_operations", 12, { kind: "at-least", value: 10 }),
+      measureRun("runner_lag_ms", 3, { kind: "at-most", value: 2000 }),
       measureRun("leader_changes", 1),
       measureRun("leader_changes_open", 0, notAsked("only followers are disturbed")),
       measureRun("sent_to_deposed", 0.1234, notAsked("only followers are disturbed")),
@@ -44,10 +44,10 @@ test("only measures with a bound are shown, and each reason for a waived floor a
     ]),
   ).toEqual([
     "  3 operations: 2 ok, 1 fail, 0 of unknown outcome",
-    "  completed operations: 12 operations (floor 10)",
-    "  runner lag: 3 ms (at most 2000)",
-    "  share of reads that would have exposed an older value: 0.5 (judged again with one read answering the value before its own: 2 of 3 judged, drawn with seed 1)",
-    "  no floor, only followers are disturbed: leader changes with operations open 0, operations sent to a deposed leader 0.123",
-    "  no floor, nothing is broken: share of reads that would have exposed an older value 0.5",
+    "  completed operations: 12 operations (minimum 10)",
+    "  runner lag: 3 ms (limit 2000)",
+    "  share of reads that could detect a stale value: 0.5 (the history is checked again with that read returning the previous value: 2 of 3 judged, drawn with seed 1)",
+    "  not required, only followers are disturbed: leader changes with operations in flight 0, operations sent to a deposed leader 0.123",
+    "  not required, nothing is broken: share of reads that could detect a stale value 0.5",
   ]);
 });

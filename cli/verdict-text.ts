@@ -70,12 +70,12 @@ export function printStrength(verdict: Verdict, terminal: Terminal): void {
     const how = isShown ? terminal.colors.dim(` (${meaning})`) : "";
     terminal.out(`  ${name}: ${value}${unit === "share" ? "" : ` ${unit}`}${terminal.colors.dim(asked(bound))}${how}`);
   }
-  for (const [reason, names] of notAsked) terminal.out(`  no floor, ${reason}: ${names.join(", ")}`);
+  for (const [reason, names] of notAsked) terminal.out(`  not required, ${reason}: ${names.join(", ")}`);
 }
 
 function asked(bound: MeasureBound | null): string {
   if (bound === null || bound.kind === "not-asked") return "";
-  return bound.kind === "at-least" ? ` (floor ${bound.value})` : ` (at most ${bound.value})`;
+  return bound.kind === "at-least" ? ` (minimum ${bound.value})` : ` (limit ${bound.value})`;
 }
 
 /** The --json document of a run. Paths are absolute. */

@@ -1,20 +1,8 @@
 // The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
 // Its type lies this low because simulations, executors and reports read it.
-import type { FurtherFloors, IsolationLevel } from "../checker/index.js";
+import type { Floors, IsolationLevel } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
-
-/** Below one of these a run is `unknown: weak`. */
-export interface Floors extends FurtherFloors {
-  readonly completed_operations: number;
-  readonly confirmed_faults: number;
-  readonly operations_per_node: number;
-  readonly exposing_read_share?: number;
-  /** Reads within a fault or five election timeouts after it. */
-  readonly exposing_reads_near_faults?: number;
-  readonly max_info_share: number;
-  readonly max_runner_lag_ms: number;
-}
 
 export interface Plan {
   readonly version: 1;

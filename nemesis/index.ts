@@ -16,7 +16,7 @@ export * from "./executors/confirming.js";
 export * from "./generators/nemeses.js";
 export { isPaced, type Pace } from "./executors/pace.js";
 export * from "./parse.js";
-export { presetFloors, unseatsLeader, type FloorsBeyond, type PresetFloor } from "./preset-floors.js";
+export { unseatsLeader } from "./faults/unseats-leader.js";
 export { presets } from "./generators/timetable/presets.js";
 export { fitsFewElections } from "./generators/timetable/slots.js";
 export { cutModes } from "./faults/partitions.js";

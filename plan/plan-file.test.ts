@@ -48,7 +48,7 @@ test.each([
   ["nodes: [3]", "p.yaml: nodes: [3] is not a whole number"],
   ["nodes: 99", "p.yaml: nodes: 99 is outside 1 … 30"],
   ["on_violation: run", 'p.yaml: on_violation: unknown value "run"; use end, continue, or freeze'],
-  ["floors:\n  speed: 3", "p.yaml: floors.speed: no such floor"],
+  ["floors:\n  speed: 3", "p.yaml: floors.speed: no such test-strength requirement"],
   ["- 1", "p.yaml: expected fields, got [1]"],
   ["a: [", "p.yaml is neither YAML nor JSON"],
 ])("%j is refused, naming the field", (text, message) => {

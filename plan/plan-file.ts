@@ -5,7 +5,6 @@ import { parse } from "yaml";
 import { messageOf, type JsonValue } from "../history/index.js";
 import { parseFaults, type FaultKinds } from "../nemesis/index.js";
 import {
-  floorNames,
   optionNamed,
   readText,
   runOptions,
@@ -15,6 +14,7 @@ import {
   type Floors,
   type OptionName,
 } from "../run/index.js";
+import { floorNames } from "../checker/index.js";
 import type { PlanFile } from "./request.js";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -44,7 +44,7 @@ const planFile = only({
   workload: named("workload", {}),
   nemesis: named("nemesis", { faults: v.optional(v.unknown()) }),
   faults: v.optional(v.unknown()),
-  floors: v.optional(only(v.entriesFromList(floorNames, floor), "no such floor"), {}),
+  floors: v.optional(only(v.entriesFromList(floorNames, floor), "no such test-strength requirement"), {}),
   checker: v.optional(only({ time_ms: option("checker_time_ms"), memory_mb: option("checker_memory_mb") }), {}),
   // A stored plan has these for its readers. A rerun ignores them.
   ...v.entriesFromList(["version", "build", "floors_not_asked"], v.optional(v.unknown())),

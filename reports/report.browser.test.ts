@@ -87,7 +87,7 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
       "operations sent to a deposed leader\ta leader that was killed is not there to be asked",
     ]);
     const row = (name: string) => strength.locator("tbody tr", { hasText: name }).first();
-    expect(await row("operations sent to a deposed leader").innerText()).toContain("not asked");
+    expect(await row("operations sent to a deposed leader").innerText()).toContain("waived");
     expect(await row("runner lag").innerText()).toMatch(/≤ 2\s000\sms\s+✓ below/);
   });
 

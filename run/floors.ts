@@ -1,95 +1,102 @@
-// The floors of a test: how much a run must do and see before it may be valid.
+// Sets the floors of a test from their rows in checker/strength/floors.ts.
+import { floorNames, floorTable, maxRunnerLagMs, nodeIsUnknown } from "../checker/index.js";
+import type { FloorName, Floors, PlannedTest } from "../checker/index.js";
 import { servingOf } from "../cluster/index.js";
-import { isPaced, kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
+import { fitsFewElections, isPaced, kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
-import { noFloors, type Floors } from "./plan.js";
-import { floorsOfPreset, nodeIsUnknown, nodesOf } from "./preset-floors.js";
 import type { Test } from "./test.js";
 
-const maxRunnerLagMs = 2000;
-/** A run with `--rate max` has the floors of a run at this rate. */
-const owedRatePerS = 100;
+/** For runs whose own test strength does not matter, such as one of a hunt's many. */
+export const noFloors: Floors = {
+  completed_operations: 0,
+  confirmed_faults: 0,
+  operations_per_node: 0,
+  max_info_share: 1,
+  max_runner_lag_ms: maxRunnerLagMs,
+};
 
-/** The plan's floors, and whether the load must come in bursts to meet them. */
-export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, faults: readonly Fault[]) {
-  const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: owedRatePerS } : asked;
-  const { system, on, workload, nemesis } = test;
-  const isVirtual = on.isVirtual === true;
-  const electsLeaders = system.electsLeaders === true;
-  const kinds = kindsWith(system.faults);
-  // No node can replace the leader of a group of one.
-  const deposingFaults = replication === 1 ? 0 : faults.filter((fault) => unseatsLeader(fault, kinds)).length;
-  // A scripted load has its own floors.
-  const own = workload.floors?.(options);
-  const further =
-    nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && own === undefined
-      ? floorsOfPreset(test, options, faults, deposingFaults)
-      : null;
-  const { clientsRoute, onlyLeaderServes: onlyLeaders } = servingOf(system, nodesOf(options));
-  if (clientsRoute) refuseFloorsOfNodes(test);
-  // If only leaders serve, they get their share of the load, and a node may complete nothing.
-  const arrivals = (options.timeLimitMs / 1000) * (options.ratePerS / (onlyLeaders ? replication : 1));
-  const perNode = onlyLeaders ? 0 : Math.max(1, Math.floor(arrivals / options.nodes.length / 20));
-  const floors: Floors = {
-    completed_operations: own?.completedOperations ?? Math.max(1, Math.floor(arrivals / 4)),
-    // A fault of a swarm is left out if others hold its targets.
-    confirmed_faults: nemesis?.drawSwarmOptions === undefined ? faults.length : Math.ceil(faults.length / 4),
-    operations_per_node: clientsRoute ? 0 : (own?.operationsPerNode ?? perNode),
-    max_info_share: 0.1,
-    max_runner_lag_ms: maxRunnerLagMs,
-    ...floorsOfLoad(test, options),
-    ...further?.asked,
-    ...(!isVirtual && electsLeaders && deposingFaults > 0 && !isPaced(faults) ? { leaders_deposed: 1 } : {}),
-    ...(isPaced(faults) ? floorsOfPace(test, faults.length, arrivals, clientsRoute ? 0 : perNode) : {}),
-    ...test.floors,
-  };
-  // Bursts of three make operations overlap all the time, not only while the system stalls.
-  const needsBursts =
-    workload.ownOptions.some(({ name }) => name === "burst") && Object.keys(further?.asked ?? {}).length > 0;
-  return { floors, ...(further === null ? {} : { floors_not_asked: further.notAsked }), needsBursts };
-}
+/** Shorter or slower runs have no room for the floors of presets. `--rate max` counts as this rate. */
+const minTimeMs = 20_000;
+const minRatePerS = 100;
 
 /**
- * Under paced faults, a system is down for much of the time, and each kill leaves outcomes unknown.
- * The time limit drops most of a long list, and a short list ends the load early.
+ * The plan's floors, the reasons for those that are waived, and whether the load must come in bursts to meet them.
+ * Throws UsageError for a floor that the test cannot measure.
  */
-function floorsOfPace({ workload }: Test, faults: number, arrivals: number, perNode: number): Partial<Floors> {
-  const needsReads = workload.floorsBeyond?.reads_after_fault === undefined;
-  if (needsReads && workload.reads?.length === 0)
-    throw new UsageError(
-      `paced faults, as in deep, need reads after each strike, and ${workload.name} has none`,
-      "give the workload a function in `reads`, or use --nemesis crash-point",
-    );
-  const completed = Math.max(1, Math.min(Math.floor(arrivals / 20), 20 * faults));
+export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, faults: readonly Fault[]) {
+  const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: minRatePerS } : asked;
+  const { workload, nemesis } = test;
+  const isPreset = nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && workload.floors === undefined;
+  const forAll = whyNoPresetFloors(test, options);
+  const hasPresetFloors = isPreset && forAll === false;
+  const planned = { ...plannedTestOf(test, options, replication, faults), hasPresetFloors };
+  assertMeasurable(test, planned);
+  const defaults: Partial<Record<FloorName, number>> = {};
+  const waived: Record<string, string> = hasPresetFloors ? { ...workload.floorsBeyond, ...nemesis.floorsBeyond } : {};
+  for (const name of floorNames) {
+    const { default: given, isOfPresets = false, waiver } = floorTable[name];
+    const reason = isOfPresets && (forAll || waived[name] || (waiver?.(planned) ?? false));
+    const value = typeof given === "number" ? given : given(planned);
+    if (reason !== false) waived[name] = reason;
+    else if (value !== undefined && (isPreset || !isOfPresets)) defaults[name] = value;
+  }
+  const floors: Floors = { ...noFloors, ...defaults, ...test.floors };
+  // Bursts of three make operations overlap all the time, not only while the system stalls.
+  const needsBursts = hasPresetFloors && workload.ownOptions.some(({ name }) => name === "burst");
+  return { floors, ...(isPreset ? { floors_not_asked: waived } : {}), needsBursts };
+}
+
+function whyNoPresetFloors({ on }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
+  if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
+  if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
+  return ratePerS < minRatePerS && `there are fewer than ${minRatePerS} operations/s`;
+}
+
+function plannedTestOf(
+  { system, on, workload, nemesis }: Test,
+  options: WorkloadOptions,
+  replication: number,
+  faults: readonly Fault[],
+): Omit<PlannedTest, "hasPresetFloors"> {
+  const { timeLimitMs, ratePerS } = options;
+  const { electionTimeoutMs } = system.timing;
+  const kinds = kindsWith(system.faults);
+  const nodes = options.groups.flatMap(({ members, spares = [] }) => [...members, ...spares]);
+  const { servers, clientsRoute, onlyLeaderServes } = servingOf(system, nodes);
+  // If only leaders serve, they get their share of the load, and a node may complete nothing.
+  const operations = (timeLimitMs / 1000) * (ratePerS / (onlyLeaderServes ? replication : 1));
   return {
-    completed_operations: completed,
-    operations_per_node: Math.ceil((perNode * completed) / arrivals),
-    confirmed_faults: Math.min(faults, 3),
-    max_info_share: 0.5,
-    ...(needsReads ? { reads_after_fault: 1 } : {}),
-    ...(hasTransactions(workload) ? { contended_transactions: 5 } : {}),
+    timeLimitMs,
+    ratePerS,
+    operations,
+    operationsPerNode: onlyLeaderServes ? 0 : Math.max(1, Math.floor(operations / options.nodes.length / 20)),
+    scripted: workload.floors?.(options),
+    hasTransactions: hasTransactions(workload),
+    needsReads: workload.floorsBeyond?.reads_after_fault === undefined,
+    faults: faults.map(({ kind }) => kind),
+    // No node can replace the leader of a group of one.
+    deposingFaults: replication === 1 ? 0 : faults.filter((fault) => unseatsLeader(fault, kinds)).length,
+    isPaced: isPaced(faults),
+    faultsOverlap: nemesis?.drawSwarmOptions !== undefined,
+    isVirtual: on.isVirtual === true,
+    electsLeaders: system.electsLeaders === true,
+    electionTimeoutMs,
+    fitsFewElections: fitsFewElections({ timeLimitMs, electionTimeoutMs }),
+    allNodesServe: nodes.every((node) => servers.includes(node)),
+    clientsRoute,
+    mustRecover: system.owesRecovery !== false,
   };
 }
 
-/** A floor that the user asks for must not go unmeasured. */
-function refuseFloorsOfNodes({ floors = {} }: Test): void {
-  const asked = (["operations_per_node", "node_share", "sent_to_deposed"] as const).find(
-    (name) => (floors[name] ?? 0) > 0,
-  );
-  if (asked !== undefined)
-    throw new UsageError(`floors.${asked} cannot be measured: ${nodeIsUnknown}`, "leave this floor out");
-}
-
-function floorsOfLoad({ system, workload }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): Partial<Floors> {
-  // Such a system promises no answers, unless its share says so, and tutorials ask for few operations.
-  // So only the runner's lag tells a slow system from a run that stood still for most of its load.
-  if (system.owesRecovery === false)
-    return {
-      max_info_share: noFloors.max_info_share,
-      max_runner_lag_ms: Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, timeLimitMs) / 2),
-    };
-  // Transactions that never meet need no isolation. One in 200 must, and at least five.
-  const contended = Math.max(5, Math.floor(((timeLimitMs / 1000) * ratePerS) / 200));
-  return hasTransactions(workload) ? { contended_transactions: contended } : {};
+/** A requirement must not go unmeasured. */
+function assertMeasurable({ floors = {}, workload }: Test, planned: PlannedTest): void {
+  const perNode = floorNames.find((name) => floorTable[name].isPerNode === true && (floors[name] ?? 0) > 0);
+  if (planned.clientsRoute && perNode !== undefined)
+    throw new UsageError(`floors.${perNode} cannot be measured: ${nodeIsUnknown}`, "leave this requirement out");
+  if (planned.isPaced && planned.needsReads && workload.reads?.length === 0)
+    throw new UsageError(
+      `paced faults, as in deep, need reads after each fault, and ${workload.name} has none`,
+      "give the workload a function in `reads`, or use --nemesis crash-point",
+    );
 }

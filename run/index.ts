@@ -40,7 +40,9 @@ export {
   type RunOption,
 } from "./options/table.js";
 export { packageInfo } from "../cluster/index.js";
-export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
+export type { Floors } from "../checker/index.js";
+export type { Plan } from "../cluster/index.js";
+export { noFloors } from "./floors.js";
 export {
   demandFunctions,
   assertFaultsSupported,

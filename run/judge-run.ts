@@ -9,6 +9,7 @@ import {
   type TraceDocument,
   type TraceEvent,
   type TraceHeader,
+  type Plan,
 } from "../cluster/index.js";
 import {
   formatEdn,
@@ -21,7 +22,6 @@ import {
 } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped, quoted } from "./command-line.js";
-import type { Plan } from "./plan.js";
 import { logExcerpt } from "./stored-runs/log-excerpts.js";
 import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/store.js";
 import { coverageOf } from "./coverage.js";

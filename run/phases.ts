@@ -1,9 +1,8 @@
 // The phases of every run: load with faults, final heal, settling, and final reads.
-import type { GroupLayout, GroupStatus, NodeName, Runtime, System } from "../cluster/index.js";
+import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../cluster/index.js";
 import type { Recorder } from "../history/index.js";
 import type { HealReport, Executor } from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
-import type { Plan } from "./plan.js";
 import { waitForCatchUp } from "./catch-up.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";

@@ -10,6 +10,7 @@ import {
   type GroupLayout,
   type Serving,
   type System,
+  type Plan,
 } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import {
@@ -29,13 +30,12 @@ import {
 import { formOf, hasTransactions, hasWatchers, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
-import type { Plan } from "./plan.js";
 import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
 import { thresholdsOf } from "./thresholds/draw.js";
 import { mostPlannedOperations } from "./within-room.js";
 
 /**
- * Fills in the defaults of a test, draws its faults and sets its floors. It starts nothing.
+ * Fills in the defaults of a test, draws its faults and sets its test-strength requirements. It starts nothing.
  * Throws UsageError for a test that cannot run, and ClusterError if this machine cannot run it.
  */
 export async function prepare(given: Test): Promise<PreparedTest> {

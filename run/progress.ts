@@ -1,6 +1,6 @@
 // The progress of a run, as plain values for the command line and tests.
 import { isPaced, isSwarm, type ActiveFault } from "../nemesis/index.js";
-import type { Plan } from "./plan.js";
+import type { Plan } from "../cluster/index.js";
 
 export interface Progress {
   readonly phase: "boot" | "load" | "quiet" | "check" | "report";

@@ -1,10 +1,9 @@
 // Runs a test. All results go to its directory, so it can be judged even if this process dies.
 import type { Verdict } from "../checker/index.js";
-import { nodesOn, steadyUnixMs, type BootReport } from "../cluster/index.js";
+import { nodesOn, steadyUnixMs, type BootReport, type Plan } from "../cluster/index.js";
 import { FileSink, messageOf, plural, type Recorder } from "../history/index.js";
 import { kindsWith, needsOf } from "../nemesis/index.js";
 import { PackedHistory } from "../reports/index.js";
-import type { Plan } from "./plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
 import { describeEnvironment, type Environment, type Provenance } from "./environment.js";

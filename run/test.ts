@@ -1,12 +1,11 @@
 // A test is a value: a system, where it runs, what its clients do, and what goes wrong meanwhile.
 import * as v from "valibot";
-import { isolationLevels, type IsolationLevel } from "../checker/index.js";
-import { thresholdsPattern, versionsPattern, type Backend, type System } from "../cluster/index.js";
+import { isolationLevels, type IsolationLevel, floorNames, type Floors } from "../checker/index.js";
+import { thresholdsPattern, versionsPattern, type Backend, type System, type Plan } from "../cluster/index.js";
 import type { Nemesis } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { refuseIncomplete, refuseMisspelt } from "./misspelt.js";
-import { floorNames, type Floors, type Plan } from "./plan.js";
 
 /** What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
 export interface Test {
@@ -34,7 +33,7 @@ export interface Test {
   readonly thresholds?: string | undefined;
   /** The level that transactions must satisfy. Only for a workload that has transactions. */
   readonly isolation?: IsolationLevel | undefined;
-  /** Replaces floors of test strength. Below a floor, a run is unknown (docs/test-strength.md). */
+  /** Replaces minimums and limits of test strength. A run that misses one is unknown (docs/test-strength.md). */
   readonly floors?: Partial<Floors> | undefined;
   /** What the run does when it sees a violation. One of `end` (the default), `continue` and `freeze`. */
   readonly onViolation?: "end" | "continue" | "freeze";

@@ -1,7 +1,8 @@
 // Builds docs/schemas/campaign.schema.json from the registries that the parser also reads. Only the
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
 import { toJsonSchema } from "@valibot/to-json-schema";
-import { floorNames, optionNamed, planSchema, runOptions, type OptionName, type RunOption } from "../run/index.js";
+import { optionNamed, planSchema, runOptions, type OptionName, type RunOption } from "../run/index.js";
+import { floorNames } from "../checker/index.js";
 import { backendNames } from "../plan/index.js";
 import { builtInKinds, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";

@@ -2,7 +2,7 @@
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { causes } from "../checker/index.js";
+import { causes, floorNames, floorTable, measureIds } from "../checker/index.js";
 import { runOptions, type RunOption } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
@@ -37,6 +37,22 @@ function plansDocument(): string {
 function verdictDocument(): string {
   const rows = Object.entries(causes).map(([cause, [, meaning, advice]]) => [`\`${cause}\``, meaning, advice]);
   return filled("docs/verdict.md", { causes: table(["cause", "meaning", "what to do"], rows) });
+}
+
+function strengthDocument(): string {
+  const rows = floorNames.map((key) => {
+    const { description, default: given, isOfPresets = false } = floorTable[key];
+    const value = typeof given === "number" ? String(given) : "depends on the test";
+    return [`\`${key}\``, `${description[1]}: ${description[2]}`, `${value}${isOfPresets ? " (presets)" : ""}`];
+  });
+  return filled("docs/test-strength.md", { floors: table(["requirement", "measure", "default"], rows) });
+}
+
+/** The rest of this schema is written by hand. */
+function verdictSchemaText(): string {
+  const ids = measureIds.map((id) => `\n            "${id}"`).join(",");
+  const text = readFileSync("docs/schemas/verdict.schema.json", "utf8");
+  return text.replace(/("measure": \{.*?"enum": \[)[^\]]*/s, `$1${ids}\n          `);
 }
 
 /** The next `npm run mutants -- --write` makes this untrue. */
@@ -107,6 +123,8 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/commands.md": commandsDocument,
   "docs/plans.md": plansDocument,
   "docs/verdict.md": verdictDocument,
+  "docs/test-strength.md": strengthDocument,
+  "docs/schemas/verdict.schema.json": verdictSchemaText,
   "docs/api.md": apiDocument,
   "docs/mutants.md": mutantsDocument,
   "docs/faults.md": () => faultsDocument(faultTableSection(), readFileSync("examples/library/own-fault.mjs", "utf8")),

@@ -57,7 +57,7 @@ export interface WorkloadDefinition {
 }
 
 const fields = ["name", "description", "functions", "reads", "begin", "finalReads", "checker"];
-const onlyRegisters = "Minos can plant an older value only in a register";
+const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 /**
  * Creates a workload from your choice of the next operation. Minos adds the times, the keys and the

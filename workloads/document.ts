@@ -22,7 +22,9 @@ function section(workload: Workload, title = `## ${workload.name}`): string {
   const facts = [
     `- Calls ${functions.map((one) => `\`${one}\``).join(", ")}. Judged by ${checker.question ?? checker.name}`,
     ...(sizes.length === 0 ? [] : [`- Default size: ${sizes.join(", ")}`]),
-    ...Object.entries(workload.floorsBeyond ?? {}).map(([floor, why]) => `- Without the floor \`${floor}\`: ${why}`),
+    ...Object.entries(workload.floorsBeyond ?? {}).map(
+      ([floor, why]) => `- Waives the test-strength requirement \`${floor}\`: ${why}`,
+    ),
     ...ownOptions.filter((option) => !isShared(option)).map(optionLine),
   ];
   const other = native === undefined ? [] : [section(native, `### ${name}, native form`)];

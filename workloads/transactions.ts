@@ -150,7 +150,7 @@ export class Transactions {
   }
 }
 
-const replaced = "transactions have the floor contended_transactions instead";
+const replaced = "transactions must meet contended_transactions instead";
 
 function transactionWorkload(name: TransactionModel, action: "append" | "w", description: string): Workload {
   return generatedWorkload(

@@ -1,5 +1,5 @@
 // A workload: what clients do, and what makes its answers right or wrong.
-import type { Checker, JudgeFloors, WorkloadSetup } from "../checker/index.js";
+import type { Checker, FloorsBeyond, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, GroupLayout, NodeName } from "../cluster/index.js";
 import { transactionFunction, type JsonValue } from "../history/index.js";
 import type { Generator } from "./generator.js";
@@ -66,7 +66,7 @@ export interface Workload {
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */
   readonly floors?: (options: WorkloadOptions) => WorkloadFloors;
   /** The floors that this load cannot guarantee, with the reason. */
-  readonly floorsBeyond?: Readonly<Partial<Record<keyof JudgeFloors, string>>>;
+  readonly floorsBeyond?: FloorsBeyond;
   /** Returns one sentence for each problem with the options. */
   problems(options: WorkloadOptions): readonly string[];
   create(options: WorkloadOptions, seed: number): WorkloadRun;

@@ -8,7 +8,7 @@ import {
   roomOfSimulation,
   type Machine,
 } from "./parallel.js";
-import { boundOf, measureRun } from "../../checker/index.js";
+import { measureRun } from "../../checker/index.js";
 import type { RunSummary } from "./run-summary.js";
 
 const gibibyte = 2 ** 30;
@@ -20,7 +20,7 @@ const machine = (cores: number, gibibytes: number, load = 0): Machine => ({
 
 const lagging = (value: number, valid: NonNullable<RunSummary["valid"]> = true): Partial<RunSummary> => ({
   valid,
-  strength: [measureRun("runner_lag_ms", value, boundOf("at-most", 2000))],
+  strength: [measureRun("runner_lag_ms", value, { kind: "at-most", value: 2000 })],
 });
 
 test.each([

@@ -1,9 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { processFolder } from "../../cluster/index.js";
+import { processFolder, type Plan } from "../../cluster/index.js";
 import { UsageError } from "../../run/exit-code.js";
-import type { Plan } from "../../run/plan.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { huntPlan, usualLoad } from "./hunt-plan.js";
 import { withBug } from "../../system/index.js";

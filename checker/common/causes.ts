@@ -171,13 +171,13 @@ export const causes = {
   ],
   "reads-show-little": [
     "weak",
-    "too few reads could have exposed an older value",
+    "too few reads could have detected a stale value",
     "let more reads follow a write: lower --keys, or raise --rate",
   ],
   "too-short": [
     "weak",
     "the run made fewer operations or faults than it needs",
-    "the run is too short for what it must show: raise --time-limit, or lower that floor in the plan",
+    "the run is too short for what it must show: raise --time-limit, or lower that minimum under `floors` in the plan",
   ],
   "checker-limit": [
     "budget",

@@ -2,22 +2,9 @@
 import type { HistoryDocument, HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
 import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
-import type { FurtherFloors } from "../strength/floors.js";
+import type { Floors } from "../strength/floors.js";
 import type { FaultSpan } from "./faults.js";
 import type { IsolationLevel } from "./isolation.js";
-
-/** The floors of a plan. A run below one of them is `unknown: weak`. */
-export interface JudgeFloors extends FurtherFloors {
-  readonly completed_operations?: number;
-  readonly confirmed_faults?: number;
-  readonly operations_per_node?: number;
-  /** The share of reads that would have exposed an older value. */
-  readonly exposing_read_share?: number;
-  /** The number of such reads near faults. */
-  readonly exposing_reads_near_faults?: number;
-  readonly max_info_share?: number;
-  readonly max_runner_lag_ms?: number;
-}
 
 /** A replication group. */
 export interface JudgeGroup {
@@ -86,7 +73,7 @@ export interface Observed {
   readonly budget?: WatchedLimits;
   /** Default: chosen for each key. */
   readonly engine?: EngineName;
-  readonly floors?: JudgeFloors;
+  readonly floors?: Partial<Floors>;
   /** The reason for each floor that does not apply to this run. It is shown with the measure. */
   readonly floorsNotAsked?: { readonly [floor: string]: string };
   /** How many damaged copies of the history are judged (default 1,000), and their seed. */

@@ -65,3 +65,8 @@ export function freezeDeeply(value: unknown): void {
     for (const part of Object.values(Object.freeze(one))) if (typeof part === "object") open.push(part);
   }
 }
+
+/** A ratio, rounded to four decimal places. 0 if `whole` is 0. */
+export function share(part: number, whole: number): number {
+  return whole === 0 ? 0 : Math.round((part / whole) * 10_000) / 10_000;
+}

@@ -4,7 +4,7 @@ import { doubt, type Cause } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
 import type { Counterexample, IsolationLevel } from "./isolation.js";
-import type { Measure } from "./measure.js";
+import type { Measure } from "../strength/measure.js";
 import type { SideBySide } from "./side-by-side.js";
 
 export type Validity = true | false | "unknown";

@@ -5,9 +5,9 @@ import { createRandom, type JsonValue, type Operation } from "../../history/inde
 import { measureCorruptions } from "./corruptions.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { resolveModel } from "../models/index.js";
-import type { MeasureId } from "../common/measure.js";
+import type { MeasureId } from "./measure.js";
 import { weaknesses } from "./test-strength.js";
-import { measureWords } from "../common/measure.js";
+import { measureWords } from "./measure.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { cas, get, mismatch, operation, operations, put } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
@@ -68,7 +68,9 @@ describe("corruptions", () => {
     const weak = (exposingReadShare: number) =>
       weaknesses(measure({ floors: { exposing_read_share: exposingReadShare } }));
     expect(weak(1)).toEqual([]);
-    expect(weak(1.01)).toMatchObject([{ code: "weak", sentence: expect.stringContaining("below the floor of 1.01") }]);
+    expect(weak(1.01)).toMatchObject([
+      { code: "weak", sentence: expect.stringContaining("below the minimum of 1.01") },
+    ]);
   });
 
   test("reads near faults are counted by themselves, and a floor for them stands there", () => {

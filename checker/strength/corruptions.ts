@@ -25,18 +25,10 @@ import { isRefusedCas, valueWritten } from "../common/access.js";
 import type { FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { keysIn } from "../common/keys.js";
-import {
-  boundOf,
-  corruptionKinds,
-  measureRun,
-  share,
-  type CorruptionKind,
-  type RunMeasure,
-  type Sample,
-} from "../common/measure.js";
+import { boundOf, corruptionKinds, measureRun, type CorruptionKind, type RunMeasure, type Sample } from "./measure.js";
 import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
-import { canonical, listOf } from "../common/values.js";
+import { canonical, listOf, share } from "../common/values.js";
 import type { KeyResult } from "../common/verdict.js";
 import { inOnePiece, piecesOf, type Piece, type PlannedPiece } from "./pieces.js";
 
@@ -249,7 +241,7 @@ function exposingShare(parts: readonly Part[], run: CorruptionInput, seed: numbe
   const reads = random.shuffle(readsOf(parts));
   if (reads.length === 0) return [];
   const { exposed, sample } = exposing(reads, (_tried, _exposed, isExhausted) => isExhausted);
-  const bound = boundOf("at-least", run.floors?.exposing_read_share, run.floorsNotAsked?.["exposing_read_share"]);
+  const bound = boundOf("exposing_read_share", run);
   return [measureRun("exposing_read_share", share(exposed, sample.judged), bound, { ...sample, seed })];
 }
 
@@ -284,10 +276,9 @@ function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, {
 
 /** A count must not come from a sample of the whole run, or it falls as the run grows. So the earliest reads count. */
 function exposingNearFaults(reads: readonly NearRead[], stretches: Stretches, run: CorruptionInput): RunMeasure[] {
-  const { floors: { exposing_reads_near_faults: floor } = {}, floorsNotAsked = {} } = run;
-  const bound = boundOf("at-least", floor, floorsNotAsked["exposing_reads_near_faults"]);
+  const bound = boundOf("exposing_reads_near_faults", run);
   if (stretches.length === 0 && bound === null) return [];
-  const least = floor ?? 0;
+  const least = run.floors?.exposing_reads_near_faults ?? 0;
   const { exposed, sample } = exposing(
     reads.toSorted((left, right) => left.callNs - right.callNs),
     (tried, found, isExhausted) =>

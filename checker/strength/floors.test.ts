@@ -2,8 +2,13 @@
 import { expect, test } from "vitest";
 import { History, operationsOf, type HistoryEvent } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
-import { furtherFloorNames, measureFloors, type FurtherFloors } from "./floors.js";
-import { weaknesses } from "./test-strength.js";
+import { optionalFloors, type FloorName } from "./floors.js";
+import { measureOptional, weaknesses } from "./test-strength.js";
+
+type Run = Parameters<typeof measureOptional>[0];
+const measureFloors = (floors: NonNullable<Run["floors"]>, floorsNotAsked: Record<string, string>, run: Run) =>
+  measureOptional({ ...run, floors, floorsNotAsked });
+const measured = Object.entries(optionalFloors).flatMap(([name, { measure }]) => (measure === null ? [] : name));
 
 const ms = 1_000_000;
 const header: HistoryEvent = {
@@ -74,7 +79,7 @@ const events = [
 const operations = operationsOf(events);
 const input = { history: History.of(events), faults: faultSpans(events), nodes: ["n1", "n2"] };
 
-const figures: readonly (readonly [keyof FurtherFloors, number])[] = [
+const figures: readonly (readonly [FloorName, number])[] = [
   // On k: 2, 3 and 2 under way; on the other key nothing overlaps.
   ["mean_concurrency", 2.3333],
   ["contended_transactions", 0],
@@ -92,11 +97,8 @@ const figures: readonly (readonly [keyof FurtherFloors, number])[] = [
   ["cut_links_proved", 1],
   ["node_share", 0.4],
 ];
-/** These are upper limits. Four answers took 10, 15, 20 and 20 ms, and one 4 ms. */
-const limits: readonly (readonly [keyof FurtherFloors, number])[] = [
-  ["max_runner_lag_p99_ms", 3],
-  ["max_runner_lag_share", 0.2],
-];
+/** These are upper limits. */
+const limits: readonly (readonly [FloorName, number])[] = [["max_runner_lag_p99_ms", 3]];
 
 test.each(figures)("%s is %d: a floor there holds, one above makes the run weak", (name, value) => {
   const at = measureFloors({ [name]: value }, {}, input);
@@ -132,7 +134,7 @@ test.each(limits)("%s is %d: a limit there holds, one below makes the run starve
 });
 
 test("every floor is tried above, and one that is not asked for is not measured", () => {
-  expect([...figures, ...limits].map(([name]) => name)).toEqual(furtherFloorNames);
+  expect([...figures, ...limits].map(([name]) => name)).toEqual(measured);
   expect(measureFloors({}, {}, input)).toEqual([]);
 });
 
@@ -183,9 +185,9 @@ test("only undelivered bytes or a refused attempt prove a cut", () => {
 
 test("without faults, leaders, nodes and operations every figure is 0, and no cut is without proof", () => {
   const none = { history: History.of([header]), faults: [], nodes: [] };
-  const all = Object.fromEntries(furtherFloorNames.map((name) => [name, 1]));
+  const all = Object.fromEntries(measured.map((name) => [name, 1]));
   expect(measureFloors(all, {}, none).map(({ value }) => value)).toEqual(
-    furtherFloorNames.map((name) => (name === "cut_links_proved" ? 1 : 0)),
+    measured.map((name) => (name === "cut_links_proved" ? 1 : 0)),
   );
 });
 

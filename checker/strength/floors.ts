@@ -1,208 +1,261 @@
-// Optional floors, which are measured only if a plan asks for them. Most measure the activity
-// around faults and leader changes.
-import type { History } from "../../history/index.js";
-import { leaderChanges, type LeaderChange } from "../common/events.js";
-import { disturbances, isProved, type FaultSpan } from "../common/faults.js";
-import type { PackedRun } from "../common/packed-run.js";
-import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js";
-import { boundOf, measureRun, type RunMeasure } from "../common/measure.js";
-import { OpenOperations } from "./open-operations.js";
-import { medianLatencyMs, runnerLag } from "./runner-lag.js";
-import { sweepOverlaps } from "./overlaps.js";
-import { getOrCreate, listOf } from "../common/values.js";
+// The floors: the requirements of test strength that a run must meet to be valid. One row declares each.
+// Plans, their schemas, verdicts, the report and docs/test-strength.md follow from these rows.
+import type { Cause } from "../common/causes.js";
+import * as measure from "./measurements.js";
+import { runnerLag } from "./runner-lag.js";
 
-/** Optional floors. A run below a floor is `weak`; a run above a lag limit is `starved`. */
-export interface FurtherFloors {
-  /** On contended keys: the mean number of operations that overlap one, including itself. */
-  readonly mean_concurrency?: number;
-  /** Committed transactions of several steps that read a key while another tried to write it. */
-  readonly contended_transactions?: number;
-  /**
-   * The fewest operations that were open when a disturbance began. Its later faults do not count,
-   * because a correct system may refuse all clients after the first.
-   */
-  readonly in_flight_at_fault?: number;
-  /**
-   * The fewest operations called during a disturbance, from first confirmation to last heal.
-   * A disturbance is a fault, a series, or faults that overlap on the same nodes.
-   */
-  readonly called_during_fault?: number;
-  /** The fewest answered reads between the end of a fault and the start of the next. Every fault counts. */
-  readonly reads_after_fault?: number;
-  readonly leader_changes_open?: number;
-  /** The number of faults that deposed a leader among their targets. */
-  readonly leaders_deposed?: number;
-  /** Operations called at a leader within a second after another took its place. */
-  readonly sent_to_deposed?: number;
-  /** The share of cut link directions that dropped all offered bytes or refused a connection. */
-  readonly cut_links_proved?: number;
-  /** The smallest share of operations on any node. */
-  readonly node_share?: number;
-  /** The 99th percentile of the runner's lag under load. */
-  readonly max_runner_lag_p99_ms?: number;
-  /** That lag divided by the median latency. */
-  readonly max_runner_lag_share?: number;
+/** What is known of a test before it runs. The defaults depend on nothing else. */
+export interface PlannedTest {
+  readonly timeLimitMs: number;
+  readonly ratePerS: number;
+  /** The number of operations that the load offers to the nodes that serve. */
+  readonly operations: number;
+  /** The number of operations that each node must complete if faults leave it enough time. */
+  readonly operationsPerNode: number;
+  /** A scripted load states its own minimums. */
+  readonly scripted?: { readonly completedOperations: number; readonly operationsPerNode: number } | undefined;
+  readonly hasTransactions: boolean;
+  readonly needsReads: boolean;
+  /** The kind of each planned fault. */
+  readonly faults: readonly string[];
+  /** The number of faults that force an election. */
+  readonly deposingFaults: number;
+  /** Under paced faults, a system is down for much of the time, and the time limit drops most of a long list. */
+  readonly isPaced: boolean;
+  /** Overlapping faults are skipped while others hold their targets. */
+  readonly faultsOverlap: boolean;
+  readonly hasPresetFloors: boolean;
+  readonly isVirtual: boolean;
+  readonly electsLeaders: boolean;
+  readonly electionTimeoutMs: number;
+  readonly fitsFewElections: boolean;
+  readonly allNodesServe: boolean;
+  readonly clientsRoute: boolean;
+  /** Whether the system promises to answer. If not, only the runner's lag tells a slow system from a stalled run. */
+  readonly mustRecover: boolean;
 }
 
-type FloorsInput = Required<Pick<PackedRun, "history" | "faults" | "nodes">> & Pick<PackedRun, "setup">;
-
-/** The measures with an upper limit. */
-const limits = { max_runner_lag_p99_ms: "runner_lag_p99_ms", max_runner_lag_share: "runner_lag_share" } as const;
-
-const figures: Readonly<Record<keyof FurtherFloors, (input: FloorsInput) => number>> = {
-  mean_concurrency: meanConcurrency,
-  contended_transactions: ({ history }) => contendedTransactions(history),
-  in_flight_at_fault: (input) => {
-    const counts = disturbances(input.faults).flatMap((together) => {
-      const starts = together.flatMap(({ requested, confirmedOn }) =>
-        confirmedOn === null ? [] : (requested ?? confirmedOn),
-      );
-      return starts.length === 0 ? [] : openAt(input.history, Math.min(...starts));
-    });
-    return leastOfBest(counts);
-  },
-  called_during_fault: fewestCalled,
-  reads_after_fault: fewestReadsAfter,
-  leader_changes_open: ({ history, faults }) => {
-    const changes = leaderChanges(history.others);
-    // A system may refuse all clients during an election. The operations at risk are then those
-    // that were open when the fault struck the old leader.
-    const struck = faults
-      .filter((fault) => openAt(history, startOf(fault)) > 0)
-      .map((fault) => changes.find((change) => deposes(fault, change)));
-    return changes.filter((change) => openAt(history, change.time) > 0 || struck.includes(change)).length;
-  },
-  leaders_deposed: ({ history, faults }) => {
-    const changes = leaderChanges(history.others);
-    return faults.filter((fault) => changes.some((change) => deposes(fault, change))).length;
-  },
-  sent_to_deposed: ({ history }) => {
-    const sent = new Set<number>();
-    for (const { from, time } of leaderChanges(history.others))
-      for (let [index, end] = [history.calledBy(time), history.calledBy(time + aSecondNs)]; index < end; index++)
-        if (history.node(index) === from) sent.add(index);
-    return sent.size;
-  },
-  cut_links_proved: ({ faults }) => {
-    const proved = (cuts: FaultSpan["cuts"]): number => cuts.filter((cut) => isProved(cut)).length / cuts.length;
-    const cutting = faults.map((fault) => fault.cuts).filter((cuts) => cuts.length > 0);
-    return cutting.length === 0 ? 1 : proved(best(cutting, proved).flat());
-  },
-  node_share: ({ history, nodes }) =>
-    history.length === 0 || nodes.length === 0
-      ? 0
-      : Math.min(...nodes.map((node) => history.count((index) => history.node(index) === node))) / history.length,
-  max_runner_lag_p99_ms: ({ history }) => runnerLag(history.others).p99Ms,
-  max_runner_lag_share: ({ history }) => {
-    const median = medianLatencyMs(history);
-    return median === 0 ? 0 : runnerLag(history.others).p99Ms / median;
-  },
-};
-
-export const openAt = (history: History, timeNs: number): number => history.openBetween(timeNs, timeNs);
-
-export const furtherFloorNames = Object.keys(figures) as readonly (keyof FurtherFloors)[];
-
-/**
- * A floor of single faults looks at the best ten. A long run always has some fault that met no load,
- * and it shows no less than a short run with these ten.
- */
-const enoughFaults = 10;
-
-const best = <Item>(items: readonly Item[], worth: (item: Item) => number): readonly Item[] =>
-  items.toSorted((left, right) => worth(right) - worth(left)).slice(0, enoughFaults);
-
-const leastOfBest = (counts: readonly number[]): number => best(counts, Number).at(-1) ?? 0;
-
-const aSecondNs = 1_000_000_000;
-
-const startOf = ({ requested, confirmedOn }: FaultSpan): number => requested ?? confirmedOn ?? Number.POSITIVE_INFINITY;
-
-/** Whether a target of the fault lost the lead while the fault lasted. */
-function deposes(fault: FaultSpan, { time, from, to }: LeaderChange): boolean {
-  const nodes = fault.targets.flatMap((target) => target.split(">"));
-  // The nodes' status is asked a few times a second.
-  const untilNs = (fault.confirmedOff ?? Number.POSITIVE_INFINITY) + aSecondNs;
-  return from !== to && nodes.includes(from) && time >= startOf(fault) && time <= untilNs;
+/** A minimum, or a limit if its key begins with `max_`. In a verdict, its id is the key without that prefix. */
+export interface Floor {
+  /** The unit, name and meaning of its measure. */
+  readonly description: readonly [unit: string, name: string, meaning: string];
+  /** Null: `corruptions.ts` measures it while it judges altered copies of the history. */
+  readonly measure: ((run: measure.MeasuredRun) => number) | null;
+  /** Undefined: the test has no such requirement. */
+  readonly default: number | ((test: PlannedTest) => number | undefined);
+  /** Why a run misses it, unless `causesBehind` finds a deeper cause. A function may add its evidence. */
+  readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);
+  /** It applies only to long runs of a preset on real nodes. A preset or a workload may waive it in `floorsBeyond`. */
+  readonly isOfPresets?: true;
+  /** For a floor of presets: why this test cannot meet it, or false. */
+  readonly waiver?: (test: PlannedTest) => string | false;
+  /** It cannot be measured if the clients choose their nodes. */
+  readonly isPerNode?: true;
 }
 
-function fewestCalled({ faults, history }: FloorsInput): number {
-  const counts = disturbances(faults).flatMap((together) => {
-    const spans = together.flatMap(({ confirmedOn, healRequested, confirmedOff }) =>
-      confirmedOn === null
-        ? []
-        : [{ from: confirmedOn, to: healRequested ?? confirmedOff ?? Number.POSITIVE_INFINITY }],
-    );
-    if (spans.length === 0) return [];
-    const from = Math.min(...spans.map((span) => span.from));
-    const to = Math.max(...spans.map((span) => span.to));
-    return [Math.max(0, history.calledBy(to) - history.calledBy(from - 1))];
-  });
-  return leastOfBest(counts);
-}
+export const maxRunnerLagMs = 2000;
 
-function fewestReadsAfter({ faults, history, setup }: FloorsInput): number {
-  const starts = faults.map(startOf);
-  const counts = faults.flatMap(({ confirmedOn, confirmedOff }) => {
-    if (confirmedOn === null || confirmedOff === null) return [];
-    const untilNs = Math.min(history.endNs, ...starts.filter((startNs) => startNs >= confirmedOff));
-    let reads = 0;
-    for (let [index, end] = [history.calledBy(confirmedOff - 1), history.calledBy(untilNs)]; index < end; index++) {
-      const operation = history.outcome(index) === "ok" ? history.at(index) : undefined;
-      if (operation !== undefined && keysWritten(operation, setup?.declared?.reads).length === 0) reads += 1;
-    }
-    return reads;
-  });
-  return counts.length === 0 ? 0 : Math.min(...counts);
-}
+const pacedOperations = ({ operations, faults }: PlannedTest): number =>
+  Math.max(1, Math.min(Math.floor(operations / 20), 20 * faults.length));
 
-/** An operation that found no connection takes no time, and competes with nothing. */
-const wasSent = (history: History, index: number): boolean => history.attempts(index) !== 0;
+export const nodeIsUnknown = "the clients choose their nodes by themselves";
+const withoutNodes = (test: PlannedTest) => test.clientsRoute && nodeIsUnknown;
+const withoutLeaders = (test: PlannedTest) => !test.electsLeaders && "the system does not say that it elects leaders";
 
-function meanConcurrency({ history }: FloorsInput): number {
-  const byKey = new Map<number, { overlaps: number; answered: number }>();
-  const none = () => ({ overlaps: 0, answered: 0 });
-  sweepOverlaps(history, {
-    counts: (index) => wasSent(history, index),
-    completed(index, key, overlapping) {
-      if (history.outcome(index) === "info") return;
-      const sums = getOrCreate(byKey, key, none);
-      sums.overlaps += overlapping;
-      sums.answered += 1;
+/** Every plan has these. */
+export const requiredFloors = {
+  completed_operations: {
+    description: ["operations", "completed operations", "operations with the outcome ok"],
+    measure: ({ history }) => history.count((index) => history.outcome(index) === "ok"),
+    default: (test) =>
+      test.isPaced
+        ? pacedOperations(test)
+        : (test.scripted?.completedOperations ?? Math.max(1, Math.floor(test.operations / 4))),
+    cause: "too-short",
+  },
+  confirmed_faults: {
+    description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
+    measure: ({ faults }) => faults.filter((one) => one.confirmedOn !== null && one.confirmedOff !== null).length,
+    default: ({ isPaced, faultsOverlap, faults: { length } }) =>
+      isPaced ? Math.min(length, 3) : Math.ceil(length / (faultsOverlap ? 4 : 1)),
+    cause: "too-short",
+  },
+  operations_per_node: {
+    description: ["operations", "fewest completed operations on a node", "an unused node cannot give a wrong answer"],
+    measure: ({ history, nodes }) => Math.min(...nodes.map((node) => measure.servedBy(history, node))),
+    default(test) {
+      if (test.clientsRoute) return 0;
+      if (test.isPaced) return Math.ceil((test.operationsPerNode * pacedOperations(test)) / test.operations);
+      return test.scripted?.operationsPerNode ?? test.operationsPerNode;
     },
-  });
-  const contended = [...byKey.values()].filter(({ overlaps, answered }) => overlaps > answered);
-  const sum = (name: "overlaps" | "answered"): number => contended.reduce((total, one) => total + one[name], 0);
-  return contended.length === 0 ? 0 : sum("overlaps") / sum("answered");
-}
+    cause: measure.whyNodeIsIdle,
+    isPerNode: true,
+  },
+  max_info_share: {
+    description: ["share", "share of indeterminate operations", "an info operation can explain almost any answer"],
+    measure: measure.infoShare,
+    default: ({ isPaced, mustRecover }) => (isPaced ? 0.5 : mustRecover ? 0.1 : 1),
+    cause: measure.whyIndeterminate,
+  },
+  max_runner_lag_ms: {
+    description: ["ms", "runner lag", "the longest time that Minos itself waited for a processor"],
+    measure: ({ history }) => runnerLag(history.others).worstMs,
+    default: ({ mustRecover, timeLimitMs }) =>
+      mustRecover ? maxRunnerLagMs : Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, timeLimitMs) / 2),
+    cause: "runner-starved",
+  },
+} as const satisfies Record<string, Floor>;
 
-/** The writer may have aborted: that is how a correct database resolves a conflict. */
-export function contendedTransactions(history: History): number {
-  const contended = new Set<number>();
-  for (const { key, operations } of touchedKeys(history)) {
-    const own = [...operations].filter(({ index }) => wasSent(history, index));
-    const writers = new Set(own.flatMap((one) => (hasKey(keysWritten(one), key) ? one.index : [])));
-    const open = new OpenOperations(history, [...writers]);
-    for (const one of own) {
-      if (one.outcome !== "ok" || listOf(one.input).length < 2 || !hasKey(keysRead(one), key)) continue;
-      if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > (writers.has(one.index) ? 1 : 0))
-        contended.add(one.index);
-    }
-  }
-  return contended.size;
-}
+/** These are measured only if the plan sets or waives them. */
+export const optionalFloors = {
+  mean_concurrency: {
+    description: ["operations", "mean concurrency on contended keys", "operations in flight on one key at a time"],
+    measure: measure.meanConcurrency,
+    default: 2,
+    cause: "no-contention",
+    isOfPresets: true,
+  },
+  contended_transactions: {
+    description: [
+      "operations",
+      "contended transactions",
+      "committed transactions of several steps that read a key while another tried to write it",
+    ],
+    measure: ({ history }) => measure.contendedTransactions(history),
+    // Transactions that never meet need no isolation. One in 200 must, and at least five.
+    default({ hasTransactions, isPaced, mustRecover, timeLimitMs, ratePerS }) {
+      if (!hasTransactions) return undefined;
+      if (isPaced) return 5;
+      return mustRecover ? Math.max(5, Math.floor(((timeLimitMs / 1000) * ratePerS) / 200)) : undefined;
+    },
+    cause: "no-contention",
+  },
+  in_flight_at_fault: {
+    description: [
+      "operations",
+      "fewest operations in flight when a fault began",
+      "a fault that interrupts nothing tests nothing; of more than ten faults, the best ten count",
+    ],
+    measure: measure.fewestInFlight,
+    default: 1,
+    cause: "faults-met-no-load",
+    isOfPresets: true,
+  },
+  called_during_fault: {
+    description: [
+      "operations",
+      "fewest operations invoked during a fault",
+      "a series of faults, or faults that overlap on the same nodes, count as one",
+    ],
+    measure: measure.fewestCalled,
+    default: 10,
+    cause: "faults-met-no-load",
+    isOfPresets: true,
+  },
+  reads_after_fault: {
+    description: [
+      "operations",
+      "fewest completed reads after a fault",
+      "before the next fault began; only a read reveals a lost write",
+    ],
+    measure: measure.fewestReadsAfter,
+    default: ({ isPaced, needsReads }) => (isPaced && needsReads ? 1 : undefined),
+    cause: "not-settled",
+  },
+  leader_changes_open: {
+    description: ["changes", "leader changes with operations in flight", "a new leader could lose these operations"],
+    measure: measure.leaderChangesUnderLoad,
+    default: (test) => Math.min(3, test.fitsFewElections ? Math.max(1, test.deposingFaults) : test.faults.length),
+    cause: measure.whyLeaderStayed,
+    isOfPresets: true,
+    waiver: withoutLeaders,
+  },
+  leaders_deposed: {
+    description: ["faults", "faults that deposed a leader", "without a new leader, no election is tested"],
+    measure: measure.leadersDeposed,
+    default: (test) =>
+      !test.isVirtual && test.electsLeaders && test.deposingFaults > 0 && !test.isPaced ? 1 : undefined,
+    cause: measure.whyLeaderStayed,
+  },
+  sent_to_deposed: {
+    description: ["operations", "operations sent to a deposed leader", "within a second after a new leader took over"],
+    measure: measure.sentToDeposed,
+    default: 5,
+    cause: measure.whyFewSentToDeposed,
+    isOfPresets: true,
+    waiver: (test) =>
+      withoutLeaders(test) || withoutNodes(test) || (!test.allNodesServe && "a node that gets no clients may lead"),
+    isPerNode: true,
+  },
+  cut_links_proved: {
+    description: [
+      "share",
+      "share of partitioned links that blocked traffic",
+      "in each cut direction, bytes were sent and none arrived, or a connection was refused; 1 without partitions",
+    ],
+    measure: measure.provedCutShare,
+    default: 1,
+    cause: "fault-unconfirmed",
+    isOfPresets: true,
+    waiver: ({ faults }) => !faults.includes("partition") && "the seed drew no fault that cuts links",
+  },
+  node_share: {
+    description: ["share", "smallest share of operations on a node", "a node with few operations is hardly tested"],
+    measure: measure.minNodeShare,
+    default: 0.05,
+    cause: measure.whyNodeIsIdle,
+    isOfPresets: true,
+    waiver: withoutNodes,
+    isPerNode: true,
+  },
+  max_runner_lag_p99_ms: {
+    description: ["ms", "p99 of the runner's lag", "in 99 % of the samples, Minos waited no longer for a processor"],
+    measure: ({ history }) => runnerLag(history.others).p99Ms,
+    // Nodes and runner share the processors, so the lag is often as large as the latency. It only has to stay well
+    // below an election timeout. 250 ms is the store's limit, and systems with shorter timeouts get it too.
+    default: (test) => (test.hasPresetFloors ? Math.max(250, test.electionTimeoutMs / 2) : undefined),
+    cause: "runner-starved",
+  },
+  exposing_read_share: {
+    description: [
+      "share",
+      "share of reads that could detect a stale value",
+      "the history is checked again with that read returning the previous value",
+    ],
+    measure: null,
+    default: 0.3,
+    cause: "reads-show-little",
+    isOfPresets: true,
+  },
+  exposing_reads_near_faults: {
+    description: [
+      "reads",
+      "reads near faults that could detect a stale value",
+      "during a fault, or within five election timeouts after it",
+    ],
+    measure: null,
+    default: 50,
+    cause: "reads-show-little",
+    isOfPresets: true,
+  },
+} as const satisfies Record<string, Floor>;
 
-/** Measures each floor that is set, or that is waived with a reason. */
-export function measureFloors(
-  floors: FurtherFloors,
-  notAsked: { readonly [floor: string]: string },
-  input: FloorsInput,
-): readonly RunMeasure[] {
-  return furtherFloorNames.flatMap((floor) => {
-    const isLimit = floor === "max_runner_lag_p99_ms" || floor === "max_runner_lag_share";
-    const bound = boundOf(isLimit ? "at-most" : "at-least", floors[floor], notAsked[floor]);
-    if (bound === null) return [];
-    const value = Math.round(figures[floor](input) * 10_000) / 10_000;
-    return [measureRun(isLimit ? limits[floor] : floor, value, bound)];
-  });
-}
+const rows = { ...requiredFloors, ...optionalFloors };
+export type FloorName = keyof typeof rows;
+export type FloorUnit = (typeof rows)[FloorName]["description"][0];
+export const floorTable: Readonly<Record<FloorName, Floor>> = rows;
+/** What `floors` of a test or a plan file may name. */
+export const floorNames = Object.keys(rows) as readonly FloorName[];
+
+/** The minimums and limits of a plan. A run that misses one is unknown (docs/test-strength.md). */
+export type Floors = Readonly<Record<keyof typeof requiredFloors, number> & Partial<Record<FloorName, number>>>;
+/** The floors that a preset or a workload cannot meet, each with the reason. */
+export type FloorsBeyond = Readonly<Partial<Record<FloorName, string>>>;
+
+export type MeasureOfFloor<Name = FloorName> = Name extends `max_${infer Id}` ? Id : Name;
+export const measureIdOf = (name: FloorName) => name.replace(/^max_/, "") as MeasureOfFloor;
+
+/** The floor of a measure, if it has one. */
+export const floorOfMeasure: ReadonlyMap<string, Floor> = new Map(
+  floorNames.map((name) => [measureIdOf(name), floorTable[name]]),
+);

@@ -3,15 +3,14 @@ import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { dispensable, type FaultSpan } from "../common/faults.js";
-import type { Measure } from "../common/measure.js";
+import type { Measure } from "./measure.js";
 import { judge } from "../judge.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { casRegister } from "../models/index.js";
 import { operation } from "../testing/builders.js";
 import { wholeRun } from "../testing/run-events.js";
 import { measureCorruptions } from "./corruptions.js";
-import { measureFloors } from "./floors.js";
-import { weaknesses } from "./test-strength.js";
+import { measureOptional, weaknesses } from "./test-strength.js";
 import { historyOf } from "../testing/events-of.js";
 
 const valueOf = (strength: readonly Measure[], id: string): number =>
@@ -48,7 +47,7 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
     }) as unknown as readonly FaultSpan[];
     const operations = faults.slice(0, good).map((_, at) => operation(at, "get", null, null, 100 * at, 100 * at + 5));
     const floors = { in_flight_at_fault: 1, called_during_fault: 1, cut_links_proved: 1 };
-    return weaknesses(measureFloors(floors, {}, { history: historyOf(operations), faults, nodes: [] })).length;
+    return weaknesses(measureOptional({ floors, history: historyOf(operations), faults, nodes: [] })).length;
   };
   expect([weaknessesWith(3), weaknessesWith(10)]).toEqual([3, 0]);
 });

@@ -1,6 +1,6 @@
 // Of a long run, only pieces are damaged. The figures say so, and the reads near faults are still found.
 import { expect, test } from "vitest";
-import { measureWords } from "../common/measure.js";
+import { measureWords } from "./measure.js";
 import type { KeyResult } from "../common/verdict.js";
 import { casRegister } from "../models/index.js";
 import { operation } from "../testing/builders.js";

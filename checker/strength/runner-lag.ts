@@ -1,17 +1,7 @@
 // Measures the runner's own lag and throttling. A run with too much lag is `unknown: starved`,
 // because the system is not to blame for it.
-import type { History, HistoryEvent } from "../../history/index.js";
-import { dueNs } from "../common/events.js";
-import type { Measure, MeasureId } from "../common/measure.js";
-import { quantile } from "../common/quantile.js";
+import type { HistoryEvent } from "../../history/index.js";
 import { numberIn } from "../common/values.js";
-
-/** Above the limit of one of these a run is starved rather than weak. */
-export const runnerMeasures: ReadonlySet<MeasureId> = new Set([
-  "runner_lag_ms",
-  "runner_lag_p99_ms",
-  "runner_lag_share",
-]);
 
 export interface RunnerLag {
   readonly worstMs: number;
@@ -35,23 +25,3 @@ export function runnerLag(events: readonly HistoryEvent[]): RunnerLag {
   }
   return { worstMs, p99Ms: p99Ms ?? worstMs, throttledMs, busy };
 }
-
-/** The median time from when an operation was due to its answer. 0 without answers. */
-export function medianLatencyMs(history: History): number {
-  const latencies = new Float64Array(history.length);
-  let count = 0;
-  for (let index = 0; index < history.length; index++)
-    if (history.outcome(index) === "ok") latencies[count++] = history.completedNs(index) - dueNs(history, index);
-  return (quantile(latencies.subarray(0, count), 0.5) ?? 0) / 1e6;
-}
-
-/** The runner's lag, as a share of what the plan allows. */
-export function runnerStrain(strength: readonly Measure[]): number {
-  const shares = strength.flatMap(({ id, value, bound }) =>
-    runnerMeasures.has(id) && bound?.kind === "at-most" && value > 0 ? [value / bound.value] : [],
-  );
-  return Math.max(0, ...shares);
-}
-
-/** Whether the runner lagged more than the plan allows. Delays then prove nothing. */
-export const isStarved = (strength: readonly Measure[]): boolean => runnerStrain(strength) > 1;

@@ -3,8 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
-import type { JudgeFloors } from "../common/judge-input.js";
-import { boundOf, measureRun } from "../common/measure.js";
+import type { Floors } from "./floors.js";
+import { measureRun } from "./measure.js";
 import { OpenOperations } from "./open-operations.js";
 import { measureStrength, weaknesses } from "./test-strength.js";
 
@@ -103,7 +103,7 @@ const history = History.of(events);
 const table = (
   mode: "run" | "history",
   faults: readonly FaultSpan[] = [],
-  floors: JudgeFloors = {},
+  floors: Partial<Floors> = {},
   nodes = ["n1", "n2", "n3"],
 ) => measureStrength({ mode, history, faults, floors, floorsNotAsked: {}, nodes });
 const figures = (...given: Parameters<typeof table>) =>
@@ -297,12 +297,12 @@ describe("the span of a fault", () => {
 });
 
 test.each([
-  ["at-least", 6, ["completed operations: 5 operations, below the floor of 6"]],
+  ["at-least", 6, ["completed operations: 5 operations, below the minimum of 6"]],
   ["at-least", 5, []],
   ["at-most", 4, ["completed operations: 5 operations, above the limit of 4"]],
   ["at-most", 5, []],
   ["at-most", undefined, []],
 ] as const)("a weakness is a figure strictly below its floor or above its limit: %s %j", (kind, value, sentences) => {
-  const found = weaknesses([measureRun("completed_operations", 5, boundOf(kind, value))]);
+  const found = weaknesses([measureRun("completed_operations", 5, value === undefined ? null : { kind, value })]);
   expect(found).toMatchObject(sentences.map((sentence) => ({ code: "weak", sentence })));
 });

@@ -1,74 +1,71 @@
 // Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
 import { History } from "../../history/index.js";
-import { doubt, type Cause } from "../common/causes.js";
-import { withCommonestError } from "../common/errors.js";
+import { doubt } from "../common/causes.js";
 import { leaderChanges } from "../common/events.js";
 import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
-import {
-  boundOf,
-  keepsBound,
-  measurePart,
-  measureRun,
-  measureWords,
-  share,
-  type Measure,
-  type MeasureId,
-  type PartMeasure,
-} from "../common/measure.js";
+import { boundOf, keepsBound, measurePart, measureRun, measureWords } from "./measure.js";
+import type { Measure, MeasureId, PartMeasure, RunMeasure } from "./measure.js";
+import { share } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
-import { measureFloors, openAt } from "./floors.js";
+import { floorNames, floorOfMeasure, floorTable, measureIdOf, optionalFloors, requiredFloors } from "./floors.js";
+import { openAt, servedBy, type MeasuredRun } from "./measurements.js";
 import { sweepOverlaps } from "./overlaps.js";
-import { runnerLag, runnerMeasures } from "./runner-lag.js";
+import { runnerLag } from "./runner-lag.js";
 
 type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "floorsNotAsked" | "nodes" | "setup">;
+type RunWithFloors = MeasuredRun & Pick<PackedRun, "floors" | "floorsNotAsked">;
 
 export function measureStrength(input: StrengthInput): readonly Measure[] {
-  const { history, floors = {}, mode } = input;
-  const completed = history.count((index) => history.outcome(index) === "ok");
-  const unknown = history.count((index) => history.outcome(index) === "info");
-  const { concurrent, most } = concurrencyByKey(history, history.length - unknown);
+  const { history, mode, nodes = [] } = input;
+  const run = { ...input, nodes };
+  const { concurrent, most } = concurrencyByKey(history);
   const measures = [
-    measureRun("completed_operations", completed, boundOf("at-least", floors.completed_operations)),
-    measureRun("info_share", share(unknown, history.length), boundOf("at-most", floors.max_info_share)),
+    measureRequired("completed_operations", run),
+    measureRequired("max_info_share", run),
     measureRun("concurrent_share", concurrent),
     measureRun("most_concurrent", most),
   ];
-  return mode === "history" ? measures : [...measures, ...measuresOfRun(input)];
+  return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
 }
 
-function measuresOfRun(input: StrengthInput): readonly Measure[] {
-  const { history, faults, floors = {}, floorsNotAsked = {}, nodes = [] } = input;
-  const lag = runnerLag(history.others);
-  const confirmed = faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null);
+function measuresOfRun(run: RunWithFloors): readonly Measure[] {
+  const { history, faults, floors = {}, nodes } = run;
+  const { throttledMs } = runnerLag(history.others);
   const changes = leaderChanges(history.others);
   const open = changes.filter(({ time }) => openAt(history, time) > 0);
-  const perNode = nodes.map((node) => servedBy(history, node));
-  const leastConfirmed = leastFaults(floors.confirmed_faults, faults);
-  // Where the plan has a floor for these, or a reason for none, `measureFloors` measures them.
-  const isFloor = floors.leader_changes_open !== undefined || floorsNotAsked["leader_changes_open"] !== undefined;
+  const lowered =
+    floors.confirmed_faults === undefined ? {} : { confirmed_faults: minFaults(floors.confirmed_faults, faults) };
   return [
-    measureRun("confirmed_faults", confirmed.length, boundOf("at-least", leastConfirmed)),
-    ...(nodes.length === 0
-      ? []
-      : [measureRun("operations_per_node", Math.min(...perNode), boundOf("at-least", floors.operations_per_node))]),
-    ...nodes.map((node, place) => measurePart({ node }, "completed_operations", perNode[place] ?? 0)),
+    measureRequired("confirmed_faults", { ...run, floors: lowered }),
+    ...(nodes.length === 0 ? [] : [measureRequired("operations_per_node", run)]),
+    ...nodes.map((node) => measurePart({ node }, "completed_operations", servedBy(history, node))),
     measureRun("leader_changes", changes.length),
-    ...(isFloor ? [] : [measureRun("leader_changes_open", open.length)]),
-    measureRun("runner_lag_ms", lag.worstMs, boundOf("at-most", floors.max_runner_lag_ms)),
-    ...(lag.throttledMs === null ? [] : [measureRun("runner_throttled_ms", lag.throttledMs)]),
-    ...measureFloors(floors, floorsNotAsked, { ...input, nodes }),
+    // Where the plan sets or waives its floor, `measureOptional` measures it.
+    ...(boundOf("leader_changes_open", run) === null ? [measureRun("leader_changes_open", open.length)] : []),
+    measureRequired("max_runner_lag_ms", run),
+    ...(throttledMs === null ? [] : [measureRun("runner_throttled_ms", throttledMs)]),
+    ...measureOptional(run),
     ...faults.flatMap((fault) => measureFault(fault, history)),
   ];
 }
 
-const servedBy = (history: History, node: string): number =>
-  history.count((index) => history.node(index) === node && history.outcome(index) === "ok");
+const measureRequired = (name: keyof typeof requiredFloors, run: RunWithFloors): RunMeasure =>
+  measureRun(measureIdOf(name), requiredFloors[name].measure(run), boundOf(name, run));
+
+/** Measures each optional floor that is set, or that is waived with a reason. */
+export function measureOptional(run: RunWithFloors): readonly RunMeasure[] {
+  return floorNames.flatMap((name) => {
+    const [{ measure }, bound] = [floorTable[name], boundOf(name, run)];
+    if (!(name in optionalFloors) || measure === null || bound === null) return [];
+    return measureRun(measureIdOf(name), Math.round(measure(run) * 10_000) / 10_000, bound);
+  });
+}
 
 /** Lowers the floor of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
-function leastFaults(floor: number | undefined, faults: readonly FaultSpan[]): number | undefined {
+function minFaults(floor: number, faults: readonly FaultSpan[]): number {
   const others = faults.filter((fault) => !struckNothing(fault)).length - dispensable(faults).length;
-  return floor === undefined || others === faults.length ? floor : Math.min(floor, Math.max(1, others));
+  return others === faults.length ? floor : Math.min(floor, Math.max(1, others));
 }
 
 function measureFault(span: FaultSpan, history: History): readonly PartMeasure[] {
@@ -90,11 +87,12 @@ function measureFault(span: FaultSpan, history: History): readonly PartMeasure[]
   ];
 }
 
-/** `answered` is the number of operations with a known outcome. Only those count. */
-function concurrencyByKey(history: History, answered: number): { readonly concurrent: number; readonly most: number } {
+/** Only operations with a known outcome count. */
+function concurrencyByKey(history: History): { readonly concurrent: number; readonly most: number } {
+  const isAnswered = (index: number): boolean => history.outcome(index) !== "info";
   let [overlapped, last] = [0, -1];
   const most = sweepOverlaps(history, {
-    counts: (index) => history.outcome(index) !== "info",
+    counts: isAnswered,
     completed(index, _, overlapping) {
       // A transaction comes once for each of its keys, and counts once.
       if (overlapping === 1 || index === last) return;
@@ -102,66 +100,37 @@ function concurrencyByKey(history: History, answered: number): { readonly concur
       last = index;
     },
   });
-  return { concurrent: share(overlapped, answered), most };
+  return { concurrent: share(overlapped, history.count(isAnswered)), most };
 }
-
-/** Why a measure misses its floor, unless `causesBehind` finds a deeper cause. Others need a longer run. */
-const causeOfMeasure: Partial<Record<MeasureId, Cause>> = {
-  info_share: "unknown-outcomes",
-  mean_concurrency: "no-contention",
-  contended_transactions: "no-contention",
-  in_flight_at_fault: "faults-met-no-load",
-  called_during_fault: "faults-met-no-load",
-  reads_after_fault: "not-settled",
-  sent_to_deposed: "leader-kept",
-  leader_changes_open: "leader-kept",
-  leaders_deposed: "leader-kept",
-  cut_links_proved: "fault-unconfirmed",
-  exposing_read_share: "reads-show-little",
-  exposing_reads_near_faults: "reads-show-little",
-};
-
-type Evidence = Pick<PackedRun, "history" | "faults" | "nodes">;
 
 /** Why the run is too weak, or its runner was too slow, for it to be called valid. */
 export function weaknesses(
   strength: readonly Measure[],
-  run: Evidence = { history: new History(), faults: [] },
+  run: Pick<PackedRun, "history" | "faults" | "nodes"> = { history: new History(), faults: [] },
 ): readonly UnknownReason[] {
   const throttled = strength.find(({ id }) => id === "runner_throttled_ms")?.value ?? 0;
   const held = throttled === 0 ? "" : `; its processor quota held it back for ${throttled} ms`;
   return strength.flatMap((measure) => {
     const { id, value, unit, bound } = measure;
     if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) return [];
-    const missed = bound.kind === "at-least" ? "below the floor" : "above the limit";
+    const missed = bound.kind === "at-least" ? "below the minimum" : "above the limit";
     const sentence = `${measureWords(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
-    if (runnerMeasures.has(id)) return doubt("runner-starved", `${sentence}${held}`);
-    const [cause, more = ""] = causeOfWeakness(id, run);
-    return doubt(cause, `${sentence}${more}`, "weak");
+    const why = floorOfMeasure.get(id)?.cause ?? "too-short";
+    if (why === "runner-starved") return doubt(why, `${sentence}${held}`);
+    const [cause, evidence = ""] = typeof why === "string" ? [why] : why({ ...run, nodes: run.nodes ?? [] });
+    return doubt(cause, `${sentence}${evidence}`, "weak");
   });
 }
 
-/** The cause, and the evidence for it. */
-function causeOfWeakness(id: MeasureId, { history, nodes = [], faults }: Evidence): [Cause, string?] {
-  const cause = causeOfMeasure[id] ?? "too-short";
-  if (id === "info_share")
-    return [cause, withCommonestError(history.where((index) => history.outcome(index) === "info"))];
-  if (id === "operations_per_node" || id === "node_share") {
-    const counts = new Map(nodes.map((node) => [node, servedBy(history, node)]));
-    const served = (node: string): number => counts.get(node) ?? 0;
-    const [least = "", ...others] = nodes.toSorted((one, other) => served(one) - served(other));
-    // If all nodes did equally little, none of them is the cause.
-    if (2 * served(least) >= served(others.at(-1) ?? least)) return [cause];
-    const isOwn = (index: number): boolean => history.node(index) === least;
-    return [
-      "node-serves-little",
-      `: ${least} got ${history.count(isOwn)} operations${withCommonestError(history.where(isOwn))}`,
-    ];
-  }
-  const isCutInVain = faults.some(struckNothing) && !faults.some(({ cuts }) => cuts.length > 0);
-  if (cause === "leader-kept" && isCutInVain) return ["links-unused", "; no fault struck a link that the system uses"];
-  // Leaders changed, but the load was too thin to meet them.
-  if (cause === "leader-kept" && id === "sent_to_deposed" && leaderChanges(history.others).length > 0)
-    return ["faults-met-no-load"];
-  return [cause];
+/** The runner's lag, as a share of what the plan allows. */
+export function runnerStrain(strength: readonly Measure[]): number {
+  const shares = strength.flatMap(({ id, value, bound }) =>
+    floorOfMeasure.get(id)?.cause === "runner-starved" && bound?.kind === "at-most" && value > 0
+      ? [value / bound.value]
+      : [],
+  );
+  return Math.max(0, ...shares);
 }
+
+/** Whether the runner lagged more than the plan allows. Delays then prove nothing. */
+export const isStarved = (strength: readonly Measure[]): boolean => runnerStrain(strength) > 1;

@@ -83,7 +83,7 @@ describe("faults", () => {
     expect(gaps(busy, [...complete, ...idle], { expectedFaults: 2 })).toEqual([]);
     const alone = idle.map((event) => ({ ...event, fault: 0 }));
     expect(gaps(busy, alone, { expectedFaults: 1 })).toEqual([
-      "no fault struck a link that the system uses",
+      "no fault affected a link that the system uses",
       "no operation overlapped a fault",
     ]);
   });

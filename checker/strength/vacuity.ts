@@ -4,7 +4,7 @@ import { doubt, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { contendedTransactions } from "./floors.js";
+import { contendedTransactions } from "./measurements.js";
 import { canonical, show } from "../common/values.js";
 import { reasonWith, type UnknownReason } from "../common/verdict.js";
 import { isRefusedCas, keysOf, keysRead, keysWritten, type Request } from "../common/access.js";
@@ -49,7 +49,7 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
       gaps.push(withTrouble("fault-not-ended", `${name} was never seen to end`, span));
   }
   if (expectedFaults > 0 && faults.length > 0 && faults.every(struckNothing))
-    gaps.push(vacuous("links-unused", "no fault struck a link that the system uses"));
+    gaps.push(vacuous("links-unused", "no fault affected a link that the system uses"));
   const overlapped = faults.filter(
     ({ confirmedOn, healRequested }) =>
       confirmedOn !== null && history.openBetween(confirmedOn, healRequested ?? confirmedOn) > 0,

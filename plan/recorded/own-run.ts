@@ -46,7 +46,7 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): OfRun {
     ...(header.model === ownChecker ? { checker: notRepeated } : {}),
     ...(isOwn ? { others: [notRepeated] } : {}),
     cannotSee: [
-      `Statuses, logs, floors and your own checkers were not judged again. The file's last line has what the run found with: ${names}.`,
+      `Statuses, logs, test strength and your own checkers were not judged again. The file's last line has what the run found with: ${names}.`,
     ],
   };
 }

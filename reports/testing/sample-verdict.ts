@@ -1,6 +1,5 @@
 // The verdicts of synthetic runs: valid, a planted stale read, or unknown for three reasons.
 import {
-  boundOf,
   measureRun,
   type CheckerResult,
   type KeyResult,
@@ -46,14 +45,14 @@ export function plantStaleRead(byCall: readonly Draft[], loadNs: number): Violat
 function strengthOfSample(completed: number, weak: boolean): readonly Measure[] {
   const notAsked = { kind: "not-asked", reason: "a leader that was killed is not there to be asked" } as const;
   return [
-    measureRun("completed_operations", completed, boundOf("at-least", 1000)),
-    measureRun("confirmed_faults", weak ? 5 : 8, boundOf("at-least", 6)),
-    measureRun("operations_per_node", 412, boundOf("at-least", 50)),
+    measureRun("completed_operations", completed, { kind: "at-least", value: 1000 }),
+    measureRun("confirmed_faults", weak ? 5 : 8, { kind: "at-least", value: 6 }),
+    measureRun("operations_per_node", 412, { kind: "at-least", value: 50 }),
     measureRun("info_share", weak ? 0.34 : 0.011),
-    measureRun("runner_lag_ms", 3.1, boundOf("at-most", 2000)),
-    measureRun("exposing_read_share", 0.62, boundOf("at-least", 0.1)),
-    measureRun("in_flight_at_fault", 4.6, boundOf("at-least", 1)),
-    measureRun("leader_changes_open", 5, boundOf("at-least", 1)),
+    measureRun("runner_lag_ms", 3.1, { kind: "at-most", value: 2000 }),
+    measureRun("exposing_read_share", 0.62, { kind: "at-least", value: 0.1 }),
+    measureRun("in_flight_at_fault", 4.6, { kind: "at-least", value: 1 }),
+    measureRun("leader_changes_open", 5, { kind: "at-least", value: 1 }),
     measureRun("sent_to_deposed", 2, notAsked),
   ];
 }
@@ -97,7 +96,7 @@ export function verdictOf(
             code: "vacuous" as const,
             sentence: "Fault 3 (partition halves, drop) was never confirmed: bytes still came out of n4>n5.",
           },
-          { code: "weak" as const, sentence: "Confirmed faults: 5, below the floor of 6." },
+          { code: "weak" as const, sentence: "Confirmed faults: 5, below the minimum of 6." },
           { code: "budget" as const, sentence: "Key k3: the budget of 30 s ran out after 41 % of its events." },
         ]
       : [];

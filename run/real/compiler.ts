@@ -1,7 +1,7 @@
 // V8 compiles hot functions on other threads. In a run of a few thousand operations, that takes a
 // quarter of all processor time, and most of it goes into inlining that never pays.
 import { setFlagsFromString } from "node:v8";
-import type { Plan } from "../plan.js";
+import type { Plan } from "../../cluster/index.js";
 
 /** Up to here, inlining costs more than it saves. */
 const mostOperations = 50_000;

@@ -1,10 +1,9 @@
 // One patient client per server reads through every fault on the same connection. Ordinary clients
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
 // pause.
-import type { ClientRequest, Driver, NodeName } from "../../cluster/index.js";
+import type { ClientRequest, Driver, NodeName, Plan } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import { getsOf, type Generator, type WorkloadRun } from "../../workloads/index.js";
-import type { Plan } from "../plan.js";
 import { servingIn } from "../prepare.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../test.js";

@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { measureWords, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
 import { syncToDisk, writeWhole } from "../../history/index.js";
 import { withCurrentKeys } from "../options/former-keys.js";
-import type { Plan } from "../plan.js";
+import type { Plan } from "../../cluster/index.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
 import type { RunDirectory } from "./store.js";
 

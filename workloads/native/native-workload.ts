@@ -28,7 +28,7 @@ interface Specification extends Pick<
   readonly writer: (context: Context) => (key: string) => Task;
 }
 
-const onlyRegisters = "Minos can plant an older value only in a register";
+const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 export function nativeWorkload(specification: Specification): Workload {
   const { options: further, probe, readShare, writer: writerOf, ...about } = specification;

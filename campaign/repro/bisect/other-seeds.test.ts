@@ -1,6 +1,6 @@
 // Another seed keeps what the user specified, and redraws the rest.
 import { expect, test } from "vitest";
-import type { Plan } from "../../../run/plan.js";
+import type { Plan } from "../../../cluster/index.js";
 import { knownBadOf } from "../../../plan/planted-bugs.js";
 import { prepareRun } from "../../../plan/prepare.js";
 import { systemNamed } from "../../../plan/systems.js";

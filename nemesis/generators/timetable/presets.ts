@@ -4,7 +4,7 @@ import type { Random } from "../../../history/index.js";
 import { again, kindsOn, one, type Card, type Play } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { PartitionShape } from "../../faults/index.js";
-import type { FloorsBeyond } from "../../preset-floors.js";
+import type { FloorsBeyond } from "../../../checker/index.js";
 import * as sequence from "./sequences.js";
 import { drawEnabled, variedCards } from "./varied.js";
 

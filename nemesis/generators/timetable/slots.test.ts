@@ -5,7 +5,7 @@ import { checkSchedule } from "../../check-schedule.js";
 import { builtInKinds, type BuiltInFault, type Fault } from "../../faults/index.js";
 import { groupsDisturbed } from "../../faults/groups.js";
 import { presetNames } from "../nemeses.js";
-import { unseatsLeader } from "../../preset-floors.js";
+import { unseatsLeader } from "../../faults/unseats-leader.js";
 import { drawn, limitsOf, parseBuiltIn, unable, type Asked } from "../../testing/schedule-limits.js";
 import { cases } from "../../../test/testing/cases.js";
 

@@ -1,7 +1,7 @@
 // Tests what the viewer computes before it draws. The synthetic runs pass through the report's
 // encoding. Browser tests cover the drawing.
 import { expect, test } from "vitest";
-import { boundOf, keepsBound, measurePart, measureRun, type Measure } from "../../../checker/index.js";
+import { keepsBound, measurePart, measureRun, type Measure } from "../../../checker/index.js";
 import { outcomeOk } from "../../columns.js";
 import { encodePayload } from "../../encode-payload.js";
 import { unpackSections } from "../../pack-sections.js";
@@ -220,7 +220,7 @@ test("measures of faults and nodes become tables, in the order of their numbers,
 
 test("a measure is shown as above or below its bound, if it has one", () => {
   const standing = (value: number, kind: "at-least" | "at-most", bound?: number) =>
-    standingOf(shown(measureRun("runner_lag_ms", value, boundOf(kind, bound))));
+    standingOf(shown(measureRun("runner_lag_ms", value, bound === undefined ? null : { kind, value: bound })));
   expect([standing(1, "at-least", 2), standing(2, "at-least", 2)]).toEqual(["▼ below", "✓ above"]);
   expect([standing(2, "at-most", 2), standing(3, "at-most", 2), standing(3, "at-most")]).toEqual([
     "✓ below",

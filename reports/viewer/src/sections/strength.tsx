@@ -39,8 +39,8 @@ function PivotTable({
 
 function askedOf({ bound, unit }: PayloadMeasure): string {
   if (bound === null) return "–";
-  if (bound.kind === "not-asked") return "not asked";
-  return `${bound.kind === "at-most" ? "≤ " : ""}${measure(bound.value, unit)}`;
+  if (bound.kind === "not-asked") return "waived";
+  return `${bound.kind === "at-most" ? "≤ " : "≥ "}${measure(bound.value, unit)}`;
 }
 
 /** Lists the floors that do not apply to this run, each with its reason. */
@@ -51,7 +51,7 @@ function NotAsked({ strength }: { readonly strength: readonly PayloadMeasure[] }
   if (left.length === 0) return null;
   return (
     <>
-      <h3>Floors that were not asked of this run</h3>
+      <h3>Requirements that do not apply to this run</h3>
       <Table
         kind="not-asked"
         rows={left}
@@ -81,7 +81,7 @@ function OfRun({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
           ),
         },
         { name: "value", look: "number", of: ({ value, unit }) => measure(value, unit) },
-        { name: "floor", look: "number muted", of: askedOf },
+        { name: "required", look: "number muted", of: askedOf },
         {
           name: <span class="hidden">Enough?</span>,
           of: (one) => (
@@ -104,7 +104,7 @@ export function Strength({ run }: { readonly run: Run }) {
     <Section
       id="strength"
       title="Test strength"
-      about="how much this run could have shown; below a floor it says nothing"
+      about="how much this run tested; if it misses a requirement, it cannot be valid"
     >
       <div class="two-columns">
         <OfRun measures={ofRun} />

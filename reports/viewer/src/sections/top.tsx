@@ -110,6 +110,7 @@ function Facts({ run }: { readonly run: Run }) {
   const { plan, verdict, faults } = run.payload;
   const confirmed = faults.filter(isConfirmed).length;
   const weak = verdict.strength.filter(({ enough }) => !enough).length;
+  const required = verdict.strength.filter(({ bound }) => bound !== null && bound.kind !== "not-asked").length;
   const broken: Fact = [
     "faults confirmed",
     `${confirmed} of ${faults.length}`,
@@ -133,12 +134,10 @@ function Facts({ run }: { readonly run: Run }) {
     ]),
     [
       "test strength",
+      isRecorded(plan) ? "not judged" : weak === 0 ? "sufficient" : "too weak",
       isRecorded(plan)
-        ? "not judged"
-        : weak === 0
-          ? "all above their floors"
-          : `${weak} missed ${weak === 1 ? "its floor" : "their floors"}`,
-      `${isRecorded(plan) ? "" : "of "}${plural(verdict.strength.length, "measure")}`,
+        ? plural(verdict.strength.length, "measure")
+        : `${required - weak} of ${plural(required, "requirement")} met`,
       weak > 0,
     ],
     ["length", run.payload.endNs > 0 ? duration(run.endNs) : "none", whenOf(run), false],

@@ -1,96 +1,34 @@
 // The measures of a run's test strength: how much the run could have shown. Code uses their ids and
 // never parses their words.
+import { floorOfMeasure, type FloorName, type FloorUnit, type MeasureOfFloor } from "./floors.js";
+import type { Observed } from "../common/judge-input.js";
 
-/**
- * The unit, name and meaning of each measure.
- * If plans have a floor for a measure, its id is the floor's name without `max_`.
- */
+/** The unit, name and meaning of each measure that has no floor. */
 const measures = {
-  completed_operations: ["operations", "completed operations", "answers that could be judged"],
-  info_share: ["share", "share of unknown outcomes", "an operation of unknown outcome explains almost anything"],
   concurrent_share: ["share", "share of concurrent operations", "operations that overlapped another on their key"],
   most_concurrent: [
     "operations",
     "most concurrent operations on a key",
     "without concurrency only one order is possible",
   ],
-  confirmed_faults: ["faults", "confirmed faults", "seen at their target, and seen to end"],
-  operations_per_node: [
-    "operations",
-    "fewest completed operations on a node",
-    "an unused node cannot show a wrong answer",
-  ],
   leader_changes: ["changes", "leader changes", "seen in the nodes' status"],
-  runner_lag_ms: ["ms", "runner lag", "a runner that stalls sees less than happened"],
   runner_throttled_ms: [
     "ms",
     "runner throttled by its processor quota",
     "as the kernel counts it for the control group",
   ],
-  mean_concurrency: ["operations", "mean concurrency on contended keys", "operations under way on a key while one is"],
-  contended_transactions: [
-    "operations",
-    "contended transactions",
-    "committed, with several steps, and read a key while another transaction tried to write it",
-  ],
-  in_flight_at_fault: [
-    "operations",
-    "fewest operations in flight when a fault began",
-    "a fault that interrupts nothing shows nothing; of more than ten faults, the best ten count",
-  ],
-  reads_after_fault: [
-    "operations",
-    "fewest answered reads after a fault",
-    "before the next fault began; only a read shows what a fault has lost",
-  ],
-  called_during_fault: [
-    "operations",
-    "fewest operations called during a fault",
-    "from its confirmation to the request to heal; faults that overlap at the same nodes or are one series count as one",
-  ],
-  leader_changes_open: [
-    "changes",
-    "leader changes with operations open",
-    "a change of leader could lose these operations",
-  ],
-  leaders_deposed: [
-    "faults",
-    "faults that deposed a leader",
-    "a leader that keeps its place says nothing about elections",
-  ],
-  sent_to_deposed: [
-    "operations",
-    "operations sent to a deposed leader",
-    "within a second after another node took its place",
-  ],
-  cut_links_proved: [
+  // Only stored verdicts of earlier builds have it.
+  runner_lag_share: ["share", "p99 of the runner's lag by the median latency", "no longer measured"],
+  corruptions_caught_share: [
     "share",
-    "share of cut directions of links that were seen to be cut",
-    "bytes were offered and none delivered, or an attempt to connect was refused; 1 where none was cut",
+    "share of corruptions caught",
+    "the history is altered in one place and checked again",
   ],
-  node_share: ["share", "least share of operations on a node", "a node with few operations shows little"],
-  runner_lag_p99_ms: ["ms", "p99 of the runner's lag", "99 % of events waited no longer for the runner"],
-  runner_lag_share: [
-    "share",
-    "p99 of the runner's lag by the median latency",
-    "how much of a latency may be the runner's",
-  ],
-  exposing_read_share: [
-    "share",
-    "share of reads that would have exposed an older value",
-    "judged again with one read answering the value before its own",
-  ],
-  exposing_reads_near_faults: [
-    "reads",
-    "reads near faults that would have exposed an older value",
-    "judged in the same way",
-  ],
-  corruptions_caught_share: ["share", "share of corruptions caught", "damaged in one place and judged again"],
-  corruptions_judged: ["corruptions", "corruptions judged", "copies of the history, each damaged in one place"],
+  corruptions_judged: ["corruptions", "corruptions judged", "copies of the history, each altered in one place"],
   // Per fault:
-  unused_links: ["links", "unused links", "too little was seen there: not confirmed, and not counted"],
-  in_flight: ["operations", "operations in flight when it began", "what it could interrupt"],
-  overlapping: ["operations", "operations overlapping it", "what it could disturb"],
+  unused_links: ["links", "unused links", "too little traffic to confirm the fault, so it does not count"],
+  in_flight: ["operations", "operations in flight when it began", "the fault could interrupt these"],
+  overlapping: ["operations", "operations overlapping it", "the fault could affect these"],
   refused_links: ["links", "cut directions with a refused attempt", "a node tried to connect and could not"],
   least_offered: [
     "bytes",
@@ -101,11 +39,17 @@ const measures = {
   delivered: ["bytes", "bytes delivered by them", "a cut delivers nothing, a slow link delivers late"],
 } as const;
 
-export type MeasureId = keyof typeof measures;
+export type MeasureId = keyof typeof measures | MeasureOfFloor;
+type Unit = (typeof measures)[keyof typeof measures][0] | FloorUnit;
+
+export const measureIds = [...floorOfMeasure.keys(), ...Object.keys(measures)] as readonly MeasureId[];
+
+const descriptionOf = (id: MeasureId) =>
+  (floorOfMeasure.get(id)?.description ?? measures[id as keyof typeof measures]) as readonly [Unit, string, string];
 
 export type MeasureBound =
   | { readonly kind: "at-least" | "at-most"; readonly value: number }
-  /** The preset has a floor for this measure, but this run is not asked to reach it. */
+  /** The preset has a floor for this measure, but it is waived for this run. */
   | { readonly kind: "not-asked"; readonly reason: string };
 
 export const corruptionKinds = ["stale", "dropped", "swapped"] as const;
@@ -126,7 +70,7 @@ export interface Sample {
 interface Figure {
   readonly id: MeasureId;
   readonly value: number;
-  readonly unit: (typeof measures)[MeasureId][0];
+  readonly unit: Unit;
 }
 
 /** A measure of the whole run. */
@@ -152,31 +96,23 @@ export function measureRun(
   bound: MeasureBound | null = null,
   sample?: Sample,
 ): RunMeasure {
-  return { id, value, unit: measures[id][0], subject: null, bound, ...(sample === undefined ? {} : { sample }) };
+  return { id, value, unit: descriptionOf(id)[0], subject: null, bound, ...(sample === undefined ? {} : { sample }) };
 }
 
 export function measurePart(subject: PartMeasure["subject"], id: MeasureId, value: number): PartMeasure {
-  return { id, value, unit: measures[id][0], subject, bound: null };
+  return { id, value, unit: descriptionOf(id)[0], subject, bound: null };
 }
 
 /** The bound that a plan sets, or the reason why it sets none. */
-export function boundOf(
-  kind: "at-least" | "at-most",
-  value: number | undefined,
-  notAsked?: string,
-): MeasureBound | null {
-  if (value !== undefined) return { kind, value };
-  return notAsked === undefined ? null : { kind: "not-asked", reason: notAsked };
+export function boundOf(name: FloorName, plan: Pick<Observed, "floors" | "floorsNotAsked">): MeasureBound | null {
+  const [value, reason] = [plan.floors?.[name], plan.floorsNotAsked?.[name]];
+  if (value !== undefined) return { kind: name.startsWith("max_") ? "at-most" : "at-least", value };
+  return reason === undefined ? null : { kind: "not-asked", reason };
 }
 
 export function keepsBound({ value, bound }: Measure): boolean {
   if (bound?.kind === "at-least") return value >= bound.value;
   return bound?.kind !== "at-most" || value <= bound.value;
-}
-
-/** A ratio, rounded to four decimal places. 0 if `whole` is 0. */
-export function share(part: number, whole: number): number {
-  return whole === 0 ? 0 : Math.round((part / whole) * 10_000) / 10_000;
 }
 
 /** What a measure is called, and what its value means. */
@@ -186,7 +122,7 @@ export interface MeasureWords {
 }
 
 export function measureWords(measure: Measure): MeasureWords {
-  const [, name, meaning] = measures[measure.id];
+  const [, name, meaning] = descriptionOf(measure.id);
   const more = measure.subject === null ? sampleInWords(measure.sample) : (measure.links ?? []).slice(0, 4).join(", ");
   return { name, meaning: more === "" ? meaning : `${meaning}: ${more}` };
 }

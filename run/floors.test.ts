@@ -1,9 +1,10 @@
 // Tests which additional floors apply, and that each omitted one has a reason.
 import { expect, test } from "vitest";
+import { floorNames, floorTable } from "../checker/index.js";
 import { nodeNames } from "../cluster/index.js";
-import { faults, presetFloors, presetNames } from "../nemesis/index.js";
-import { workloads } from "../workloads/index.js";
-import * as further from "./preset-floors.js";
+import { faults, presetNames, type Fault } from "../nemesis/index.js";
+import { workloads, type WorkloadOptions } from "../workloads/index.js";
+import { floorsOf, noFloors } from "./floors.js";
 import type { Test } from "./test.js";
 
 const under = (...words: readonly string[]) => ({ beyondFaults: faults(...words).floorsBeyond ?? {} });
@@ -26,28 +27,41 @@ function floorsOfPreset(run: PresetRun) {
   const test = {
     system: { electsLeaders: run.electsLeaders, timing: run, ...run.roles },
     on: run,
-    workload: { floorsBeyond: run.beyondLoad },
+    workload: { floorsBeyond: run.beyondLoad, functions: [], ownOptions: [] },
     nemesis: { floorsBeyond: run.beyondFaults },
   };
-  const drawn = Array.from({ length: run.faults }, () => ({ kind: run.cutsLinks ? "partition" : "kill" }));
-  return further.floorsOfPreset(test as unknown as Test, run, drawn, run.deposingFaults);
+  const drawn = Array.from({ length: run.faults }, (_, at) => ({
+    kind: run.cutsLinks && at >= run.deposingFaults ? "partition" : "kill",
+    ...(at < run.deposingFaults ? { target: { by: "leader", group: 0 } } : { glitch: true }),
+  }));
+  const options = { ...run, nodes: nodeNames(3) } as unknown as WorkloadOptions;
+  const { floors, floors_not_asked = {} } = floorsOf(test as unknown as Test, options, 3, drawn as unknown as Fault[]);
+  const further = Object.entries(floors).filter(([name]) => !(name in noFloors) && name !== "leaders_deposed");
+  return { asked: Object.fromEntries(further) as Partial<typeof floors>, notAsked: floors_not_asked };
 }
-const every = Object.keys(presetFloors).toSorted();
+const every = floorNames.filter((name) => floorTable[name].isOfPresets === true).toSorted();
 
-test.each(["standard", "brutal"] as const)(
-  "%s is asked for all but the lag of a runner with a machine to itself",
-  (preset) => {
-    const { asked, notAsked } = floorsOfPreset({ ...usual, ...under(preset) });
-    const { max_runner_lag_share: _, ...others } = presetFloors;
-    expect(asked).toEqual({ ...others, max_runner_lag_p99_ms: 250 });
-    expect(Object.keys(notAsked)).toEqual(["max_runner_lag_share"]);
-  },
-);
+test.each(["standard", "brutal"] as const)("%s must meet every floor of presets", (preset) => {
+  const { asked, notAsked } = floorsOfPreset({ ...usual, ...under(preset) });
+  expect(asked).toMatchObject({
+    exposing_read_share: 0.3,
+    exposing_reads_near_faults: 50,
+    mean_concurrency: 2,
+    in_flight_at_fault: 1,
+    called_during_fault: 10,
+    leader_changes_open: 3,
+    sent_to_deposed: 5,
+    cut_links_proved: 1,
+    node_share: 0.05,
+    max_runner_lag_p99_ms: 250,
+  });
+  expect(notAsked).toEqual({});
+});
 
 test("a load is exempt only from the floors that it names", () => {
   const floors = floorsOfPreset({ ...usual, beyondLoad: { mean_concurrency: "one after the other" } });
-  expect(floors.notAsked.mean_concurrency).toBe("one after the other");
-  expect(Object.keys(floors.asked)).toHaveLength(every.length - 1);
+  expect(floors.notAsked["mean_concurrency"]).toBe("one after the other");
+  expect(Object.keys(floors.asked)).toHaveLength(every.length);
   const exempt = [...workloads.values()].flatMap(({ name, floorsBeyond = {} }) =>
     Object.keys(floorsBeyond).map((floor) => `${name}: ${floor}`),
   );
@@ -78,9 +92,9 @@ test.each(presetNames)("%s asks for each floor or says why not", (preset) => {
 });
 
 test("a seed that cuts no link is not asked to prove a cut, and one that does is", () => {
-  const floorsOf = (cutsLinks: boolean) => floorsOfPreset({ ...usual, ...under("varied"), cutsLinks });
-  expect(floorsOf(false).notAsked.cut_links_proved).toBe("the seed drew no fault that cuts links");
-  expect(floorsOf(true).asked.cut_links_proved).toBe(1);
+  const floorsWith = (cutsLinks: boolean) => floorsOfPreset({ ...usual, ...under("varied"), cutsLinks });
+  expect(floorsWith(false).notAsked["cut_links_proved"]).toBe("the seed drew no fault that cuts links");
+  expect(floorsWith(true).asked.cut_links_proved).toBe(1);
 });
 
 test("with slow elections, a run must see the changes of leader that its faults force, and at least one", () => {
@@ -92,8 +106,7 @@ test("with slow elections, a run must see the changes of leader that its faults 
 test("a system without leaders, and kinds of faults asked for by name, are not asked for changes of leader", () => {
   const leaders = ["leader_changes_open", "sent_to_deposed"];
   const reasons = (change: Partial<PresetRun>) => {
-    const { max_runner_lag_share: _, ...notAsked } = floorsOfPreset({ ...usual, ...change }).notAsked;
-    return notAsked;
+    return floorsOfPreset({ ...usual, ...change }).notAsked;
   };
   expect(Object.keys(reasons({ electsLeaders: false }))).toEqual(leaders);
   const only = Object.fromEntries(leaders.map((name) => [name, "only faults of kind pause, kill were asked for"]));
@@ -117,6 +130,6 @@ test.each([
   [{ servers: ["n1", "n2"] }, ["sent_to_deposed"]],
   [{ servers: ["n1", "n2", "n3", "proxy"] }, []],
 ])("a system with %j is spared only the floors %j", (roles, spared) => {
-  const { max_runner_lag_share: _, ...notAsked } = floorsOfPreset({ ...usual, roles }).notAsked;
+  const { notAsked } = floorsOfPreset({ ...usual, roles });
   expect(Object.keys(notAsked).toSorted()).toEqual(spared);
 });
