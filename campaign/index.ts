@@ -39,7 +39,7 @@ export {
   againOf,
   bisectOf,
   ciLines,
-  doubtOfCi,
+  unknownShareOfCi,
   exitCodeOfCi,
   whyOf,
   type CiResult,
@@ -51,16 +51,19 @@ export { distributionOf, type Tally } from "./record/tally.js";
 export { cellFlags, cellOptions, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation } from "./batch/parallel.js";
 export { readStatuses, rebuildReport } from "./rebuild-report.js";
-export { faultsCarriedOut, realPlan, reproductionOf } from "./repro/real-replay.js";
-export { trialsOf } from "./repro/regressions/regression-run.js";
-export { performTrials, type Part, type TrialResult } from "./repro/regressions/trial.js";
+export { realPlan } from "./repro/real-replay.js";
+export { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repro/repeat.js";
+export { assertBugOfBuild, readRepro, type StoredRepro } from "./repro/repro.js";
+export { classesOfSignature } from "./repro/signature.js";
+export { checksOf } from "./repro/regressions/regression-run.js";
+export { performChecks, type Part, type CheckResult } from "./repro/regressions/check.js";
 export { renewRegression, whyRenew } from "./repro/regressions/renew-regression.js";
-export { fixedConfidence, usualRepeats } from "./repro/regressions/repeats-regression.js";
+export { fixedConfidence, defaultRepeats } from "./repro/regressions/real-regression.js";
 export { measureNames } from "./repro/regressions/measures.js";
 export {
   chosenRegressions,
   commandOfRegression,
-  usualRegressions,
+  defaultRegressions,
   readRegressions,
   type RegressionFile,
 } from "./repro/regressions/regressions.js";
@@ -74,11 +77,10 @@ export {
 } from "./repro/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
-export type { ShrinkOptions } from "./repro/shrink/shrink-search.js";
-export { shrink } from "./repro/shrink/shrink.js";
+export { shrinkSimulation, type ShrinkOptions } from "./repro/shrink/shrink-simulation.js";
 export type { Candidate } from "./repro/shrink/candidate.js";
 export type { EndedRun } from "./repro/shrink/search.js";
-export { readFailedRun, shrinkRun, type FailedRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";
+export { prepareShrink, shrinkRun, type PreparedShrink, type ShrunkRun } from "./repro/shrink/shrink-run.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export {
@@ -88,9 +90,8 @@ export {
   type BisectReport,
   type CommitEntry,
 } from "./repro/bisect/bisect.js";
-export { lookAtCommits } from "./repro/bisect/look-at-commit.js";
-export { wilson } from "./repro/bisect/rates.js";
-export { readFailure } from "./repro/bisect/failure.js";
+export { commitRunners } from "./repro/bisect/commit-runners.js";
+export { wilson } from "./repro/rates.js";
 export { Repository, short, type Commit } from "./repro/bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
 export { timeIsUp } from "./record/session.js";

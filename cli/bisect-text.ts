@@ -18,20 +18,20 @@ const nameOf = (commit: Commit): string => `${short(commit)} ${plain(commit.subj
 const plain = (text: string): string => text.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, 200);
 
 export function bisectProgressLine({ commit, what, tally, needed, left }: BisectProgress): string {
-  const { shown, silent, other, unknown } = tally;
+  const { reproduced, clean, other, unknown } = tally;
   const head = `${short(commit)}  ${what}`;
-  const doubt = other + unknown === 0 ? "" : `, ${count.format(other + unknown)} say nothing`;
-  const seen = `${count.format(shown)} shown, ${count.format(silent)}${needed === null ? "" : ` of ${count.format(needed)}`} silent`;
-  return `${head}  ${seen}${doubt}  ${left} ${left === 1 ? "commit" : "commits"} left`;
+  const inconclusive = other + unknown === 0 ? "" : `, ${count.format(other + unknown)} inconclusive`;
+  const seen = `${count.format(reproduced)} reproduced, ${count.format(clean)}${needed === null ? "" : ` of ${count.format(needed)}`} clean`;
+  return `${head}  ${seen}${inconclusive}  ${left} ${left === 1 ? "commit" : "commits"} left`;
 }
 
 const stateWords = { good: "good", bad: "BAD ", untestable: "skip", open: "open" } as const;
 
-export function entryLine({ commit, state, tally, reason, tookMs }: CommitEntry): string {
-  const { shown, silent, other, unknown, recorded } = tally;
-  const runs = shown + silent + other + unknown;
-  const parts = recorded === true ? ["the recorded schedule shows it"] : [];
-  if (runs > 0) parts.push(`${count.format(shown)} of ${count.format(runs)} seeds show it`);
+export function entryLine({ commit, state, tally, recorded, reason, tookMs }: CommitEntry): string {
+  const { reproduced, clean, other, unknown } = tally;
+  const runs = reproduced + clean + other + unknown;
+  const parts = recorded === true ? ["the recorded schedule reproduces it"] : [];
+  if (runs > 0) parts.push(`${count.format(reproduced)} of ${count.format(runs)} seeds reproduce it`);
   if (other > 0) parts.push(`${count.format(other)} show another failure`);
   if (unknown > 0) parts.push(`${count.format(unknown)} without a verdict`);
   const seen = reason === null ? parts.join(", ") : plain(reason);
@@ -39,15 +39,15 @@ export function entryLine({ commit, state, tally, reason, tookMs }: CommitEntry)
 }
 
 export function bisectLines(report: BisectReport): readonly string[] {
-  const { outcome, rate, needed, runs, tried, commits, elapsedMs, failure } = report;
+  const { outcome, rate, needed, runs, tried, commits, elapsedMs, signature } = report;
   const how = [
-    `looked for  ${(failure.fingerprints ?? failure.classes).join(", ")}`,
+    `looked for  ${(signature.fingerprints ?? signature.classes).join(", ")}`,
     ...(rate === null
       ? []
       : [
-          `shows in    ${rate.shown} of ${count.format(rate.runs)} runs of the bad commit: ${percent(rate.shown / rate.runs)}, 95 % interval ${percent(rate.low)} to ${percent(rate.high)} (Wilson)`,
+          `fails in    ${rate.reproduced} of ${count.format(rate.runs)} runs of the bad commit: ${percent(rate.reproduced / rate.runs)}, 95 % interval ${percent(rate.low)} to ${percent(rate.high)} (Wilson)`,
         ]),
-    ...(needed === null || !Number.isFinite(needed) ? [] : [`good after  ${count.format(needed)} silent runs`]),
+    ...(needed === null || !Number.isFinite(needed) ? [] : [`good after  ${count.format(needed)} clean runs`]),
     `tried       ${tried.length} of ${count.format(commits)} commits, ${count.format(runs)} runs in ${(elapsedMs / 1000).toFixed(1)} s`,
   ];
   return [...answerLines(outcome), "", ...how];
@@ -61,7 +61,7 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
         `FOUND  ${commit.hash}`,
         `       ${plain(commit.subject)}`,
         `       ${plain(commit.author)}, ${commit.date}`,
-        `       it shows the failure, and ${short(before)} before it does not: confidence ${confidenceWords(confidence)}`,
+        `       it reproduces the failure, and ${short(before)} before it does not: confidence ${confidenceWords(confidence)}`,
       ];
     }
     case "cannot narrow":
@@ -93,17 +93,18 @@ export function bisectDocument({ outcome, rate, ...report }: BisectReport): obje
     confidence: "confidence" in outcome ? outcome.confidence : null,
     why: outcome.kind === "not as said" ? outcome.why : null,
     left: "commits" in outcome ? outcome.commits : [],
-    classes: report.failure.classes,
-    fingerprints: report.failure.fingerprints,
+    classes: report.signature.classes,
+    fingerprints: report.signature.fingerprints ?? null,
     rate,
-    silent_runs_needed: report.needed !== null && Number.isFinite(report.needed) ? report.needed : null,
+    clean_runs_needed: report.needed !== null && Number.isFinite(report.needed) ? report.needed : null,
     commits: report.commits,
     runs: report.runs,
     elapsed_ms: Math.round(report.elapsedMs),
-    tried: report.tried.map(({ commit, state, tally, reason, tookMs }) => ({
+    tried: report.tried.map(({ commit, state, tally, recorded, reason, tookMs }) => ({
       ...commit,
       state,
       ...tally,
+      recorded,
       reason,
       took_ms: Math.round(tookMs),
     })),

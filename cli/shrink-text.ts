@@ -1,5 +1,12 @@
 // What `minos shrink` prints.
-import { classesOf, type Candidate, type EndedRun, type FailedRun, type ShrunkRun } from "../campaign/index.js";
+import {
+  classesOf,
+  classesOfSignature,
+  type Candidate,
+  type EndedRun,
+  type PreparedShrink,
+  type ShrunkRun,
+} from "../campaign/index.js";
 import { plural } from "../history/index.js";
 import { grouped } from "../checker/index.js";
 import { isSwarm, wordsOf, type Fault } from "../nemesis/index.js";
@@ -12,53 +19,55 @@ import { fromHere } from "./perform-run.js";
 export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 
 /** More faults are only counted. The plan has them all. */
-const namedAtMost = 8;
+const maxNamed = 8;
 
-export const openingLines = ({ summary, failure, struck, plan }: FailedRun): readonly string[] => [
+export const openingLines = ({ summary, signature, injected, plan }: PreparedShrink): readonly string[] => [
   ...folded("recorded", summary),
-  ...folded("looks for", failure.classes.join(", ")),
+  ...folded("looks for", classesOfSignature(signature).join(", ")),
   labelled(
     "faults",
-    `${struck.length}${isSwarm(plan.nemesis) ? "" : ` of ${plan.nemesis.faults.length}`} began before the violation`,
+    `${injected.length}${isSwarm(plan.nemesis) ? "" : ` of ${plan.nemesis.faults.length}`} began before the violation`,
   ),
 ];
 
 /** Names faults by their places in the stored plan. */
-export function faultsText({ struck }: Candidate): string {
-  if (struck.length === 0) return "no fault";
-  if (struck.length > namedAtMost) return `${struck.length} faults`;
-  return `${struck.length === 1 ? "fault" : "faults"} ${struck.map(({ index }) => index).join(", ")}`;
+export function faultsText({ injected }: Candidate): string {
+  if (injected.length === 0) return "no fault";
+  if (injected.length > maxNamed) return `${injected.length} faults`;
+  return `${injected.length === 1 ? "fault" : "faults"} ${injected.map(({ index }) => index).join(", ")}`;
 }
 
-export function endedLine({ number, phase, candidate, run, shownAs }: EndedRun): string {
+export function endedLine({ number, phase, candidate, run, reproducedAs }: EndedRun): string {
   const why = run.valid === false ? `another failure (${classesOf(run).join(", ")})` : run.summary.split("\n")[0];
-  const outcome = shownAs ?? (run.valid === true ? "valid" : `does not count: ${why}`);
+  const outcome = reproducedAs ?? (run.valid === true ? "valid" : `does not count: ${why}`);
   return labelled(
     `run ${number}`,
     `${phase}, ${faultsText(candidate)}, ${formatDuration(run.duration_ms)}: ${outcome}`,
   );
 }
 
-const countsOf = ({ shown, silent, other, unknown }: ShrunkRun["withAll"]) => ({
-  shown,
-  runs: shown + silent,
+const countsOf = ({ reproduced, clean, other, unknown }: ShrunkRun["withAll"]) => ({
+  reproduced,
+  runs: reproduced + clean,
   other,
   unknown,
 });
 
 /** The document of `--json`. */
-export function shrinkDocument({ directory, plan, failure, kinds }: FailedRun, shrunk: ShrunkRun) {
-  const shown = shrunk.runs.filter(({ candidate, shownAs }) => candidate === shrunk.best && shownAs !== null);
-  const fresh = shown.slice(shown.length - shrunk.withAll.shown);
-  const byClass = grouped(fresh, ({ shownAs }) => shownAs ?? "");
+export function shrinkDocument({ directory, plan, signature, kinds }: PreparedShrink, shrunk: ShrunkRun) {
+  const reproduced = shrunk.runs.filter(
+    ({ candidate, reproducedAs }) => candidate === shrunk.best && reproducedAs !== null,
+  );
+  const fresh = reproduced.slice(reproduced.length - shrunk.withAll.reproduced);
+  const byClass = grouped(fresh, ({ reproducedAs }) => reproducedAs ?? "");
   return {
     run: directory.path,
     end: shrunk.end,
     reproduced: shrunk.isReproduced,
-    classes: failure.classes,
+    classes: classesOfSignature(signature),
     planned_faults: plan.nemesis.faults.length,
     with_all: countsOf(shrunk.withAll),
-    shown_as: Object.fromEntries([...byClass].map(([name, runs]) => [name, runs.length])),
+    reproduced_as: Object.fromEntries([...byClass].map(([name, runs]) => [name, runs.length])),
     faults: shrunk.needs.map(({ index, fault, needed, without }) => ({
       index,
       title: wordsOf(fault, [], kinds).title + aimOf(fault),
@@ -68,7 +77,7 @@ export function shrinkDocument({ directory, plan, failure, kinds }: FailedRun, s
     })),
     runs: shrunk.runs.length,
     duration_ms: shrunk.runs.reduce((sum, { run }) => sum + run.duration_ms, 0),
-    report: shown.at(-1)?.run.report ?? null,
+    report: reproduced.at(-1)?.run.report ?? null,
     plan: shrunk.planFile,
     again: allowingCode(`minos run --plan ${quoted(fromHere(shrunk.planFile))}`, plan),
   };
@@ -79,9 +88,9 @@ function aimOf(fault: Fault): string {
   return ` (${fault.target.by === "name" ? fault.target.nodes.join(", ") : fault.target.by})`;
 }
 
-function countsText({ shown, runs, other, unknown }: ShrinkDocument["with_all"], which: string): string {
+function countsText({ reproduced, runs, other, unknown }: ShrinkDocument["with_all"], which: string): string {
   const apart = [unknown === 0 ? [] : `${unknown} unknown`, other === 0 ? [] : `${other} with another failure`].flat();
-  const main = runs === 0 ? "no fresh run counts" : `${shown} of ${plural(runs, "run")}`;
+  const main = runs === 0 ? "no fresh run counts" : `${reproduced} of ${plural(runs, "run")}`;
   return `${main} ${which}${apart.length === 0 ? "" : ` (not counted: ${apart.join(", ")})`}`;
 }
 
@@ -93,7 +102,7 @@ const endings = {
 
 export function shrinkLines(document: ShrinkDocument): readonly string[] {
   const { reproduced, faults, runs, duration_ms: tookMs, end, report, again } = document;
-  const nothing = `No plan showed the failure twice. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
+  const nothing = `No plan reproduced the failure twice. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
     ...(reproduced ? resultLines(document) : folded("not shrunk", nothing)),
     ...folded("did", `${plural(runs, "run")} in ${formatDuration(tookMs)}${endings[end]}`),
@@ -102,17 +111,23 @@ export function shrinkLines(document: ShrinkDocument): readonly string[] {
   ];
 }
 
-function resultLines({ faults, planned_faults: planned, with_all: withAll, shown_as: shownAs }: ShrinkDocument) {
+function resultLines({
+  faults,
+  planned_faults: planned,
+  with_all: withAll,
+  reproduced_as: reproducedAs,
+}: ShrinkDocument) {
   const which = ["without faults", "with this fault", "with both"][faults.length] ?? `with all ${faults.length}`;
-  const classes = Object.entries(shownAs).map(([name, count]) => `${name} ×${count}`);
-  const size = faults.length === 0 ? "needs no fault" : `shows with ${faults.length} of ${plural(planned, "fault")}`;
+  const classes = Object.entries(reproducedAs).map(([name, count]) => `${name} ×${count}`);
+  const size =
+    faults.length === 0 ? "needs no fault" : `is reproduced with ${faults.length} of ${plural(planned, "fault")}`;
   return [
     labelled("shrunk", `The failure ${size}.`),
     ...folded("fails in", countsText(withAll, which) + (classes.length === 0 ? "" : `: ${classes.join(", ")}`)),
-    ...faults.slice(0, namedAtMost).flatMap(({ index, title, needed, without }) => {
+    ...faults.slice(0, maxNamed).flatMap(({ index, title, needed, without }) => {
       const word = needed === "unknown" ? "undecided" : needed ? "needed" : "not needed";
       return [...folded(`fault ${index}`, title), ...folded("", `${word}: ${countsText(without, "without it")}`)];
     }),
-    ...(faults.length > namedAtMost ? [labelled("", `and ${faults.length - namedAtMost} more`)] : []),
+    ...(faults.length > maxNamed ? [labelled("", `and ${faults.length - maxNamed} more`)] : []),
   ];
 }

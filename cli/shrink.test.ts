@@ -15,12 +15,12 @@ test("a run without a violation is refused, and so is code that the user did not
 });
 
 test("the result gives each fault its counts, and sets unknown runs apart", () => {
-  const none = { shown: 0, runs: 0, other: 0, unknown: 0 };
+  const none = { reproduced: 0, runs: 0, other: 0, unknown: 0 };
   const document = {
     reproduced: true,
     planned_faults: 40,
-    with_all: { ...none, shown: 8, runs: 10 },
-    shown_as: { "lost write": 8 },
+    with_all: { ...none, reproduced: 8, runs: 10 },
+    reproduced_as: { "lost write": 8 },
     faults: [
       { index: 3, title: "pause", needed: true, without: { ...none, runs: 7 } },
       { index: 9, title: "kill", needed: "unknown", without: { ...none, runs: 1, unknown: 7 } },
@@ -28,7 +28,7 @@ test("the result gives each fault its counts, and sets unknown runs apart", () =
     report: null,
   } as unknown as ShrinkDocument;
   expect(shrinkLines(document).slice(0, 6)).toEqual([
-    "shrunk       The failure shows with 2 of 40 faults.",
+    "shrunk       The failure is reproduced with 2 of 40 faults.",
     "fails in     8 of 10 runs with both: lost write ×8",
     "fault 3      pause",
     "             needed: 0 of 7 runs without it",

@@ -18,7 +18,7 @@ test("its step runs regressions, a hunt and a real run, and says that all hold",
   const { code, out, err, output, summary } = runAction(inputs, cwd);
   expect(code, `${out}\n${err}`).toBe(0);
   expect(output).toContain("exit-code=0\n");
-  expect(summary).toMatch(/HELD[^]*### minos hunt[^]*VALID[^]*### minos run[^]*report/);
+  expect(summary).toMatch(/PASSED[^]*### minos hunt[^]*VALID[^]*### minos run[^]*report/);
   for (const file of ["ci", "hunt", "run"].flatMap((part) => [`${part}.junit.xml`, `${part}.sarif`]))
     expect(existsSync(join(cwd, "store", "results", file))).toBe(true);
 });

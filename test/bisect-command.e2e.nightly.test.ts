@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
+import { readRepro } from "../campaign/index.js";
 import type { Patch } from "../system/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { makeHistory } from "./testing/made-history.js";
@@ -35,7 +36,9 @@ test("a user's module is loaded from each commit; a good commit that also fails 
   const ended = await minos(["bisect", file, "--allow-code", "--good", "HEAD~1"], { cwd });
   expect([ended.code, ended.out], ended.err).toEqual([
     2,
-    expect.stringMatching(/^UNDECIDED {2}the good commit [0-9a-f]{10} \(one\) is not good: it shows the failure too/),
+    expect.stringMatching(
+      /^UNDECIDED {2}the good commit [0-9a-f]{10} \(one\) is not good: it reproduces the failure too/,
+    ),
   ]);
 });
 
@@ -58,7 +61,7 @@ test("bad arguments are refused before any build; Ctrl-C prints the remaining co
   expect(await refused(replay, "--good", "no-such")).toEqual(told(/--good no-such: .* has no such commit/));
   expect(await refused(replay, "--good", last, "--bad", first)).toEqual(told(/is not an ancestor of --bad/));
   expect(await refused(join(cwd, "none.json"), "--good", first)).toEqual(told(/none\.json cannot be read/));
-  writeFileSync(join(cwd, "plan.json"), "{}");
+  writeFileSync(join(cwd, "plan.json"), JSON.stringify(readRepro(replay).plan));
   expect(await refused(cwd, "--good", first)).toEqual(told(/has no verdict/));
 
   const scratch = temporaryFolder();

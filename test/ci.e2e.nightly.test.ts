@@ -15,15 +15,15 @@ test("regressions that hold, lies that are found and seeds without a violation a
   const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
   const ended = await minos(words, { cwd, environment });
   const document = documentOf(ended) as {
-    readonly held: unknown;
-    readonly trials: readonly { readonly part: string }[];
+    readonly passed: unknown;
+    readonly checks: readonly { readonly part: string }[];
   };
-  expect([ended.code, document.held], ended.err).toEqual([0, true]);
-  const count = (part: string): number => document.trials.filter((one) => one.part === part).length;
+  expect([ended.code, document.passed], ended.err).toEqual([0, true]);
+  const count = (part: string): number => document.checks.filter((one) => one.part === part).length;
   expect([count("regressions"), count("canary"), count("fixed seeds")]).toEqual([2, 7, 1]);
   expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="0" errors="0" skipped="0"/);
   expect(existsSync(join(cwd, "s.json"))).toBe(true);
-  expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/HELD/);
+  expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/PASSED/);
   expect(ended.err).not.toMatch(/^::/m);
 }, 600_000);
 
@@ -31,7 +31,7 @@ test("an interrupted run is unknown, however many unknown results are allowed", 
   const cwd = temporaryFolder();
   cpSync(join(own, "m13"), join(cwd, "regressions", "m13"), { recursive: true });
   const running = startMinos(["ci", "--budget", "5m", "--allow-unknown", "50"], { cwd });
-  await running.errMatches(/m13: held/);
+  await running.errMatches(/m13: passed/);
   running.child.kill("SIGINT");
   const ended = await running.ended;
   expect([ended.code, ended.out], ended.err).toEqual([2, expect.stringMatching(/^UNKNOWN .*\n.*interrupted/)]);
@@ -61,7 +61,7 @@ test("a known-bad patch that breaks nothing is reported and fails, even if unkno
   // A patch that only adds a comment is refused, so this one says the same in other words.
   writeFileSync(path, JSON.stringify({ ...patch, replace: patch.find.replace("> 0;", ">= 1;") }));
   const ended = await minos(["ci", "--only", name, "--allow-unknown", "100"], { cwd });
-  expect(ended.out).toMatch(/^UNKNOWN {2}.*\nunknown: ineffective: its known-bad build .* is not convicted any more/);
+  expect(ended.out).toMatch(/^UNKNOWN {2}.*\nunknown: ineffective: its known-bad build .* is not detected any more/);
   expect(ended.code).toBe(2);
 });
 
@@ -90,5 +90,5 @@ test("a regression can run on real processes: the store passes, and fails with t
   };
   writeFileSync(join(folder, "regression.json"), JSON.stringify(regression));
   const ended = await minos(["ci", "--only", "follower-reads", "--json"], { cwd });
-  expect(documentOf(ended), ended.err).toMatchObject({ held: true, trials: [{ outcome: "held" }] });
+  expect(documentOf(ended), ended.err).toMatchObject({ passed: true, checks: [{ outcome: "passed" }] });
 });

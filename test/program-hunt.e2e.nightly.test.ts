@@ -46,7 +46,7 @@ test(
       [`console.error("hello");${broken}`, 1, /identical|VIOLATION.* in vote/],
       // Another draw shifts all timeouts, and fixes nothing.
       [`Math.random();${broken}`, 1, /NOT FIXED|VIOLATION/],
-      [raft, 0, /HELD/],
+      [raft, 0, /PASSED/],
       [onRequest("return;"), 2, /UNKNOWN/],
       [onRequest("for (;;);"), 2, /my.cjs never waits/],
     ] as const) {

@@ -11,6 +11,10 @@ test("a stale leader needs only its partition, and the new plan repeats that", {
   const plan = patientPlan({ on: "local", nodes: 3, keys: 2, mutant: "M14", seed: 1, time_limit_ms: 8000, faults });
   expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink store/m);
   const shrunk = documentOf(await minos(["shrink", "store/latest", "--repeats", "1", "--json"], here));
-  expect(shrunk).toMatchObject({ end: "finished", reproduced: true, faults: [{ index: 1, without: { shown: 0 } }] });
+  expect(shrunk).toMatchObject({
+    end: "finished",
+    reproduced: true,
+    faults: [{ index: 1, without: { reproduced: 0 } }],
+  });
   expect((await minos(["run", "--plan", String(shrunk["plan"])], here)).code).toBe(1);
 });

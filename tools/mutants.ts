@@ -11,7 +11,7 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
-import { batch, classesOf, huntOf, huntPlan, shrink, type HuntWork } from "../campaign/index.js";
+import { batch, classesOf, huntOf, huntPlan, shrinkSimulation, type HuntWork } from "../campaign/index.js";
 import { deterministicOf, systemNamed } from "../plan/index.js";
 import { parseDuration } from "../cluster/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
@@ -100,10 +100,9 @@ async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: 
   });
   let from: { readonly operations: number; readonly faults: number } | null = null;
   const began = process.cpuUsage();
-  const shrunk = await shrink({
+  const shrunk = await shrinkSimulation({
     plan,
     system,
-    classes: find.classes,
     limitMs: shrinkS * 1000,
     // The first progress report describes the original run.
     onProgress: ({ operations, faults }) => (from ??= { operations, faults }),

@@ -3,7 +3,6 @@
 // newest run.
 import { basename } from "node:path";
 import type { Verdict } from "../../checker/index.js";
-import type { Shown } from "../repro/bisect/rates.js";
 import type { Plan } from "../../run/index.js";
 import { isSimulated, subjectOf, withKnownBad } from "../../plan/index.js";
 
@@ -84,7 +83,9 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], subject: rea
   };
 }
 
-function stateOf(now: Shown, before: Shown): TriageState {
+type Count = Readonly<Record<"shown" | "runs", number>>;
+
+function stateOf(now: Count, before: Count): TriageState {
   if (now.shown > 0) return before.shown > 0 ? "ongoing" : "new";
   const silence = (1 - before.shown / before.runs) ** now.runs;
   return now.runs > 0 && silence < doubt ? "resolved" : "rare";

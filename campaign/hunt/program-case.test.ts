@@ -6,7 +6,7 @@ import type { RunSummary } from "../batch/run-summary.js";
 import { demandRepeatable, huntOf } from "./hunt.js";
 import { onNodes } from "../repro/shrink/named-faults.js";
 import { faultsIn, operationsIn } from "../repro/shrink/plan-lists.js";
-import { retryCase, variationOf } from "../repro/variations.js";
+import { retryCase, variationSeeds } from "../repro/variations.js";
 
 const load = { system: "store", program: "examples/maelstrom/raft/raft.cjs", nodes: 4 };
 const plan = (await huntOf({ load, first_seed: 1 })).planOf(1);
@@ -15,32 +15,32 @@ const valid: RunSummary = { exit_code: 0, duration_ms: 0, summary: "", valid: tr
 
 test("without a node, faults and clients follow the others to their new names", () => {
   const times = { at_ms: 0, for_ms: 1 };
-  const struck = faultsIn.put(plan, [
+  const withFaults = faultsIn.put(plan, [
     { kind: "kill", ...times, target: { by: "name", nodes: ["n1"] } },
     { kind: "partition", ...times, shape: "custom", mode: "drop", links: ["n3>n0", "n3>n1"] },
   ]);
-  const listed = operationsIn.put(struck, [{ at_ms: 0, thread: 7, function: "get", key: 0, input: null }]);
+  const listed = operationsIn.put(withFaults, [{ at_ms: 0, thread: 7, function: "get", key: 0, input: null }]);
   const smaller = onNodes(listed, nodeNames(4, 0), ["n0", "n2", "n3"]);
   expect(faultsIn.of(smaller)).toMatchObject([{ links: ["n2>n0"] }]);
   expect(operationsIn.of(smaller)).toMatchObject([{ thread: 5 }]);
 });
 
 test("a case is not fixed if only its last variation fails", async () => {
-  const last = variationOf(plan, 50);
-  const tryRun = async ({ seed }: Plan) => ({ ...valid, valid: seed !== last.seed });
-  expect(await retryCase({ plan }, tryRun)).toMatchObject({ kind: "violated", plan: { seed: last.seed } });
+  const last = [...variationSeeds(plan, 51)].at(-1);
+  const tryRun = async ({ seed }: Plan) => ({ ...valid, valid: seed !== last });
+  expect(await retryCase({ plan }, tryRun)).toMatchObject({ kind: "violated", plan: { seed: last } });
 });
 
 const vacuous: Partial<RunSummary> = { valid: "unknown", unknown: [{ code: "vacuous", sentence: "" }] };
 
 test.each<[string, string, Partial<RunSummary>, Partial<RunSummary>]>([
-  ["held", "its runs are only small", vacuous, {}],
+  ["passed", "its runs are only small", vacuous, {}],
   ["undecided", "its runs were not judged", { valid: "unknown", unknown: [{ code: "budget", sentence: "" }] }, {}],
   ["undecided", "no run has an answer", { ...vacuous, sizes: { ...sizes, completed: 0 } }, vacuous],
   ["undecided", "its runs are valid, but a request never succeeds without faults", {}, vacuous],
   ["violated", "its runs are valid, but a run without faults is not", {}, { valid: false }],
-])("a case is %s if %s", async (kind, _, run, calmRun) => {
-  const tryRun = async ({ nemesis }: Plan) => ({ ...valid, ...(nemesis === plan.nemesis ? run : calmRun) });
+])("a case is %s if %s", async (kind, _, run, quietRun) => {
+  const tryRun = async ({ nemesis }: Plan) => ({ ...valid, ...(nemesis === plan.nemesis ? run : quietRun) });
   expect(await retryCase({ plan }, tryRun)).toMatchObject({ kind });
 });
 

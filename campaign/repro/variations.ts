@@ -3,27 +3,28 @@
 import { noFloors, type Plan } from "../../run/index.js";
 import { demandVerdict, type TryRun } from "../batch/guard.js";
 import { isOnlySmall } from "../batch/run-summary.js";
+import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repeat.js";
 import type { ReplayFile } from "./replay-file.js";
+import { noFailure } from "./signature.js";
 
 const variations = 50;
-const seedStep = 104_729;
 
-/** Number 0 is the plan itself. */
-export const variationOf = (plan: Plan, number: number): Plan => ({
-  ...plan,
-  seed: (plan.seed + number * seedStep) % 2 ** 32,
-});
+/** The plan's own seed, and then those of its variations: `count` in all. */
+export const variationSeeds = ({ seed }: Plan, count: number) => seedsFrom(seed, { count, step: 104_729 });
 
-/** Counts the variations that show a violation. It ends at a run without a verdict, or after `limitMs`. */
+/** Counts the variations that have any violation, for a replay file. It ends at a run that fails itself, or after `limitMs`. */
 export async function measureVariations(plan: Plan, tryRun: TryRun, limitMs: number) {
   const untilMs = performance.now() + limitMs;
-  let [shown, runs] = [0, 0];
-  for (; runs < variations && performance.now() < untilMs; runs += 1) {
-    const { valid, error } = await tryRun(variationOf(plan, runs + 1));
-    if (error !== undefined) break;
-    shown += Number(valid === false);
-  }
-  return { shown, runs };
+  const runner = oneByOne(async (_, seed) => {
+    const run = await tryRun({ ...plan, seed });
+    return run.error === undefined ? run : null;
+  });
+  const seeds = [...variationSeeds(plan, variations + 1)].slice(1);
+  const tally = await repeat(
+    { plan, signature: noFailure },
+    { runner, seeds, until: () => performance.now() >= untilMs },
+  );
+  return { shown: violatedRuns(tally), runs: allRuns(tally) };
 }
 
 /** A drawn load that is long enough for a slow election. */
@@ -36,30 +37,37 @@ const withoutFaults = (plan: Plan): Plan => ({
 });
 
 export type Retried =
-  /** `isCalm`: the case showed no violation, and `plan` is another load, without faults. */
-  | { readonly kind: "violated"; readonly plan: Plan; readonly isCalm: boolean }
-  | { readonly kind: "held" | "undecided"; readonly why: string };
+  /** `isWithoutFaults`: the case showed no violation, and `plan` is another load, without faults. */
+  | { readonly kind: "violated"; readonly plan: Plan; readonly isWithoutFaults: boolean }
+  | { readonly kind: "passed" | "undecided"; readonly why: string };
 
 /** Runs a case and its variations up to the first violation. Throws SystemFailed if a run has no verdict. */
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
-  let doubt: string | null = null;
-  for (let number = 0; number <= variations; number += 1) {
-    const plan = { ...variationOf(file.plan, number), floors: noFloors };
-    const run = demandVerdict(await tryRun(plan));
-    if (run.valid === false) return { kind: "violated", plan, isCalm: false };
-    if (run.valid !== true && !isOnlySmall(run)) doubt ??= run.summary;
-  }
+  let plan = { ...file.plan, floors: noFloors };
+  let unknownReason = null as string | null;
+  const runner = oneByOne(async (_, seed) => demandVerdict(await tryRun((plan = { ...plan, seed }))));
+  const tally = await repeat(
+    { plan, signature: noFailure },
+    {
+      runner,
+      seeds: variationSeeds(plan, variations + 1),
+      until: (soFar) => violatedRuns(soFar) > 0,
+      onRun: (run) => (unknownReason ??= run.valid === true || isOnlySmall(run) ? null : run.summary),
+    },
+  );
+  if (violatedRuns(tally) > 0) return { kind: "violated", plan, isWithoutFaults: false };
   const tried = `the case and ${variations} variations of its timing`;
   // A correct program may refuse the few requests of a case. One that always refuses some type is not fixed.
-  const calmPlan = withoutFaults(file.plan);
-  const calm = demandVerdict(await tryRun(calmPlan));
-  if (calm.valid === false) return { kind: "violated", plan: calmPlan, isCalm: true };
-  if (calm.valid !== true) doubt ??= `no violation in ${tried}, but a run without faults is not valid. ${calm.summary}`;
-  if (doubt !== null) return { kind: "undecided", why: doubt };
+  const quietPlan = withoutFaults(file.plan);
+  const quiet = demandVerdict(await tryRun(quietPlan));
+  if (quiet.valid === false) return { kind: "violated", plan: quietPlan, isWithoutFaults: true };
+  if (quiet.valid !== true)
+    unknownReason ??= `no violation in ${tried}, but a run without faults is not valid. ${quiet.summary}`;
+  if (unknownReason !== null) return { kind: "undecided", why: unknownReason };
   const { shown = 0, runs = 0 } = file.variations ?? {};
   const before =
     shown > 0
-      ? `before the change, the bug showed in ${shown} of ${runs}`
-      : "no variation is known to show the bug, so this says little";
-  return { kind: "held", why: `no violation in ${tried}; ${before}` };
+      ? `before the change, the bug was reproduced in ${shown} of ${runs}`
+      : "no variation is known to reproduce the bug, so this says little";
+  return { kind: "passed", why: `no violation in ${tried}; ${before}` };
 }

@@ -1,7 +1,7 @@
 // minos bisect: finds the commit that introduced a failure, even an intermittent one.
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { bisect, lookAtCommits, readFailure, Repository } from "../../campaign/index.js";
+import { assertBugOfBuild, bisect, commitRunners, readRepro, Repository } from "../../campaign/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import { knownBadOf, refuseCode, withKnownBad } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
@@ -52,8 +52,9 @@ export function registerBisect(program: Command, session: Session): void {
 }
 
 async function performBisect(path: string, words: BisectWords, terminal: Terminal): Promise<ExitCode> {
-  const recorded = readFailure(path);
-  const { plan } = recorded;
+  const recorded = readRepro(path);
+  assertBugOfBuild(recorded);
+  const { plan, signature, fingerprints } = recorded;
   if (words.allowCode !== true)
     refuseCode({ ...withKnownBad(plan, null), ...(words.system === undefined ? {} : { system: null }) }, path);
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
@@ -61,13 +62,14 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
       const repository = await Repository.at(words.repository, signal);
       const [good, bad] = [await repository.commit(words.good, "--good"), await repository.commit(words.bad, "--bad")];
       const bug = knownBadOf(plan);
-      if (bug !== null) terminal.err(`the planted bug ${bug} is left out: commits are tested as they are`);
+      if (bug !== null) terminal.err(`the mutant ${bug} is left out: commits are tested as they are`);
       terminal.err(`recorded: ${recorded.summary}`);
       const system = words.system === undefined ? plan.system : resolve(words.system);
       return await bisect({
         line: await repository.line(good, bad),
-        failure: recorded.failure,
-        lookAt: lookAtCommits({
+        // Other bugs may come and go between the commits, so only the same fingerprints count.
+        repro: { plan, signature: { ...signature, fingerprints } },
+        atCommit: commitRunners({
           plan,
           threads: words.parallel,
           program: process.argv[1] ?? "",

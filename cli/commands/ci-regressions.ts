@@ -10,7 +10,7 @@ import {
   measureNames,
   readRegressions,
   renewRegression,
-  usualRepeats,
+  defaultRepeats,
   whyRenew,
   type AddInput,
   type RegressionFile,
@@ -47,7 +47,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
         "--repeats <n>",
         "without a known-bad build: the most repeats that measure how often the run fails",
         [1, 1000],
-        usualRepeats,
+        defaultRepeats,
       ),
     )
     .addOption(

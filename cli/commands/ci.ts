@@ -12,18 +12,18 @@ import {
   chosenRegressions,
   ciLines,
   commitHere,
-  doubtOfCi,
+  unknownShareOfCi,
   exitCodeOfCi,
-  performTrials,
+  performChecks,
   readRegressions,
   replayOf,
   resultsOfCi,
-  trialsOf,
-  usualRegressions,
+  checksOf,
+  defaultRegressions,
   whyOf,
   type CiResult,
   type Part,
-  type TrialResult,
+  type CheckResult,
 } from "../../campaign/index.js";
 import { exitCodes, makeStoreFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
@@ -47,7 +47,7 @@ export function registerCi(program: Command, session: Session): void {
     .command("ci")
     .summary("keep failed runs as regressions, and run them")
     .description("run the regressions; for a system with simulated regressions, also the canary and simulated seeds")
-    .option("--regressions <folder>", "the folder of regressions", usualRegressions)
+    .option("--regressions <folder>", "the folder of regressions", defaultRegressions)
     .option("--only <name>", "run only this regression")
     .addOption(
       durationOption(
@@ -81,13 +81,13 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
     const surroundings = { program: process.argv[1] ?? "", storeRoot: words.results, signal, onProgress };
-    const performed = await performTrials({
-      trials: await trialsOf({ regressions, parts, commit: await commitHere() }, surroundings),
+    const performed = await performChecks({
+      checks: await checksOf({ regressions, parts, commit: await commitHere() }, surroundings),
       budgetMs,
       signal,
       onBegin: ({ name }) => terminal.status(`${name} …`),
-      onResult: ({ trial, outcome, tookMs }) =>
-        terminal.err(`${trial.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
+      onResult: ({ check, outcome, tookMs }) =>
+        terminal.err(`${check.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
     });
     const kept: CiResult[] = [];
     for (const result of performed) kept.push(await keepViolation(result, words.results, terminal));
@@ -112,14 +112,14 @@ function allowedBy(word: string | undefined): number {
 }
 
 /** Writes a violation's replay file, and stores the run with its report. */
-async function keepViolation(result: TrialResult, store: string, terminal: Terminal): Promise<CiResult> {
-  const { trial, outcome } = result;
+async function keepViolation(result: CheckResult, store: string, terminal: Terminal): Promise<CiResult> {
+  const { check, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
   const { good, report = null } = outcome;
   if (good === null) return { ...result, replayFile: null, reportFile: report };
   const folder = join(store, "ci");
   makeStoreFolder(folder);
-  const replayFile = join(folder, `${trial.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
+  const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
   const { plan } = good;
   writeJson(replayFile, replayOf(good));
   try {
@@ -135,16 +135,16 @@ async function keepViolation(result: TrialResult, store: string, terminal: Termi
 
 function documentOf(results: readonly CiResult[], exitCode: ExitCode, allowed: number): object {
   return {
-    held: exitCode === exitCodes.valid ? true : exitCode === exitCodes.violation ? false : "unknown",
+    passed: exitCode === exitCodes.valid ? true : exitCode === exitCodes.violation ? false : "unknown",
     exit_code: exitCode,
-    unknown: doubtOfCi(results, allowed),
+    unknown: unknownShareOfCi(results, allowed),
     lines: ciLines(results, allowed),
-    trials: results.map((result) => {
-      const { trial, outcome, tookMs, replayFile, reportFile } = result;
+    checks: results.map((result) => {
+      const { check, outcome, tookMs, replayFile, reportFile } = result;
       return {
-        part: trial.part,
-        name: trial.name,
-        title: trial.title,
+        part: check.part,
+        name: check.name,
+        title: check.title,
         outcome: outcome.kind,
         why: whyOf(outcome),
         runs: "runs" in outcome ? (outcome.runs ?? 1) : 1,

@@ -5,7 +5,7 @@ import {
   notRepeatable,
   replayOf,
   rerunOfReplay,
-  shrink,
+  shrinkSimulation,
   type HuntWork,
   type ShrinkOptions,
   type TryRun,
@@ -60,7 +60,7 @@ export async function keepCase(found: Found, terminal: Terminal) {
 }
 
 async function smaller(whole: JudgedSimulation, found: Found, terminal: Terminal): Promise<JudgedSimulation> {
-  const shrunk = await shrink({
+  const shrunk = await shrinkSimulation({
     ...found,
     keepsNodes: found.load.nodes !== undefined,
     onProgress: ({ tried, faults, operations }) =>

@@ -4,7 +4,6 @@ import { Option, type Command } from "commander";
 import {
   BatchFolder,
   BatchRecord,
-  classesOf,
   demandRepeatable,
   demandSameBuild,
   fittedLoad,
@@ -139,7 +138,7 @@ async function performHunt(words: HuntWords, tryRun: TryRun, terminal: Terminal)
     if (found === undefined) return { replay: null };
     const plan = hunt.planOf(work.first_seed + found.run - 1);
     const how = { tryRun, load: work.load, store: words.results, limitMs: work.keep_going ? 0 : words.shrinkTime };
-    return { replay: await keepCase({ plan, system: hunt.system, classes: classesOf(found), ...how }, terminal) };
+    return { replay: await keepCase({ plan, system: hunt.system, ...how }, terminal) };
   };
   const untilMs = performance.now() + leftMs;
   return performBatch({ record, runner: huntRunner(work, hunt), workers: words.parallel, untilMs, after }, terminal);

@@ -4,8 +4,8 @@ import { exitCodes, quoted, type ExitCode, type Plan, type Run } from "../../run
 import type { Terminal } from "../terminal.js";
 
 export interface Judged {
-  /** The run to show. */
-  readonly shown: Run;
+  /** The run to print. */
+  readonly printed: Run;
   readonly exitCode: ExitCode;
   readonly lines: readonly string[];
 }
@@ -18,8 +18,8 @@ export async function judgeChanged(
   terminal: Terminal,
 ): Promise<Judged> {
   const { plan, verdict } = first;
-  const failing = (shown: Run, how: string): Judged => ({
-    shown,
+  const failing = (printed: Run, how: string): Judged => ({
+    printed,
     exitCode: exitCodes.violation,
     lines: [`NOT FIXED  ${plan.system} ${how}`],
   });
@@ -27,14 +27,14 @@ export async function judgeChanged(
   terminal.err("the recorded timing shows no violation; trying variations of it");
   const retried = await withGuard((tryRun) => retryCase({ ...file, plan }, tryRun));
   if (retried.kind === "violated") {
-    const how = retried.isCalm
+    const how = retried.isWithoutFaults
       ? "fails a run without faults"
       : `fails this case with another timing: --seed ${retried.plan.seed}`;
     return failing(await store(retried.plan), how);
   }
   if (retried.kind === "undecided")
-    return { shown: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
+    return { printed: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
   const words = file.hunt === undefined ? null : wordsOfLoad(file.hunt, "store").map((word) => quoted(word));
   const next = words === null ? "hunt again" : `minos hunt ${words.join(" ")}`;
-  return { shown: first, exitCode: exitCodes.valid, lines: [`HELD     ${retried.why}`, `next     ${next}`] };
+  return { printed: first, exitCode: exitCodes.valid, lines: [`PASSED   ${retried.why}`, `next     ${next}`] };
 }

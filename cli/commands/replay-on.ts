@@ -1,5 +1,14 @@
 // minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run.
-import { faultsCarriedOut, realPlan, reproductionOf, type ReplayFile, rerunOfReplay } from "../../campaign/index.js";
+import {
+  allRuns,
+  oneByOne,
+  realPlan,
+  repeat,
+  rerunOfReplay,
+  seedsFrom,
+  violatedRuns,
+  type StoredRepro,
+} from "../../campaign/index.js";
 import { simulateAndJudge, storedTest } from "../../plan/index.js";
 import { assertFaultsSupported, exitCodes, type ExitCode } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
@@ -8,40 +17,38 @@ import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 
 export async function replayOn(
-  { path, file, system }: { readonly path: string; readonly file: ReplayFile; readonly system: System },
+  { path, plan, signature, summary, classes, system }: StoredRepro & { readonly system: System },
   words: { readonly on: string; readonly repeats: number; readonly rate?: number | "max"; readonly results: string },
   terminal: Terminal,
 ): Promise<ExitCode> {
   const { on, repeats, rate: ratePerS = null, results } = words;
-  const { plan } = file;
   const simulated = await simulateAndJudge(plan, system);
-  const faults = faultsCarriedOut(simulated.run.events);
-  await assertFaultsSupported(storedTest(realPlan(plan, faults, { on, seed: plan.seed, ratePerS }), system));
+  const real = realPlan(plan, simulated.run.events, { on, ratePerS });
+  await assertFaultsSupported(storedTest(real, system));
   terminal.err(
-    `${plan.nodes} nodes on ${on}, ${faults.length} faults in ${plan.time_limit_ms / 1000} s, ${repeats} tries of ${file.summary}`,
+    `${plan.nodes} nodes on ${on}, ${real.nemesis.faults.length} faults in ${plan.time_limit_ms / 1000} s, ${repeats} tries of ${summary}`,
   );
-  const verdicts: Verdict[] = [];
   const runs: { readonly seed: number; readonly valid: Verdict["valid"]; readonly report: string }[] = [];
   const rerun = `${rerunOfReplay(path, plan)} --on ${on}`;
-  for (let turn = 0; turn < repeats; turn += 1) {
+  const runner = oneByOne(async (one, seed) => {
     const began = performance.now();
-    const tried = realPlan(plan, faults, { on, seed: plan.seed + turn, ratePerS });
-    const prepared = { ...storedTest(tried, system), provenance: {}, rerun };
+    const prepared = { ...storedTest({ ...one, seed }, system), provenance: {}, rerun };
     const { verdict, directory, interrupted } = await performRun(prepared, results, terminal);
-    if (interrupted) break;
-    verdicts.push(verdict);
-    runs.push({ seed: tried.seed, valid: verdict.valid, report: directory.reportFile });
+    if (interrupted) return null;
+    runs.push({ seed, valid: verdict.valid, report: directory.reportFile });
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
-    terminal.err(`try ${turn + 1} of ${repeats}, ${seconds} s: ${verdict.summary}`);
-  }
-  const rate = reproductionOf(file, verdicts);
+    terminal.err(`try ${runs.length} of ${repeats}, ${seconds} s: ${verdict.summary}`);
+    return verdict;
+  });
+  const tally = await repeat({ plan: real, signature }, { runner, seeds: seedsFrom(plan.seed, { count: repeats }) });
+  const rate = { tries: allRuns(tally), reproduced: tally.reproduced, others: tally.other, unknown: tally.unknown };
   terminal.out(
     `reproduced ${rate.reproduced} of ${rate.tries} on ${on}` +
-      (rate.others > 0 ? `, ${rate.others} with violations of another class` : "") +
+      (rate.others > 0 ? `, ${rate.others} with another failure` : "") +
       (rate.unknown > 0 ? `, ${rate.unknown} unknown` : ""),
   );
   for (const { report, valid } of runs) if (valid === false) terminal.out(`report   ${report}`);
-  terminal.document({ replay: path, on, classes: file.classes, ...rate, runs });
-  if (rate.reproduced + rate.others > 0) return exitCodes.violation;
+  terminal.document({ replay: path, on, classes, ...rate, runs });
+  if (violatedRuns(tally) > 0) return exitCodes.violation;
   return rate.unknown === rate.tries ? exitCodes.unknown : exitCodes.valid;
 }

@@ -5,10 +5,11 @@ import {
   buildOf,
   demandEnd,
   loadBuild,
-  readReplayFile,
+  readRepro,
   unpackPlan,
   withProgram,
   type ReplayFile,
+  type StoredRepro,
 } from "../../campaign/index.js";
 import type { System } from "../../cluster/index.js";
 import {
@@ -54,7 +55,7 @@ export function registerReplay(program: Command, session: Session): void {
     .addOption(
       new Option(
         "--on <cluster>",
-        "where to run; a real cluster tries the schedule several times and reports how often the violation shows",
+        "where to run; a real cluster tries the schedule several times and reports how often the violation is reproduced",
       )
         .choices(["simulation", "local", "docker"])
         .default("simulation"),
@@ -75,11 +76,11 @@ export function registerReplay(program: Command, session: Session): void {
     .option("--json", "print one JSON document on standard output, the same on every machine")
     .option("--trace", "also print the trace; with --json one object per line, then the document");
   addTraceOptions(command).action(async (path: string, words: ReplayWords) => {
-    const replay = await loadReplay(path, words);
-    const { file, plan } = replay;
+    const repro = readRepro(path);
+    const replay = await withOptions(repro, words);
     session.exitCode = await (words.on === "simulation"
       ? simulateReplay(replay, words, session.terminal)
-      : replayOn({ ...replay, file: { ...file, plan } }, words, session.terminal));
+      : replayOn({ ...repro, ...replay }, words, session.terminal));
   });
 }
 
@@ -91,8 +92,9 @@ interface Replay {
   readonly system: System;
 }
 
-async function loadReplay(path: string, words: ReplayWords): Promise<Replay> {
-  const read = readReplayFile(path);
+/** Applies the options to a replay file, and loads its system. Throws UsageError. */
+async function withOptions({ path, replay: read }: StoredRepro, words: ReplayWords): Promise<Replay> {
+  if (read === undefined) throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
   const isOfProgram = read.plan.program !== undefined;
   if (words.program !== undefined && !isOfProgram) throw new UsageError(`--program: ${path} is no case of a program`);
   if (isOfProgram && words.on !== "simulation")
@@ -136,10 +138,10 @@ async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Term
   const isChanged = system.buildHash !== file.plan.build || (words.set ?? words.seed) !== undefined;
   const isRetried = plan.program !== undefined && !identical;
   const sameness = identical ? "identical, byte for byte" : "NOT the history that was recorded";
-  const { shown, exitCode, lines }: Judged = isRetried
+  const { printed, exitCode, lines }: Judged = isRetried
     ? await judgeChanged(file, first, store, terminal)
-    : { shown: first, exitCode: exitCodeOf(first.verdict), lines: [sameness] };
-  const { verdict, directory } = shown;
+    : { printed: first, exitCode: exitCodeOf(first.verdict), lines: [sameness] };
+  const { verdict, directory } = printed;
   if (words.trace === true) printTrace(directory, words, terminal);
   // A case is too small for the word "valid", and its weakness is no news.
   if (!isRetried || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
@@ -149,12 +151,12 @@ async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Term
   terminal.document({
     valid: verdict.valid,
     summary: verdict.summary,
-    seed: shown.plan.seed,
+    seed: printed.plan.seed,
     settings: file.plan.settings ?? null,
     build: system.buildHash,
     identical,
-    ...(isRetried ? { held: exitCode === exitCodes.valid } : {}),
-    history_sha256: shown === first ? sha256 : hashOf(shown, file.plan),
+    ...(isRetried ? { passed: exitCode === exitCodes.valid } : {}),
+    history_sha256: printed === first ? sha256 : hashOf(printed, file.plan),
     counts: verdict.counts,
     violations: verdict.violations,
     unknown: verdict.unknown,

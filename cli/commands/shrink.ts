@@ -1,7 +1,7 @@
 // minos shrink: finds the faults that the violation of a real run needs.
 import { join } from "node:path";
 import type { Command } from "commander";
-import { readFailedRun, shrinkRun } from "../../campaign/index.js";
+import { prepareShrink, readRepro, shrinkRun } from "../../campaign/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
@@ -38,14 +38,14 @@ export function registerShrink(program: Command, session: Session): void {
 }
 
 async function performShrink(path: string, words: ShrinkWords, terminal: Terminal): Promise<ExitCode> {
-  const failed = await readFailedRun(path, {
+  const prepared = await prepareShrink(readRepro(path), {
     allowCode: words.allowCode === true,
     classes: words.class?.split(",").map((name) => name.trim()),
     cluster: settingsFrom(words),
   });
-  for (const line of openingLines(failed)) terminal.err(line);
+  for (const line of openingLines(prepared)) terminal.err(line);
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
-    shrinkRun(failed, {
+    shrinkRun(prepared, {
       budgetMs: words.budget,
       maxRuns: words.maxRuns,
       repeats: words.repeats,
@@ -55,9 +55,9 @@ async function performShrink(path: string, words: ShrinkWords, terminal: Termina
       onRun: (ended) => terminal.err(endedLine(ended)),
     }),
   );
-  const document = shrinkDocument(failed, shrunk);
+  const document = shrinkDocument(prepared, shrunk);
   for (const line of shrinkLines(document)) terminal.out(line);
   terminal.document(document);
   writeJson(join(shrunk.folder, "result.json"), document);
-  return shrunk.end === "finished" && shrunk.withAll.shown > 0 ? exitCodes.valid : exitCodes.unknown;
+  return shrunk.end === "finished" && shrunk.withAll.reproduced > 0 ? exitCodes.valid : exitCodes.unknown;
 }

@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../../history/index.js";
 import { tickAtEachLook } from "../../../test/testing/clock.js";
-import { bisect, type BisectReport, type LookAtCommit } from "./bisect.js";
-import type { Failure } from "./failure.js";
+import type { Plan } from "../../../run/index.js";
+import { bisect, Untestable, type AtCommit, type BisectReport } from "./bisect.js";
+import type { SeedResult } from "./evidence.js";
 import type { Commit } from "./repository.js";
-import type { SeedResult } from "./tally.js";
 import { cases, isNightly } from "../../../test/testing/cases.js";
 
 interface World {
@@ -16,12 +16,14 @@ interface World {
   readonly rateAt: (commit: number) => number;
   /** Share of runs that another bug ends first. */
   readonly otherAt?: (commit: number) => number;
+  /** The first commit on which the recorded schedule fails. */
+  readonly recordedFrom?: number;
   readonly broken?: ReadonlySet<number>;
 }
 
 const ours = { class: "stale read", fingerprint: "stale read/linearizability/get" } as const;
 const other = { class: "stale read", fingerprint: "stale read/linearizability/cas" } as const;
-const failure: Failure = { classes: [ours.class], fingerprints: [ours.fingerprint] };
+const repro = { plan: {} as Plan, signature: { classes: [ours.class], fingerprints: [ours.fingerprint] } };
 
 function search(random: Random, world: World, budgetMs = 600_000): Promise<BisectReport> {
   const line = Array.from({ length: world.commits }, (_, at): Commit => {
@@ -34,21 +36,25 @@ function search(random: Random, world: World, budgetMs = 600_000): Promise<Bisec
     const before = known.get(name);
     if (before !== undefined) return before;
     const isOther = random.chance(world.otherAt?.(commit) ?? 0);
-    const shows = seed !== null && commit >= world.culprit && random.chance(world.rateAt(commit));
+    const shows =
+      seed === null
+        ? commit >= (world.recordedFrom ?? Infinity)
+        : commit >= world.culprit && random.chance(world.rateAt(commit));
     const violations = isOther ? [other] : shows ? [ours] : [];
     const result = { seed, valid: violations.length === 0, violations, summary: "" };
     known.set(name, result);
     return result;
   };
-  const lookAt: LookAtCommit = async ({ hash }, look) => {
+  const atCommit: AtCommit = async ({ hash }, use) => {
     const commit = Number(hash);
-    if (world.broken?.has(commit) === true) return "it does not build";
-    for (const seed of look.seeds) if (look.isDecidedBy(resultOf(commit, seed))) break;
-    return null;
+    if (world.broken?.has(commit) === true) throw new Untestable("it does not build");
+    await use(async function* (_, seeds) {
+      for (const seed of seeds) yield [seed, resultOf(commit, seed)];
+    });
   };
   const observer = { onProgress: () => undefined, onDecided: () => undefined };
   const { signal } = new AbortController();
-  return bisect({ line, failure, lookAt, isSimulated: true, firstSeed: 1, budgetMs, signal, ...observer });
+  return bisect({ line, repro, atCommit, isSimulated: true, firstSeed: 1, budgetMs, signal, ...observer });
 }
 
 test("at most 1 % of searches name a wrong commit, and each claims at least 99 %", async () => {
@@ -116,4 +122,12 @@ test("reports a good commit that fails, and a bad commit that does not", async (
     kind: "not as said",
     why: expect.stringMatching(/cannot be tested/) as unknown,
   });
+});
+
+test("the recorded schedule makes a commit bad by reproducing the failure, and not good by passing", async () => {
+  const world = { commits: 9, culprit: 6, rateAt: () => 0.9 };
+  const { tried } = await search(createRandom(12, "bisect"), { ...world, recordedFrom: 4 }, 200);
+  expect(tried.find(({ commit }) => Number(commit.hash) === 4)).toMatchObject({ state: "bad", recorded: true });
+  const { outcome } = await search(createRandom(12, "bisect"), world);
+  expect(outcome).toMatchObject({ kind: "found", commit: { subject: "change 6" } });
 });

@@ -1,28 +1,31 @@
-// Finds the commit that introduced an intermittent failure. One run that shows the failure makes a
-// commit bad. The failure's rate decides how many silent runs make a commit good, so that the
+// Finds the commit that introduced an intermittent failure. One run that reproduces the failure makes a
+// commit bad. The failure's rate decides how many clean runs make a commit good, so that the
 // answer is wrong with a probability of at most 1 %. Finally, the two neighbours are checked again.
-import { nextSuspect, rangeOf, type CommitState } from "./commit-search.js";
-import type { Failure } from "./failure.js";
-import { chanceOfSilence, silenceNeeded, surelyAtLeast, wilson, type Interval, type Shown } from "./rates.js";
-import { short, type Commit } from "./repository.js";
+import { chanceOfMissing, cleanRunsNeeded, surelyAtLeast, wilson, type Interval, type Rate } from "../rates.js";
 import {
-  isBad,
-  isHopeless,
-  nothingSeen,
-  ratedRuns,
-  shows,
-  tallyOf,
-  withFingerprints,
-  withResult,
-  type SeedResult,
+  allRuns,
+  noRuns,
+  rateOf,
+  repeat,
+  reproductionIn,
+  seedsFrom,
+  withRun,
+  type Result,
+  type Runner,
   type Tally,
-} from "./tally.js";
+} from "../repeat.js";
+import type { Plan } from "../../../run/index.js";
+import type { Repro } from "../repro.js";
+import type { Signature } from "../signature.js";
+import { nextSuspect, rangeOf, type CommitState } from "./commit-search.js";
+import { isHopeless, tallyOf, withFingerprints, type SeedResult } from "./evidence.js";
+import { short, type Commit } from "./repository.js";
 
 export interface BisectInput {
   /** The commits from the good one to the bad one. */
   readonly line: readonly Commit[];
-  readonly failure: Failure;
-  readonly lookAt: LookAtCommit;
+  readonly repro: Repro;
+  readonly atCommit: AtCommit;
   /** Simulated runs are cheap and repeat exactly, unlike real ones. */
   readonly isSimulated: boolean;
   readonly firstSeed: number;
@@ -32,21 +35,19 @@ export interface BisectInput {
   onDecided(entry: CommitEntry): void;
 }
 
-/** Runs seeds on the system of a commit. Resolves with the reason if it cannot be built or run, else with null. */
-export type LookAtCommit = (commit: Commit, look: Look) => Promise<string | null>;
+/** The seed null stands for the recorded run. Throws Untestable if the commit cannot run the plan. */
+export type CommitRunner = Runner<Plan, Result & { readonly summary: string }, number | null>;
 
-export interface Look {
-  /** Null stands for the recorded run. The list ends when the results so far are enough. */
-  readonly seeds: Iterable<number | null>;
-  /** Receives each result. True: do not wait for the runs under way. */
-  isDecidedBy(result: SeedResult): boolean;
-}
+/** Lends `use` a runner for the system of a commit. Rejects with Untestable if the commit does not build. */
+export type AtCommit = (commit: Commit, use: (runner: CommitRunner) => Promise<unknown>) => Promise<unknown>;
+
+export class Untestable extends Error {}
 
 export interface BisectProgress {
   readonly commit: Commit;
   readonly what: "building" | "measuring" | "deciding";
   readonly tally: Tally;
-  /** Silent runs that make it good; null while the rate is measured. */
+  /** Clean runs that make it good; null while the rate is measured. */
   readonly needed: number | null;
   /** Number of remaining suspects. */
   readonly left: number;
@@ -56,6 +57,8 @@ export interface CommitEntry {
   readonly commit: Commit;
   readonly state: CommitState;
   readonly tally: Tally;
+  /** Whether the recorded schedule reproduces the failure; null: not tried. False proves little, because any change shifts the timing. */
+  readonly recorded: boolean | null;
   /** Why it cannot be tested; null where it can. */
   readonly reason: string | null;
   readonly tookMs: number;
@@ -71,10 +74,10 @@ export type BisectOutcome =
 
 export interface BisectReport {
   readonly outcome: BisectOutcome;
-  readonly failure: Failure;
+  readonly signature: Signature;
   /** The failure's rate on the bad commit, measured with fresh seeds. */
-  readonly rate: (Shown & Interval) | null;
-  /** Silent runs that make a commit good; null when it was never known. */
+  readonly rate: (Rate & Interval) | null;
+  /** Clean runs that make a commit good; null when it was never known. */
   readonly needed: number | null;
   /** In the order of their first run. */
   readonly tried: readonly CommitEntry[];
@@ -84,18 +87,17 @@ export interface BisectReport {
 }
 
 /** Allowed probability that a measured rate is really below its lower bound. */
-const doubtOfRate = 0.002;
+const errorChanceOfRate = 0.002;
 /** Allowed probability that any commit is wrongly called good. */
-const doubtOfSilence = 0.006;
+const errorChanceOfGood = 0.006;
 /** The first decision on a commit uses only this share of the allowed error probability. */
 const reserve = 0.5;
 /** Failures needed to estimate a rate. Real runs are slow, so fewer must do. */
-const shownEnough = { simulation: 20, real: 12 };
+const enoughFailures = { simulation: 20, real: 12 };
 /** Share of the budget for measuring one rate. */
 const measuringShare = 0.2;
 /** Distance between the seeds that measure rates and the seeds that judge commits. */
 const seedsApart = 2 ** 24;
-const seedsEnd = 2 ** 32;
 /** Inconclusive runs after which a commit counts as untestable. */
 const patience = { simulation: 40, real: 5 };
 
@@ -107,13 +109,13 @@ export function bisect(input: BisectInput): Promise<BisectReport> {
 class Suspect implements CommitEntry {
   /** Keyed by seed, because a repeated seed gives the same result. */
   readonly #results = new Map<number | null, SeedResult>();
-  tally = nothingSeen;
+  tally = noRuns;
+  recorded: boolean | null = null;
   state: CommitState = "open";
   reason: string | null = null;
   tookMs = 0;
   /** The failure's rate, measured with separate seeds; null: not measured. */
-  measured: Shown | null = null;
-  nextFresh = 0;
+  measured: Rate | null = null;
 
   constructor(readonly commit: Commit) {}
 
@@ -125,36 +127,53 @@ class Suspect implements CommitEntry {
     return this.#results.has(seed);
   }
 
-  add(result: SeedResult, failure: Failure): void {
-    if (!this.#results.has(result.seed)) this.tally = withResult(this.tally, result, failure);
+  get isBad(): boolean {
+    return this.tally.reproduced > 0 || this.recorded === true;
+  }
+
+  add(result: SeedResult, signature: Signature): void {
+    if (result.seed === null) this.recorded = reproductionIn(result, signature) !== undefined;
+    if (!this.#results.has(result.seed)) this.tally = withRun(this.tally, result.seed, result, signature);
     this.#results.set(result.seed, result);
   }
 
-  countAgain(failure: Failure): void {
-    this.tally = tallyOf(this.#results.values(), failure);
+  countAgain(signature: Signature): void {
+    const { results } = this;
+    this.#results.clear();
+    this.tally = noRuns;
+    for (const result of results) this.add(result, signature);
   }
 }
 
 class OutOfTime extends Error {}
 
+/** The runs of one visit to a commit; see `repeat`. */
+interface Attempt {
+  readonly seeds: Iterable<number>;
+  readonly from?: Tally;
+  until(tally: Tally): boolean;
+  isDecided?(): boolean;
+  onRun?(result: SeedResult): void;
+}
+
 class Bisection {
   readonly #beganMs = performance.now();
   readonly #patience: number;
-  readonly #shownEnough: number;
+  readonly #enoughFailures: number;
   readonly #line: readonly Suspect[];
-  #failure: Failure;
+  #signature: Signature;
   readonly #tried = new Set<Suspect>();
   /** Lower bounds of the rates that were measured. */
   readonly #bounds: number[] = [];
-  /** Seeds that showed the failure on some commit. Other commits try them first. */
+  /** Seeds that reproduced the failure on some commit. Other commits try them first. */
   readonly #failingSeeds: number[] = [];
 
   constructor(private readonly input: BisectInput) {
     this.#line = input.line.map((commit) => new Suspect(commit));
-    this.#failure = input.failure;
+    this.#signature = input.repro.signature;
     const where = input.isSimulated ? "simulation" : "real";
     this.#patience = patience[where];
-    this.#shownEnough = shownEnough[where];
+    this.#enoughFailures = enoughFailures[where];
   }
 
   async perform(): Promise<BisectReport> {
@@ -169,8 +188,8 @@ class Bisection {
     const rate = this.#line.at(-1)?.measured ?? null;
     return {
       outcome,
-      failure: this.#failure,
-      rate: rate === null ? null : { ...rate, ...wilson(rate.shown, rate.runs) },
+      signature: this.#signature,
+      rate: rate === null ? null : { ...rate, ...wilson(rate.reproduced, rate.runs) },
       needed: this.#bounds.length === 0 ? null : this.#needed(),
       tried: [...this.#tried],
       commits: this.#line.length - 1,
@@ -186,17 +205,19 @@ class Bisection {
     const name = (suspect: Suspect): string => `${short(suspect.commit)} (${suspect.commit.subject})`;
     const not = (why: string): BisectOutcome => ({ kind: "not as said", why });
     if (bad.state === "untestable") return not(`the bad commit ${name(bad)} cannot be tested: ${bad.reason ?? ""}`);
-    const { shown, silent, recorded } = bad.tally;
-    if (shown === 0) {
+    const { reproduced, clean } = bad.tally;
+    if (reproduced === 0) {
       const why =
-        recorded === true
-          ? "shows the failure only in the recorded schedule, which cannot prove a commit good"
-          : "is not bad: the recorded schedule does not show the failure there";
-      return not(`the bad commit ${name(bad)} ${why}, and ${silent} other seeds are silent`);
+        bad.recorded === true
+          ? "reproduces the failure only in the recorded schedule, which cannot prove a commit good"
+          : "is not bad: the recorded schedule does not reproduce the failure there";
+      return not(`the bad commit ${name(bad)} ${why}, and ${clean} other seeds are clean`);
     }
     await this.#decide(good);
     if (good.state === "untestable") return not(`the good commit ${name(good)} cannot be tested: ${good.reason ?? ""}`);
-    return good.state === "bad" ? not(`the good commit ${name(good)} is not good: it shows the failure too`) : null;
+    return good.state === "bad"
+      ? not(`the good commit ${name(good)} is not good: it reproduces the failure too`)
+      : null;
   }
 
   async #search(): Promise<BisectOutcome> {
@@ -208,12 +229,15 @@ class Bisection {
       }
       const range = rangeOf(this.#states());
       const [before, first] = [this.#at(range.good), this.#at(range.bad)];
-      // The failure may be rarer here than on the user's bad commit. Silence then proves less.
+      // The failure may be rarer here than on the user's bad commit. Clean runs then prove less.
       if (!first.measured) await this.#measure(first);
-      if (before.tally.silent < this.#needed()) {
+      if (before.tally.clean < this.#needed()) {
         await this.#decide(before);
         if (range.good === 0 && before.state !== "good")
-          return { kind: "not as said", why: "the good commit is not good: in more runs it shows the failure too" };
+          return {
+            kind: "not as said",
+            why: "the good commit is not good: in more runs it reproduces the failure too",
+          };
         continue;
       }
       const confidence = this.#confidenceIn(before);
@@ -228,44 +252,44 @@ class Bisection {
     const { budgetMs, firstSeed } = this.input;
     const untilMs = performance.now() + budgetMs * measuringShare;
     const drawn: SeedResult[] = [];
-    let tally = nothingSeen;
-    let next = 0;
-    const looked = await this.#look(suspect, "measuring", {
-      nextSeed: () => (firstSeed + next++) % seedsEnd,
-      enough: (result) => {
-        if (result.seed !== null) drawn.push(result);
-        tally = withResult(tally, result, this.#failure);
-        const known = tally.shown >= this.#shownEnough || isHopeless(tally, this.#patience);
-        return known || performance.now() > untilMs;
-      },
+    const isTestable = await this.#repeatAt(suspect, "measuring", {
+      seeds: seedsFrom(firstSeed),
+      until: (tally) =>
+        tally.reproduced >= this.#enoughFailures ||
+        isHopeless(tally, this.#patience) ||
+        (allRuns(tally) > 0 && performance.now() > untilMs),
+      onRun: (result) => drawn.push(result),
     });
-    if (!looked) return;
-    const rate = ratedRuns(tallyOf(drawn, this.#failure));
-    if (isBad(suspect.tally)) suspect.state = "bad";
+    if (!isTestable) return;
+    const rate = rateOf(tallyOf(drawn, this.#signature));
+    if (suspect.isBad) suspect.state = "bad";
     else if (isHopeless(suspect.tally, this.#patience)) this.#giveUp(suspect);
     suspect.measured = rate;
-    if (rate.shown > 0) this.#bounds.push(surelyAtLeast(rate, doubtOfRate));
-    this.#failingSeeds.unshift(...drawn.filter((one) => shows(one, this.#failure)).flatMap(({ seed }) => seed ?? []));
+    if (rate.reproduced > 0) this.#bounds.push(surelyAtLeast(rate, errorChanceOfRate));
+    this.#failingSeeds.unshift(
+      ...drawn.filter((one) => reproductionIn(one, this.#signature)).flatMap(({ seed }) => seed ?? []),
+    );
     this.input.onDecided(suspect);
   }
 
-  /** Runs seeds until one shows the failure, or enough were silent. */
+  /** Runs seeds until one reproduces the failure, or enough were clean. */
   async #decide(suspect: Suspect): Promise<void> {
-    const failingSeeds = [...new Set(this.#failingSeeds)].filter((seed) => !suspect.has(seed));
-    const fresh = (): number => (this.input.firstSeed + seedsApart + suspect.nextFresh++) % seedsEnd;
+    const fresh = seedsFrom(this.input.firstSeed + seedsApart);
+    const untried = function* (...lists: Iterable<number>[]) {
+      for (const list of lists) for (const seed of list) if (!suspect.has(seed)) yield seed;
+    };
     // The reserve avoids a second visit if a later rate is slightly lower.
     const needed = this.#needed(reserve);
-    const looked = await this.#look(suspect, "deciding", {
-      nextSeed: () => failingSeeds.shift() ?? fresh(),
-      enough: () => {
-        const { tally } = suspect;
-        return isBad(tally) ? "at once" : tally.silent >= needed || isHopeless(tally, this.#patience);
-      },
+    const isTestable = await this.#repeatAt(suspect, "deciding", {
+      seeds: untried(new Set(this.#failingSeeds), fresh),
+      from: suspect.tally,
+      until: (tally) => tally.clean >= needed || isHopeless(tally, this.#patience),
+      isDecided: () => suspect.isBad,
     });
-    if (!looked) return;
+    if (!isTestable) return;
     const { tally } = suspect;
-    if (isBad(tally)) suspect.state = "bad";
-    else if (tally.silent >= needed) suspect.state = "good";
+    if (suspect.isBad) suspect.state = "bad";
+    else if (tally.clean >= needed) suspect.state = "good";
     else if (isHopeless(tally, this.#patience)) this.#giveUp(suspect);
     else throw new OutOfTime();
     this.input.onDecided(suspect);
@@ -279,46 +303,50 @@ class Bisection {
   }
 
   /** Runs seeds on a commit. Reports it and returns false if it cannot be built or run. */
-  async #look(
-    suspect: Suspect,
-    what: "measuring" | "deciding",
-    { nextSeed, enough }: { nextSeed: () => number; enough: (result: SeedResult) => boolean | "at once" },
-  ): Promise<boolean> {
-    const { lookAt, isSimulated, budgetMs } = this.input;
+  async #repeatAt(suspect: Suspect, what: "measuring" | "deciding", attempt: Attempt): Promise<boolean> {
+    const { atCommit, repro, isSimulated, budgetMs } = this.input;
     const beganMs = performance.now();
     this.#tried.add(suspect);
     this.#progress(suspect, "building");
-    const untilMs = this.#beganMs + budgetMs;
-    let isEnough: boolean | "at once" = false;
-    const goesOn = (): boolean => isEnough === false && performance.now() <= untilMs;
     const seeds = function* () {
-      if (isSimulated && suspect.tally.recorded === null && goesOn()) yield null;
-      while (goesOn()) yield nextSeed();
+      if (isSimulated && suspect.recorded === null) yield null;
+      yield* attempt.seeds;
     };
-    const reason = await lookAt(suspect.commit, {
-      seeds: seeds(),
-      isDecidedBy: (result) => {
-        suspect.add(result, this.#failure);
-        this.#progress(suspect, what);
-        isEnough = enough(result) || isEnough;
-        return isEnough === "at once";
-      },
-    });
-    suspect.tookMs += performance.now() - beganMs;
-    if (this.#failure.fingerprints === null) {
-      this.#failure = withFingerprints(this.#failure, suspect.results);
-      suspect.countAgain(this.#failure);
+    const use = (runner: CommitRunner) =>
+      repeat(
+        { plan: repro.plan, signature: this.#signature },
+        {
+          ...attempt,
+          runner,
+          seeds: seeds(),
+          until: (tally) => attempt.until(tally) || performance.now() > this.#beganMs + budgetMs,
+          onRun: (run, seed) => {
+            suspect.add({ ...run, seed }, this.#signature);
+            attempt.onRun?.({ ...run, seed });
+            this.#progress(suspect, what);
+          },
+        },
+      );
+    try {
+      await atCommit(suspect.commit, use);
+    } catch (error) {
+      if (!(error instanceof Untestable)) throw error;
+      suspect.reason = error.message;
     }
-    if (reason === null) return true;
+    suspect.tookMs += performance.now() - beganMs;
+    if (this.#signature.fingerprints === undefined) {
+      this.#signature = withFingerprints(this.#signature, suspect.results);
+      suspect.countAgain(this.#signature);
+    }
+    if (suspect.reason === null) return true;
     suspect.state = "untestable";
-    suspect.reason = reason;
     this.input.onDecided(suspect);
     return false;
   }
 
-  /** Silent runs that make a commit good. All decisions share the error probability. */
+  /** Clean runs that make a commit good. All decisions share the error probability. */
   #needed(share = 1): number {
-    return silenceNeeded(Math.min(...this.#bounds), (share * doubtOfSilence) / this.#decisions());
+    return cleanRunsNeeded(Math.min(...this.#bounds), (share * errorChanceOfGood) / this.#decisions());
   }
 
   /** Upper bound of commits called good: one per halving, one per skip, and the good end. */
@@ -327,10 +355,10 @@ class Bisection {
     return Math.ceil(Math.log2(Math.max(2, this.#line.length))) + 1 + skipped;
   }
 
-  /** The answer is wrong only if a commit was silent by chance, or a rate is below its bound. */
+  /** The answer is wrong only if a commit was clean by chance, or a rate is below its bound. */
   #confidenceIn(before: Suspect): number {
-    const silence = chanceOfSilence(Math.min(...this.#bounds), before.tally.silent);
-    return 1 - this.#bounds.length * doubtOfRate - this.#decisions() * silence;
+    const missed = chanceOfMissing(Math.min(...this.#bounds), before.tally.clean);
+    return 1 - this.#bounds.length * errorChanceOfRate - this.#decisions() * missed;
   }
 
   #states(): readonly CommitState[] {

@@ -4,7 +4,7 @@ import type { Plan } from "../../../cluster/index.js";
 import { knownBadOf } from "../../../plan/planted-bugs.js";
 import { prepareRun } from "../../../plan/prepare.js";
 import { systemNamed } from "../../../plan/systems.js";
-import { readFailure } from "./failure.js";
+import { readRepro } from "../repro.js";
 import { plansLike } from "./other-seeds.js";
 
 const around = () => systemNamed("store");
@@ -25,8 +25,8 @@ test("a drawn schedule is redrawn, and the user's schedule stays", async () => {
 });
 
 test("the neighbours of a replay file are whole runs of a hunt, without the planted bug", async () => {
-  const { plan, failure } = readFailure("system/store/regressions/m15");
-  expect(failure).toEqual({ classes: ["stale read"], fingerprints: null });
+  const { plan, signature } = readRepro("system/store/regressions/m15");
+  expect(signature).toEqual({ classes: ["stale read"] });
   const here = await around();
   const planOf = await plansLike(plan, here);
   const next = planOf(77);

@@ -10,7 +10,13 @@ import { buildSystem } from "../../../system/index.js";
 import { isPath } from "../../../plan/index.js";
 import type { Build } from "../../batch/build.js";
 import type { Commit, Repository } from "./repository.js";
-import type { Checkout } from "./runs-in-checkout.js";
+
+export interface Checkout {
+  /** The working directory of the runs. */
+  readonly cwd: string;
+  /** The paths of the plan that differ in this checkout. */
+  readonly paths: Partial<Pick<Plan, "system" | "compose">>;
+}
 
 /** `reason` says why the commit does not build. */
 export type SystemAtCommit = Build | Checkout | { readonly reason: string };

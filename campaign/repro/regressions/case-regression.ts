@@ -2,14 +2,13 @@
 // before or after the fix.
 import { sep } from "node:path";
 import { simulateAndJudge } from "../../../plan/index.js";
-import { UsageError } from "../../../run/index.js";
 import { buildOf, loadBuild } from "../../batch/build.js";
 import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
 import { withProgram, type ReplayFile } from "../replay-file.js";
 import { retryCase } from "../variations.js";
-import { processorMsSince, type MadeRegression } from "./regressions.js";
-import { reasonOf, type Outcome } from "./trial.js";
+import { header, processorMsSince, type MadeRegression } from "./regressions.js";
+import { reasonOf, type Outcome } from "./check.js";
 
 export async function performCase(replay: ReplayFile): Promise<Outcome> {
   const system = await loadBuild(buildOf(replay.plan), replay.plan.on);
@@ -23,8 +22,7 @@ export async function performCase(replay: ReplayFile): Promise<Outcome> {
 }
 
 /** Throws UsageError, or SystemFailed if the program cannot run. `notes` say what it does with the case now. */
-export async function makeCase(from: string, given: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
-  if (given.valid !== false) throw new UsageError(`${from} holds no violation`);
+export async function makeCase(given: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
   // An absolute path would work on one machine only.
   const program = (given.plan.program ?? "").replaceAll(`${process.cwd()}${sep}`, "./");
   const replay = withProgram(given, program);
@@ -33,7 +31,7 @@ export async function makeCase(from: string, given: ReplayFile): Promise<MadeReg
   const about = { title: replay.summary, classes: [...replay.classes], took_ms: processorMsSince(cpu) };
   const now = outcome.kind === "violated" ? "it still fails, so minos ci is red until you fix it" : reasonOf(outcome);
   return {
-    file: { format: "minos-regression", version: 1, kind: "case", ...about },
+    file: { ...header, kind: "case", ...about },
     run: replay,
     notes: [`it runs ${program}`, now],
   };

@@ -5,21 +5,21 @@ import { junitOf, sarifOf } from "../../results/files.js";
 import { annotationsOf, jobSummaryOf } from "../../results/github.js";
 import { ciLines, exitCodeOfCi, faultInForce, type CiResult } from "./ci-report.js";
 import { resultsOfCi } from "./ci-results.js";
-import type { Outcome, Trial } from "./trial.js";
+import type { Outcome, Check } from "./check.js";
 
 const hostile = 'a]]>\n::error::<b>"&\u0000\u001b[31m\ufffe\ud800`````\n## x %0A';
 
-function result(why: string, outcome: Outcome = { kind: "ineffective", why }, spare = false): CiResult {
-  const trial: Trial = {
+function result(why: string, outcome: Outcome = { kind: "ineffective", why }, isOptional = false): CiResult {
+  const check: Check = {
     part: "regressions",
     name: "one",
     title: why,
     file: "regressions/one/regression.json",
     needMs: 1,
-    spare,
+    isOptional,
     perform: () => Promise.resolve(outcome),
   };
-  return { trial, outcome, tookMs: 1, replayFile: null, reportFile: null };
+  return { check, outcome, tookMs: 1, replayFile: null, reportFile: null };
 }
 
 test("hostile text stays on its line: it begins no command, no heading, no escape", () => {
@@ -76,9 +76,9 @@ test("reports the active fault, or else the last one before the violation", () =
   expect(faultInForce(0, events)).toBeNull();
 });
 
-const held: Outcome = { kind: "held", why: "" };
-const some = (outcome: Outcome, count: number, spare = false): readonly CiResult[] =>
-  Array.from({ length: count }, () => result("", outcome, spare));
+const passed: Outcome = { kind: "passed", why: "" };
+const some = (outcome: Outcome, count: number, isOptional = false): readonly CiResult[] =>
+  Array.from({ length: count }, () => result("", outcome, isOptional));
 
 test.each([
   ["nothing may be unknown unless it is allowed", { kind: "undecided", why: "" }, 0, 2],
@@ -88,15 +88,15 @@ test.each([
   ["an ineffective regression is never let pass", { kind: "ineffective", why: "" }, 1, 2],
   ["nor is a crash", { kind: "crashed", why: "" }, 1, 255],
 ] as const)("of ten results one is bad: %s", (_, outcome, allowed, code) => {
-  const results = [...some(held, 9), ...some(outcome, 1)];
+  const results = [...some(passed, 9), ...some(outcome, 1)];
   expect(exitCodeOfCi(results, allowed)).toBe(code);
   const lines = ciLines(results, allowed);
-  expect(lines[0]).toMatch(code === 0 ? /^HELD/ : /^(?:UNKNOWN|CRASH)/);
+  expect(lines[0]).toMatch(code === 0 ? /^PASSED/ : /^(?:UNKNOWN|CRASH)/);
   expect(lines.join("\n")).toMatch(/^unknown {2}\d.* % of it without a verdict; .*--allow-unknown/m);
 });
 
-test("a skipped optional trial is reported and does not count as unknown", () => {
-  const results = [...some(held, 1), ...some({ kind: "skipped", why: "1.0 s of the budget are left" }, 1, true)];
+test("a skipped optional check is reported and does not count as unknown", () => {
+  const results = [...some(passed, 1), ...some({ kind: "skipped", why: "1.0 s of the budget are left" }, 1, true)];
   expect(exitCodeOfCi(results)).toBe(0);
   expect(ciLines(results).at(-1)).toBe("  one: skipped: 1.0 s of the budget are left");
   expect(exitCodeOfCi(some({ kind: "skipped", why: "" }, 1))).toBe(2);
@@ -104,7 +104,7 @@ test("a skipped optional trial is reported and does not count as unknown", () =>
 });
 
 test("a skipped regression that makes the result unknown is an error in JUnit and SARIF", () => {
-  const results = resultsOfCi([...some(held, 1), ...some({ kind: "skipped", why: "no time" }, 1)]);
+  const results = resultsOfCi([...some(passed, 1), ...some({ kind: "skipped", why: "no time" }, 1)]);
   expect(junitOf("ci", results)).toContain('failures="0" errors="1" skipped="1"');
   expect(JSON.stringify(sarifOf("ci", results, "0", String))).toMatch(/"executionSuccessful":false.*"level":"error"/);
 });

@@ -6,25 +6,25 @@ import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
 import { oneLine } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
-import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
+import { unknownShareOf, parts, reasonOf, type Outcome, type Part, type CheckResult } from "./check.js";
 
-/** A trial's result, with the files that the caller wrote for a violation. */
-export interface CiResult extends TrialResult {
+/** A check's result, with the files that the caller wrote for a violation. */
+export interface CiResult extends CheckResult {
   /** Null unless a simulated run had a violation. */
   readonly replayFile: string | null;
   /** The report of the violating run, if any. */
   readonly reportFile: string | null;
 }
 
-/** The actual and the allowed share without a verdict. All trials have equal weight. */
-interface Doubt {
+/** The actual and the allowed share without a verdict. All checks have equal weight. */
+interface UnknownShare {
   readonly share: number;
   readonly allowed: number;
 }
 
-export function doubtOfCi(results: readonly TrialResult[], allowed: number): Doubt {
-  const asked = results.filter(({ trial, outcome }) => trial.spare !== true || outcome.kind !== "skipped");
-  const sum = asked.reduce((total, result) => total + doubtOf(result), 0);
+export function unknownShareOfCi(results: readonly CheckResult[], allowed: number): UnknownShare {
+  const asked = results.filter(({ check, outcome }) => check.isOptional !== true || outcome.kind !== "skipped");
+  const sum = asked.reduce((total, result) => total + unknownShareOf(result), 0);
   return { share: asked.length === 0 ? 1 : sum / asked.length, allowed };
 }
 
@@ -39,25 +39,25 @@ const codeOf = (outcome: Outcome): ExitCode | undefined =>
   (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? codes[outcome.kind];
 
 /** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */
-export function exitCodeOfCi(results: readonly TrialResult[], allowed = 0): ExitCode {
-  const isDoubtful = doubtOfCi(results, allowed).share > allowed;
+export function exitCodeOfCi(results: readonly CheckResult[], allowed = 0): ExitCode {
+  const isUnknown = unknownShareOfCi(results, allowed).share > allowed;
   const own = results.flatMap(({ outcome }) => codeOf(outcome) ?? []);
-  return combineExitCodes([...own, isDoubtful ? exitCodes.unknown : exitCodes.valid]);
+  return combineExitCodes([...own, isUnknown ? exitCodes.unknown : exitCodes.valid]);
 }
 
 export function whyOf(outcome: Outcome): string {
   const reason = reasonOf(outcome);
   if (outcome.kind === "violated") return reason;
-  if (outcome.kind === "held") return `held; ${reason}`;
+  if (outcome.kind === "passed") return `passed; ${reason}`;
   const isOpen = outcome.kind !== "skipped" && outcome.kind !== "crashed";
   return `${isOpen ? "unknown: " : ""}${outcome.kind}: ${reason}`;
 }
 
 /** The command that shows a violation again; null: there is none. */
-export function againOf({ trial, outcome, replayFile }: CiResult): string | null {
+export function againOf({ check, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
   if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.good?.plan ?? {});
-  return outcome.again ?? (trial.file === null ? null : commandOfRegression(dirname(trial.file)));
+  return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 
 /** The command that finds the commit behind a violation; null: no run was kept, or it is that of a program. */
@@ -67,7 +67,7 @@ export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string 
   return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? outcome.plan ?? {});
 }
 
-const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "held"] as const;
+const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "passed"] as const;
 
 /** Sorts the worst outcome first, and then the smallest run, which is easiest to understand. */
 export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
@@ -79,7 +79,7 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
 const operationsOf = (outcome: Outcome): number =>
   outcome.kind === "violated" ? (outcome.good?.verdict.counts.operations ?? 0) : 0;
 
-/** A short summary, followed by each trial that did not hold. */
+/** A short summary, followed by each check that did not pass. */
 export function ciLines(results: readonly CiResult[], allowed = 0): readonly string[] {
   return linesOf(results, allowed).map(oneLineKeepingIndent);
 }
@@ -89,11 +89,11 @@ const oneLineKeepingIndent = (line: string): string => (line.startsWith("  ") ? 
 function linesOf(results: readonly CiResult[], allowed: number): readonly string[] {
   const [worst] = inOrder(results);
   const count = `ran      ${countsOf(results)}`;
-  const doubt = doubtLine(doubtOfCi(results, allowed));
-  const more = inOrder(results).flatMap((result) => notHeld(result));
+  const unknown = unknownLine(unknownShareOfCi(results, allowed));
+  const more = inOrder(results).flatMap((result) => notPassed(result));
   if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid)
-    return [...greenLines(results, count), doubt, ...more];
-  const { name, title, file } = worst.trial;
+    return [...greenLines(results, count), unknown, ...more];
+  const { name, title, file } = worst.check;
   if (worst.outcome.kind !== "violated")
     return [
       `${codeOf(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN"}  ${name}: ${title}`,
@@ -101,23 +101,23 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
       count,
       "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
       ...(file === null ? [] : [`again    ${commandOfRegression(dirname(file))}`]),
-      doubt,
+      unknown,
       ...more.slice(1),
     ];
-  return [...redLines(worst, worst.outcome), count, doubt, ...more.slice(1)];
+  return [...redLines(worst, worst.outcome), count, unknown, ...more.slice(1)];
 }
 
-/** The detail line of a trial, unless it held completely. */
-function notHeld({ trial, outcome }: CiResult): readonly string[] {
-  if (outcome.kind !== "held") return [`  ${trial.name}: ${whyOf(outcome)}`];
-  return outcome.leftOut === undefined ? [] : [`  ${trial.name}: left out: ${outcome.leftOut}`];
+/** The detail line of a check, unless it passed completely. */
+function notPassed({ check, outcome }: CiResult): readonly string[] {
+  if (outcome.kind !== "passed") return [`  ${check.name}: ${whyOf(outcome)}`];
+  return outcome.leftOut === undefined ? [] : [`  ${check.name}: left out: ${outcome.leftOut}`];
 }
 
-/** `25 regressions: 24 held, 1 skipped; 7 lies of clients: 7 held; 50 fixed seeds`. */
+/** `25 regressions: 24 passed, 1 skipped; 7 lies of clients: 7 passed; 50 fixed seeds`. */
 function countsOf(results: readonly CiResult[]): string {
   return parts
     .flatMap((part) => {
-      const own = results.filter(({ trial }) => trial.part === part);
+      const own = results.filter(({ check }) => check.part === part);
       if (own.length === 0) return [];
       if (part !== "regressions" && part !== "canary")
         return [`${own.reduce((sum, { outcome }) => sum + ("runs" in outcome ? (outcome.runs ?? 0) : 0), 0)} ${part}`];
@@ -132,17 +132,17 @@ function countsOf(results: readonly CiResult[]): string {
 
 const percent = (share: number): string => `${(share * 100).toFixed(share > 0 && share < 0.1 ? 1 : 0)} %`;
 
-function doubtLine({ share, allowed }: Doubt): string {
+function unknownLine({ share, allowed }: UnknownShare): string {
   const rule = allowed === 0 ? "none may be (--allow-unknown)" : `up to ${percent(allowed)} may be (--allow-unknown)`;
   return `unknown  ${percent(share)} of it without a verdict; ${rule}`;
 }
 
 function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
-  const { trial, reportFile } = result;
+  const { check, reportFile } = result;
   const { violation, good, remarks = [] } = outcome;
   const bisect = bisectOf(result);
   return [
-    `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${trial.name}: ${trial.title}`,
+    `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${check.name}: ${check.title}`,
     violation.sentence,
     ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs ?? null, good)}`]),
     `${result.replayFile === null ? "again   " : "replay  "} ${againOf(result) ?? ""}`,
@@ -185,22 +185,22 @@ function directedFaults(plan: Plan): string {
 }
 
 function greenLines(results: readonly CiResult[], count: string): readonly string[] {
-  const held = (part: Part): number =>
-    results.filter(({ trial, outcome }) => trial.part === part && outcome.kind === "held").length;
+  const passed = (part: Part): number =>
+    results.filter(({ check, outcome }) => check.part === part && outcome.kind === "passed").length;
   const seconds = (results.reduce((sum, { tookMs }) => sum + tookMs, 0) / 1000).toFixed(1);
-  const lies = held("canary") === 0 ? "" : `, and ${held("canary")} lies of clients were found`;
-  const repeated = results.filter(({ trial, outcome }) => trial.lacksKnownBad === true && outcome.kind === "held");
-  const convicting = held("regressions") - repeated.length;
+  const lies = passed("canary") === 0 ? "" : `, and ${passed("canary")} lies of clients were found`;
+  const repeated = results.filter(({ check, outcome }) => check.lacksKnownBad === true && outcome.kind === "passed");
+  const detecting = passed("regressions") - repeated.length;
   const which =
     repeated.length === 0
-      ? "each of these regressions still convicts its"
-      : `${convicting} regressions still convict their`;
+      ? "each of these regressions still detects its"
+      : `${detecting} regressions still detect their`;
   return [
     // We reserve "valid" for runs that meet all requirements of a verdict.
-    `HELD     ${held("regressions")} regressions in ${seconds} s, no violation`,
+    `PASSED   ${passed("regressions")} regressions in ${seconds} s, no violation`,
     count,
-    ...(repeated.length > 0 && convicting === 0 ? [] : [`checked  ${which} known-bad build${lies}`]),
-    ...repeated.map(({ trial, outcome }) => `repeated ${trial.name}: ${reasonOf(outcome)}`),
-    `bound    these schedules and seeds only: ${convicting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look"} for what is not yet known`,
+    ...(repeated.length > 0 && detecting === 0 ? [] : [`checked  ${which} known-bad build${lies}`]),
+    ...repeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
+    `bound    these schedules and seeds only: ${detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look"} for what is not yet known`,
   ];
 }

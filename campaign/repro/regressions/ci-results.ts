@@ -4,7 +4,7 @@ import type { Case, Results } from "../../results/results.js";
 import { againOf, bisectOf, ciLines, exitCodeOfCi, inOrder, whyOf, type CiResult } from "./ci-report.js";
 
 const states = {
-  held: "passed",
+  passed: "passed",
   violated: "violated",
   crashed: "failed",
   ineffective: "unknown",
@@ -14,14 +14,14 @@ const states = {
 } as const;
 
 function caseOf(result: CiResult): Case {
-  const { trial, outcome, tookMs } = result;
+  const { check, outcome, tookMs } = result;
   const violation = outcome.kind === "violated" ? outcome.violation : null;
   return {
-    group: trial.part,
-    name: trial.name,
-    file: trial.file,
+    group: check.part,
+    name: check.name,
+    file: check.file,
     tookMs,
-    state: outcome.kind === "skipped" && trial.spare === true ? "unneeded" : states[outcome.kind],
+    state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : states[outcome.kind],
     label: violation?.class ?? outcome.kind,
     why: whyOf(outcome),
     more: [againOf(result) ?? [], bisectOf(result) ?? []].flat(),

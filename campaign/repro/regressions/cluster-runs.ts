@@ -4,7 +4,9 @@ import { exitCodes, quoted } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { isStarved } from "../../batch/parallel.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import type { Outcome } from "./trial.js";
+import { oneByOne, repeat, type Tally } from "../repeat.js";
+import type { Repro } from "../repro.js";
+import { reasonOf, type Outcome } from "./check.js";
 
 /** What runs on real clusters need. */
 export interface CiSurroundings {
@@ -16,6 +18,9 @@ export interface CiSurroundings {
   readonly onProgress?: (text: string) => void;
 }
 
+/** What is known of a run that has ended. The outcome `passed` means that it was valid. */
+export type ClusterResult = Partial<RunSummary> & { readonly outcome: Outcome };
+
 export interface ClusterRun {
   readonly planFile: string;
   readonly seed: number;
@@ -23,16 +28,56 @@ export interface ClusterRun {
   readonly knownBad: string | null;
 }
 
-/** The outcome `held` means that the run was valid. */
 export async function runOnCluster(
   { planFile, seed, knownBad }: ClusterRun,
   { program, storeRoot, signal }: CiSurroundings,
-): Promise<{ readonly outcome: Outcome; readonly run: Partial<RunSummary> }> {
+): Promise<ClusterResult> {
   // A regression is part of the project, like a test.
   const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
   for await (const [, run] of batch([{ words: [...words, "--results", storeRoot] }], { workers: 1, program, signal }))
-    return { outcome: outcomeOf(run, `minos run ${words.map(quoted).join(" ")}`, planFile), run };
-  return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown }, run: {} };
+    return { ...run, outcome: outcomeOf(run, `minos run ${words.map(quoted).join(" ")}`, planFile) };
+  return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
+}
+
+interface ClusterRepeats extends Pick<ClusterRun, "knownBad"> {
+  readonly seeds: Iterable<number>;
+  until?(tally: Tally, last: Outcome | undefined): boolean;
+  /** Says how far the runs have come, before each of them. */
+  progressOf?(tally: Tally): string;
+}
+
+/** Repeats the plan in a file, on the current build or on a known-bad one. */
+export async function repeatOnCluster(repro: Repro<string>, options: ClusterRepeats, surroundings: CiSurroundings) {
+  const { knownBad, seeds, until, progressOf } = options;
+  const runs: ClusterResult[] = [];
+  const runner = oneByOne((planFile: string, seed) => runOnCluster({ planFile, seed, knownBad }, surroundings));
+  const tally = await repeat(repro, {
+    runner,
+    seeds,
+    until: (soFar) => {
+      if (until?.(soFar, runs.at(-1)?.outcome) === true) return true;
+      if (progressOf !== undefined) surroundings.onProgress?.(progressOf(soFar));
+      return false;
+    },
+    onRun: (run) => runs.push(run),
+  });
+  return { tally, runs, outcomes: runs.map(({ outcome }) => outcome) };
+}
+
+/** Combines the outcomes of the current build; null if every run was valid. */
+export function outcomeOfCurrent(ended: readonly Outcome[]): Outcome | null {
+  const all = ended.length;
+  const violated = ended.filter((outcome) => outcome.kind === "violated");
+  const [first] = violated;
+  if (first !== undefined)
+    return { ...first, remarks: [`in ${violated.length} of ${all} runs on a real cluster`], runs: all };
+  const crashed = ended.find(({ kind }) => kind === "crashed");
+  if (crashed !== undefined) return crashed;
+  const open = ended.filter(({ kind }) => kind !== "passed");
+  const [one] = open;
+  if (one === undefined) return null;
+  const kind = open.every((outcome) => outcome.kind === "starved") ? "starved" : "undecided";
+  return { kind, why: `${open.length} of ${all} runs: ${reasonOf(one)}`, share: open.length / all, runs: all };
 }
 
 function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
@@ -46,7 +91,7 @@ function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
       plan: readPlanFields(planFile),
       ...(report === undefined ? {} : { report }),
     };
-  if (exitCode === exitCodes.valid) return { kind: "held", why: "valid" };
+  if (exitCode === exitCodes.valid) return { kind: "passed", why: "valid" };
   if (exitCode !== exitCodes.unknown || run.error !== undefined)
     return { kind: "crashed", why, exitCode: exitCode === exitCodes.violation ? exitCodes.crash : exitCode };
   return { kind: isStarved(run) ? "starved" : "undecided", why };

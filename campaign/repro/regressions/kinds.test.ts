@@ -61,7 +61,7 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
   return { from, program };
 }
 
-test("runs on a cluster hold while all of them are valid and one of the known-bad build's is convicted", async () => {
+test("runs on a cluster hold while all of them are valid and one of the known-bad build's is detected", async () => {
   const { from, program } = cluster((seed, isBad) => (isBad && seed !== 5 ? "violated" : "valid"));
   const add = adding(from, { program });
   expect((await addRegression(add)).regression).toMatchObject({
@@ -70,7 +70,7 @@ test("runs on a cluster hold while all of them are valid and one of the known-ba
     seeds: [5, 6, 7],
   });
   const outcome = await performRegression(only(add.root), { ...surroundings, program });
-  expect(outcome).toEqual({ kind: "held", why: "M14 is still convicted, in run 2", runs: 3 });
+  expect(outcome).toEqual({ kind: "passed", why: "M14 is still detected, in run 2", runs: 3 });
 });
 
 test("one violating run on a cluster fails the regression; the others give its rate", async () => {
@@ -119,7 +119,7 @@ if (isNightly)
     const slower = await kindAt(0.1);
     expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });
     const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.sentence : "") ?? [];
-    expect(await kindAt(Number(now))).toMatchObject({ kind: "held" });
+    expect(await kindAt(Number(now))).toMatchObject({ kind: "passed" });
     expect(await kindAt(Number(now) / 1.07)).toMatchObject({ kind: "undecided" });
     expect(await kindAt(Number(now) * 3)).toMatchObject({ kind: "ineffective" });
   });

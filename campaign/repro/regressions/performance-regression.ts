@@ -6,11 +6,16 @@ import { basename, join } from "node:path";
 import { operationsOf, readHistory } from "../../../history/index.js";
 import { readJson, UsageError, type Plan } from "../../../run/index.js";
 import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
-import { outcomeOfCurrent } from "./campaign-regression.js";
-import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
+import { outcomeOfCurrent, runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
-import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
-import { reasonOf, type Outcome } from "./trial.js";
+import {
+  header,
+  knownBadIn,
+  processorMsSince,
+  type PerformanceRegression,
+  type RegressionFile,
+} from "./regressions.js";
+import { reasonOf, type Outcome } from "./check.js";
 
 /** `inside`: within the noise band. `slower`: at least twice the band above the baseline. */
 export type Change = "inside" | "between" | "slower";
@@ -78,7 +83,7 @@ async function real(run: ClusterRun, surroundings: CiSurroundings): Promise<Meas
   const ended = await runOnCluster(run, surroundings);
   const bad = outcomeOfCurrent([ended.outcome]);
   if (bad !== null) return bad;
-  const { history } = ended.run;
+  const { history } = ended;
   const document = typeof history === "string" ? readHistory(readFileSync(history)) : null;
   if (document === null || document instanceof Error)
     return { kind: "crashed", why: "a run left no history that can be read" };
@@ -116,7 +121,7 @@ export async function performPerformance(
       kind: "ineffective",
       why: `its known-bad build ${regression.known_bad} is not slower any more: ${words(bad, plan, measure)}`,
     };
-  return { kind: "held", why: comparison, runs: seeds.length };
+  return { kind: "passed", why: comparison, runs: seeds.length };
 }
 
 const percent = (share: number): string => `${share > 0 ? "+" : ""}${(share * 100).toFixed(1)} %`;
@@ -149,8 +154,7 @@ export async function makePerformance(
       `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
     );
   return {
-    format: "minos-regression",
-    version: 1,
+    ...header,
     kind: "performance",
     title: `An operation takes ${words(now, plan, measure)}, and with ${basename(knownBad)} ${words(bad, plan, measure)}.`,
     took_ms: tookMs,

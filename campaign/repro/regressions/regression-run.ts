@@ -1,20 +1,19 @@
-// The trials of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
+// The checks of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
 import { join } from "node:path";
 import { subjectOf, systemNamed } from "../../../plan/index.js";
 import { usualLoad } from "../../hunt/hunt-plan.js";
 import { huntIn, huntOf, wordsOfLoad, type Hunt } from "../../hunt/hunt.js";
 import { performCase } from "./case-regression.js";
-import { canaryTrials } from "./canary-trials.js";
-import { performCampaignRegression } from "./campaign-regression.js";
+import { canaryChecks } from "./canary-checks.js";
 import type { CiSurroundings } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
-import { performRepeats } from "./repeats-regression.js";
+import { performCampaign, performRepeats } from "./real-regression.js";
 import { performSchedule } from "./schedule-regression.js";
-import { commitSeedsTrial, fixedSeedsTrial } from "./seed-trials.js";
-import type { Outcome, Part, Trial } from "./trial.js";
+import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
+import type { Outcome, Part, Check } from "./check.js";
 
-export function regressionTrial(regression: Regression, surroundings: CiSurroundings): Trial {
+export function regressionCheck(regression: Regression, surroundings: CiSurroundings): Check {
   const { name, title, folder, took_ms: needMs } = regression;
   return {
     part: "regressions",
@@ -35,7 +34,7 @@ export function performRegression(regression: Regression, surroundings: CiSurrou
     case "case":
       return performCase(regression.replay);
     case "campaign":
-      return performCampaignRegression(regression, surroundings);
+      return performCampaign(regression, surroundings);
     case "repeats":
       return performRepeats(regression, surroundings);
     case "performance":
@@ -43,24 +42,24 @@ export function performRegression(regression: Regression, surroundings: CiSurrou
   }
 }
 
-export interface TrialChoice {
+export interface CheckChoice {
   readonly regressions: readonly Regression[];
   readonly parts: readonly Part[];
   /** Decides the last seeds; null: the system's build does. */
   readonly commit: string | null;
 }
 
-export async function trialsOf(choice: TrialChoice, surroundings: CiSurroundings): Promise<readonly Trial[]> {
+export async function checksOf(choice: CheckChoice, surroundings: CiSurroundings): Promise<readonly Check[]> {
   const { regressions, commit } = choice;
   const { signal } = surroundings;
   const subjects = [...(await systemsOf(regressions)), ...(await programsOf(regressions))];
   const simulated = subjects.flatMap(({ name, hunt, canary }, place) => {
     const seedsOf = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
-    const last = commitSeedsTrial(hunt, seedsOf, 1 / (subjects.length - place), signal);
+    const last = commitSeedsCheck(hunt, seedsOf, 1 / (subjects.length - place), signal);
     const suffix = subjects.length === 1 ? "" : ` of ${name}`;
-    return [...canary, fixedSeedsTrial(hunt, signal), last].map((one) => ({ ...one, name: one.name + suffix }));
+    return [...canary, fixedSeedsCheck(hunt, signal), last].map((one) => ({ ...one, name: one.name + suffix }));
   });
-  const all = [...regressions.map((one) => regressionTrial(one, surroundings)), ...simulated];
+  const all = [...regressions.map((one) => regressionCheck(one, surroundings)), ...simulated];
   return choice.parts.flatMap((wanted) => all.filter(({ part }) => part === wanted));
 }
 
@@ -68,7 +67,7 @@ export async function trialsOf(choice: TrialChoice, surroundings: CiSurroundings
 interface Subject {
   readonly name: string;
   readonly hunt: Hunt;
-  readonly canary: readonly Trial[];
+  readonly canary: readonly Check[];
 }
 
 async function systemsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
@@ -78,7 +77,7 @@ async function systemsOf(regressions: readonly Regression[]): Promise<readonly S
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) continue;
     const base = { system, deterministic, ...usualLoad };
-    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntIn(base), canary: canaryTrials(base) });
+    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntIn(base), canary: canaryChecks(base) });
   }
   return subjects;
 }

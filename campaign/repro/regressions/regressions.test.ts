@@ -10,7 +10,7 @@ import { junitOf, sarifOf } from "../../results/files.js";
 import { annotationsOf } from "../../results/github.js";
 import { resultsOfCi } from "./ci-results.js";
 import { ciLines, exitCodeOfCi, type CiResult } from "./ci-report.js";
-import { regressionTrial } from "./regression-run.js";
+import { regressionCheck } from "./regression-run.js";
 import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
 import { tryPlan } from "./schedule-regression.js";
 
@@ -38,7 +38,7 @@ async function violated(regression: ScheduleRegression): Promise<CiResult> {
   const [violation] = hunted.verdict.violations;
   if (violation === undefined) throw new Error("no violation");
   return {
-    trial: regressionTrial(regression, surroundings),
+    check: regressionCheck(regression, surroundings),
     outcome: { kind: "violated", violation, good: hunted },
     tookMs: 1,
     replayFile: "store/ci/m13.replay.json",
@@ -47,8 +47,8 @@ async function violated(regression: ScheduleRegression): Promise<CiResult> {
 }
 
 async function performed(regression: Regression): Promise<CiResult> {
-  const trial = regressionTrial(regression, surroundings);
-  return { trial, outcome: await trial.perform(Infinity), tookMs: 1, replayFile: null, reportFile: null };
+  const check = regressionCheck(regression, surroundings);
+  return { check, outcome: await check.perform(Infinity), tookMs: 1, replayFile: null, reportFile: null };
 }
 const same = (path: string): string => path;
 
@@ -61,15 +61,15 @@ test("there is a regression for each planted bug", () => {
 
 test("a regression holds while the system passes and its known-bad build fails", async () => {
   const result = await performed(m13());
-  expect(result.outcome).toEqual({ kind: "held", why: "M13 is still convicted" });
+  expect(result.outcome).toEqual({ kind: "passed", why: "M13 is still detected" });
   expect(exitCodeOfCi([result])).toBe(0);
   expect(ciLines([result])).toHaveLength(5);
   expect(annotationsOf(resultsOfCi([result]), same)).toEqual([]);
 });
 
-test("a known-bad build that is not convicted, one of another class, and an event that is not reached each make a regression ineffective", async () => {
+test("a known-bad build that is not detected, one of another class, and an event that is not reached each make a regression ineffective", async () => {
   const weak: readonly (readonly [Partial<ScheduleRegression>, RegExp])[] = [
-    [{ known_bad: "C1" }, /its known-bad build C1 is not convicted any more/],
+    [{ known_bad: "C1" }, /its known-bad build C1 is not detected any more/],
     [{ classes: ["forked CAS"] }, /shows replica divergence, and not forked CAS/],
     [{ events: { "receive Prepare": 1, "crash, batch torn": 1 } }, /"crash, batch torn" 0 of 1 times/],
     [{ known_bad: "gone.json" }, /its known-bad build gone.json cannot be made or run/],
@@ -128,9 +128,9 @@ test("a replay file becomes a regression, unless its known-bad build passes or t
   });
   const [regression] = readRegressions(root);
   if (regression === undefined) throw new Error("nothing was written");
-  expect((await performed(regression)).outcome.kind).toBe("held");
+  expect((await performed(regression)).outcome.kind).toBe("passed");
   await expect(addRegression(add)).rejects.toThrow(/exists already/);
-  await expect(addRegression({ ...add, name: "none", knownBad: "C1" })).rejects.toThrow(/C1 is not convicted/);
+  await expect(addRegression({ ...add, name: "none", knownBad: "C1" })).rejects.toThrow(/C1 is not detected/);
   expect(readRegressions(root)).toHaveLength(1);
 });
 

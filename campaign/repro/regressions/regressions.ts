@@ -10,13 +10,15 @@ import { measureNames } from "./measures.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());
 const strings = v.pipe(v.array(text), v.minLength(1));
-const whole = (least: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(least));
+const whole = (min: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(min));
 const seeds = v.pipe(v.array(whole(0)), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
+export const header = { format: "minos-regression", version: 1 } as const;
+
 const common = {
-  format: v.literal("minos-regression"),
-  version: v.literal(1),
+  format: v.literal(header.format),
+  version: v.literal(header.version),
   /** What went wrong, in a sentence. */
   title: text,
   /** Processor time measured at creation, for the budget. */
@@ -25,7 +27,7 @@ const common = {
 
 const withKnownBad = {
   ...common,
-  /** A build that must fail: a planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
+  /** A build that must fail: a mutant's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
   known_bad: text,
 };
 
@@ -49,7 +51,7 @@ const campaign = v.object({
   ...withKnownBad,
   kind: v.literal("campaign"),
   classes: strings,
-  /** The current build must pass all seeds. The known-bad build must fail at least one. */
+  /** The current build must pass all seeds. The known-bad build must fail at min one. */
   seeds,
 });
 
@@ -74,7 +76,7 @@ const repeats = v.object({
   kind: v.literal("repeats"),
   classes: strings,
   seed: whole(0),
-  /** How many repeats showed one of `classes` while the system had the bug. */
+  /** How many repeats reproduced the failure while the system had the bug. */
   measured: v.object({ shown: whole(1), runs: whole(1) }),
   /** The system must be valid in this many repeats. */
   clean_repeats: whole(1),
@@ -105,14 +107,14 @@ export type Regression =
 
 const hasReplay = (file: RegressionFile) => file.kind === "schedule" || file.kind === "case";
 
-const regressionsMax = 1_000;
+const maxRegressions = 1_000;
 const nameForm = /^[a-z0-9][a-z0-9-]{0,79}$/;
 
 /** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
 export function readRegressions(root: string): readonly Regression[] {
   const entries = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
   const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).toSorted();
-  if (names.length > regressionsMax) throw new UsageError(`${root} holds more than ${regressionsMax} regressions`);
+  if (names.length > maxRegressions) throw new UsageError(`${root} holds more than ${maxRegressions} regressions`);
   if (names.length === 0)
     throw new UsageError(
       `there are no regressions in ${root}`,
@@ -151,11 +153,11 @@ function readRegression(root: string, name: string): Regression {
 }
 
 /** The folder of regressions, unless `--regressions` names another one. */
-export const usualRegressions = "regressions";
+export const defaultRegressions = "regressions";
 
 /** The command that runs only the regression in this folder. */
 export function commandOfRegression(folder: string): string {
-  const root = dirname(folder) === usualRegressions ? "" : ` --regressions ${quoted(dirname(folder))}`;
+  const root = dirname(folder) === defaultRegressions ? "" : ` --regressions ${quoted(dirname(folder))}`;
   return `minos ci${root} --only ${quoted(basename(folder))}`;
 }
 

@@ -2,12 +2,12 @@
 import { UsageError } from "../../../run/index.js";
 import { loadOf, usualLoad } from "../../hunt/hunt-plan.js";
 import { huntIn } from "../../hunt/hunt.js";
-import { shrink } from "../shrink/shrink.js";
+import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import { deterministicOf, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
 import { knownBadIn, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
 import { makeSchedule, performSchedule } from "./schedule-regression.js";
-import { findViolation, mostSeeds, shrinkMs } from "./seed-trials.js";
-import { seconds } from "./trial.js";
+import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
+import { seconds } from "./check.js";
 
 interface RenewOptions {
   readonly huntMs: number;
@@ -30,13 +30,13 @@ export async function renewRegression(regression: ScheduleRegression, options: R
   const system = await systemNamed(bad.system, bad);
   const deterministic = await deterministicOf(system);
   const base = { system, deterministic, ...usualLoad, ...loadOf(replay.plan), settings: bad.settings };
-  const seeds = { first: replay.plan.seed + 1, count: mostSeeds };
+  const seeds = { first: replay.plan.seed + 1, count: maxSeeds };
   let runs = 0;
   const found = await findViolation(huntIn(base), seeds, huntMs, signal, () => onProgress(`${name}: ${++runs} runs`));
   if (found === null)
-    throw new UsageError(`${name}: ${stored} is not convicted in ${seconds(huntMs)}`, "give it more --search-time");
+    throw new UsageError(`${name}: ${stored} is not detected in ${seconds(huntMs)}`, "give it more --search-time");
   const { plan } = found;
-  const shrunk = await shrink({
+  const shrunk = await shrinkSimulation({
     ...found,
     limitMs: shrinkMs,
     onProgress: ({ tried }) => onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} tries`),

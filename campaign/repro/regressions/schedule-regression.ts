@@ -9,8 +9,9 @@ import { deterministicOf, isPath, simulateAndJudge, systemNamed, withKnownBad } 
 import { classesOf, isOnlySmall } from "../../batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
 import { replayOf } from "../replay-file.js";
-import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
-import type { Outcome } from "./trial.js";
+import { matches } from "../signature.js";
+import { header, knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
+import type { Outcome } from "./check.js";
 
 /** A run's node events by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
 type Events = ReadonlyMap<string, CountedEvent>;
@@ -78,7 +79,7 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
     return { kind: "undecided", why: verdict.summary };
   const why = missing("the current build", good.events, regression.events) ?? (await whyNotRed(regression));
   return why === null
-    ? { kind: "held", why: `${regression.known_bad} is still convicted` }
+    ? { kind: "passed", why: `${regression.known_bad} is still detected` }
     : { kind: "ineffective", why };
 }
 
@@ -87,8 +88,8 @@ async function whyNotRed(regression: ScheduleRegression): Promise<string | null>
   const bad = await tryPlan(replay.plan, knownBadIn(regression)).catch(messageOf);
   if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
   const { valid, violations, summary } = bad.hunted.verdict;
-  if (valid !== false) return `its known-bad build ${name} is not convicted any more: ${summary}`;
-  if (!violations.some((violation) => classes.includes(violation.class)))
+  if (valid !== false) return `its known-bad build ${name} is not detected any more: ${summary}`;
+  if (!violations.some((violation) => matches({ classes }, violation)))
     return `its known-bad build ${name} shows ${violations[0]?.class ?? "nothing"}, and not ${classes.join(" or ")}`;
   return missing(`its known-bad build ${name}`, bad.events, events);
 }
@@ -104,7 +105,7 @@ function missing(who: string, reached: Events, wanted: ScheduleRegression["event
 const chatterShare = 0.1;
 
 /** Events that both builds reach only with the faults, or else more often with them. */
-function eventsToReach(good: Events, bad: Events, calm: Events): ScheduleRegression["events"] {
+function eventsToReach(good: Events, bad: Events, quiet: Events): ScheduleRegression["events"] {
   const received = new Map<string, number>();
   for (const { message, isLoss, count } of good.values())
     if (message !== undefined && isLoss !== true) received.set(message, count);
@@ -115,20 +116,20 @@ function eventsToReach(good: Events, bad: Events, calm: Events): ScheduleRegress
   );
   const required = (names: readonly string[], leastOf: (name: string) => number): ScheduleRegression["events"] =>
     Object.fromEntries(names.toSorted().map((name) => [name, leastOf(name)]));
-  const own = relevant.filter((name) => !calm.has(name));
+  const own = relevant.filter((name) => !quiet.has(name));
   // Use lost messages only as a last resort: any change of timing loses different ones.
   const lasting = own.filter((name) => bad.get(name)?.isLoss !== true);
   if (own.length > 0) return required(lasting.length > 0 ? lasting : own, () => 1);
-  const more = relevant.filter((name) => least(name) > countIn(calm, name));
-  return more.length > 0 ? required(more, (name) => countIn(calm, name) + 1) : required(relevant, () => 1);
+  const more = relevant.filter((name) => least(name) > countIn(quiet, name));
+  return more.length > 0 ? required(more, (name) => countIn(quiet, name) + 1) : required(relevant, () => 1);
 }
 
 /** The plan without faults, or without load if it has no faults. */
-function calmed(plan: Plan): Plan {
+function withoutFaults(plan: Plan): Plan {
   const { triggers: _triggers, scenes: _scenes, ...options } = plan.nemesis.options;
   const needsFaults = [plan.nemesis.faults, triggersIn.of(plan), scenesIn.of(plan)].some((list) => list.length > 0);
-  const calm = { ...plan, nemesis: { ...plan.nemesis, options, faults: [] } };
-  return needsFaults ? calm : withWorkload(calm, { [listOption]: [], [finalReadsOption]: false });
+  const quiet = { ...plan, nemesis: { ...plan.nemesis, options, faults: [] } };
+  return needsFaults ? quiet : withWorkload(quiet, { [listOption]: [], [finalReadsOption]: false });
 }
 
 /** Creates a schedule regression, or throws UsageError. */
@@ -145,10 +146,10 @@ export async function makeSchedule(from: string, plan: Plan, knownBad: string): 
     );
   const bad = await tryPlan(plan, knownBad);
   const { valid, violations, summary } = bad.hunted.verdict;
-  if (valid !== false) throw new UsageError(`${knownBad} is not convicted by ${from}: ${summary}`);
+  if (valid !== false) throw new UsageError(`${knownBad} is not detected by ${from}: ${summary}`);
   const tookMs = processorMsSince(cpu);
-  const calm = await tryPlan(calmed(plan), null);
-  const events = eventsToReach(good.events, bad.events, calm.events);
+  const quiet = await tryPlan(withoutFaults(plan), null);
+  const events = eventsToReach(good.events, bad.events, quiet.events);
   if (Object.keys(events).length === 0)
     throw new UsageError(`${from} reaches no event that both builds have in common`);
   const replay = replayOf(bad.hunted);
@@ -156,8 +157,7 @@ export async function makeSchedule(from: string, plan: Plan, knownBad: string): 
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
   return {
     file: {
-      format: "minos-regression",
-      version: 1,
+      ...header,
       kind: "schedule",
       title: summary,
       known_bad: knownBad,

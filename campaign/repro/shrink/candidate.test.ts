@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import { builtInKinds, checkSchedule, type Fault } from "../../../nemesis/index.js";
 import { planFileOf, prepareRun } from "../../../plan/index.js";
 import { scheduleLimits, type Plan } from "../../../run/index.js";
-import { asRecorded, early, planFileFor, struckUntil, type Candidate } from "./candidate.js";
+import { injectedFaults } from "../injected-faults.js";
+import { asRecorded, early, planFileFor, type Candidate } from "./candidate.js";
 
 const flags = { on: "simulation", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
 const prepared = await prepareRun({ flags, file: null });
@@ -16,55 +17,59 @@ const pause = (at_ms: number, more = {}): Fault => ({
   glitch: true,
   ...more,
 });
-const struckOf = (faults: readonly Fault[]) =>
-  faults.map((fault, index) => ({ index, fault, fromMs: 50_000 + 2000 * index, toMs: 51_000 + 2000 * index }));
-const startsOf = ({ struck }: Candidate) => struck.map(({ fault }) => fault.at_ms);
+const injectedOf = (faults: readonly Fault[]) =>
+  faults.map((fault, index) => {
+    const startNs = (50 + 2 * index) * 1e9;
+    return { index, fault, targets: [], startNs, healNs: null, endNs: startNs + 1e9 };
+  });
+const startsOf = ({ injected }: Candidate) => injected.map(({ fault }) => fault.at_ms);
 
-test("a fault comes from its last event; void faults and those after the violation go", () => {
+test("a fault comes from its last event, and void faults go", () => {
   const resolved = pause(0, { target: { by: "name", nodes: ["n2"] } });
   const events = [
     { fault: 0, time: 1e9, stage: "requested", spec: pause(0) },
     { fault: 0, time: 2e9, stage: "void", spec: pause(0) },
     { fault: 1, time: 3e9, stage: "requested", spec: pause(0) },
     { fault: 1, time: 5e9, stage: "confirmed-off", spec: resolved },
-    { fault: 2, time: 6e9, stage: "requested", spec: pause(0) },
-  ] as const;
-  expect(struckUntil(events, 4000, builtInKinds)).toEqual([{ index: 1, fault: resolved, fromMs: 3000, toMs: 5000 }]);
+  ].map((event) => ({ type: "fault", ...event }));
+  expect(injectedFaults(events, builtInKinds)).toEqual([
+    { index: 1, fault: resolved, startNs: 3e9, healNs: null, endNs: 5e9 },
+  ]);
 });
 
 test("faults move to the start, but overlaps and series keep their distances", () => {
   const faults = [pause(30_000), pause(30_400), pause(60_000, { series: "s" }), pause(69_000, { series: "s" })];
-  const candidate = early(limits)(struckOf(faults));
+  const candidate = early(limits)(injectedOf(faults));
   expect([...startsOf(candidate), candidate.loadMs]).toEqual([2000, 2400, 6600, 15_600, 19_600]);
 });
 
 test("a paced plan keeps its time limit while it has a fault", () => {
   const plan = { time_limit_ms: 180_000, floors: {}, nemesis: { options: {} } } as Plan;
-  const struck = struckOf([pause(0, { paced: true }), pause(0, { paced: true })]);
-  const candidate = early(limits)(struck);
+  const injected = injectedOf([pause(0, { paced: true }), pause(0, { paced: true })]);
+  const candidate = early(limits)(injected);
   expect(planFileFor(plan, candidate).time_limit_ms).toBe(180_000);
-  expect(planFileFor(plan, { ...candidate, struck: [] }).time_limit_ms).toBe(11_000);
-  expect(startsOf(asRecorded(limits, 60_000)(struck))).toEqual([50_000, 52_000]);
+  expect(planFileFor(plan, { ...candidate, injected: [] }).time_limit_ms).toBe(11_000);
+  expect(startsOf(asRecorded(limits, 60_000)(injected))).toEqual([50_000, 52_000]);
 });
 
 test("the time limit may drop no fault of a shrunk plan", () => {
-  const candidate = early(limits)(struckOf([pause(0, { paced: true, droppable: true })]));
+  const candidate = early(limits)(injectedOf([pause(0, { paced: true, droppable: true })]));
   expect(planFileFor(prepared.plan, candidate).nemesis.faults).toEqual([pause(2000, { paced: true })]);
 });
 
 test("each end of a drawn schedule is a plan that runs, with floors of its own", async () => {
-  const struck = struckOf(prepared.plan.nemesis.faults);
-  const fileFrom = (from: number) => planFileFor(prepared.plan, early(limits)(struck.slice(from)));
-  for (const { nemesis, time_limit_ms: timeLimitMs } of struck.map(({ index }) => fileFrom(index)))
+  const injected = injectedOf(prepared.plan.nemesis.faults);
+  const fileFrom = (from: number) => planFileFor(prepared.plan, early(limits)(injected.slice(from)));
+  for (const { nemesis, time_limit_ms: timeLimitMs } of injected.map(({ index }) => fileFrom(index)))
     expect(checkSchedule(nemesis.faults, { ...limits, timeLimitMs })).toEqual([]);
   for (const count of [0, 1]) {
-    const { plan } = await prepareRun({ flags: {}, file: planFileOf(fileFrom(struck.length - count), "plan.json") });
+    const { plan } = await prepareRun({ flags: {}, file: planFileOf(fileFrom(injected.length - count), "plan.json") });
     expect(plan).toMatchObject({ seed: 1, floors: { confirmed_faults: count } });
     expect(plan.floors.completed_operations).toBeLessThan(prepared.plan.floors.completed_operations / 4);
   }
 });
 
-test("a shrunk swarm stays a swarm, and its triggers do not strike a second time", () => {
+test("a shrunk swarm stays a swarm, and its triggers do not fire a second time", () => {
   const plan = { ...prepared.plan, nemesis: { name: "rough", faults: [], options: { triggers: [{ do: "kill" }] } } };
-  expect(planFileFor(plan, early(limits)(struckOf([pause(0)]))).nemesis.options).toEqual({ triggers: [] });
+  expect(planFileFor(plan, early(limits)(injectedOf([pause(0)]))).nemesis.options).toEqual({ triggers: [] });
 });

@@ -1,31 +1,27 @@
-// Faults that name their times and targets. Each strikes in the same way when the others are gone,
+// Faults that name their times and targets. Each acts in the same way when the others are gone,
 // which a trigger or a fault on the leader does not. Pure.
-import { faultSpans } from "../../../checker/index.js";
 import type { NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
-import { builtInKinds, parseFaults, type Fault } from "../../../nemesis/index.js";
+import { builtInKinds, type Fault } from "../../../nemesis/index.js";
 import { noFloors, type Plan } from "../../../run/index.js";
+import { injectedFaults } from "../injected-faults.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
 /** A fault ends this much earlier, because the next one may need its target at the same instant. */
 const earlyNs = 1_000;
 
-/** The plan with the faults that struck in its run, and without triggers. */
-export function withStruckFaults(plan: Plan, events: readonly HistoryEvent[], nodes: readonly NodeName[]): Plan {
-  const ends = new Map(faultSpans(events).map(({ fault, healRequested }) => [fault, healRequested]));
-  const faults = events.flatMap((event) => {
-    if (event.type !== "fault" || event.stage !== "requested") return [];
-    const forNs = (ends.get(event.fault) ?? plan.time_limit_ms * 1e6) - event.time - earlyNs;
-    const times = { at_ms: event.time / 1e6, for_ms: Math.max(1, forNs / 1e6), glitch: true };
-    return parseFaults([event.spec], builtInKinds).map((struck): Fault => {
-      const { series: _series, ...spec } = struck;
-      if ("shape" in spec) return { kind: spec.kind, ...times, shape: "custom", mode: spec.mode, links: event.targets };
-      // A fault on the links of a node takes all that leave it.
-      const isHit = (node: NodeName): boolean =>
-        event.targets.includes(node) ||
-        event.targets.filter((link) => link.startsWith(`${node}>`)).length === Math.max(1, nodes.length - 1);
-      return { ...spec, ...times, target: { by: "name", nodes: nodes.filter(isHit) } };
-    });
+/** The plan with the faults that were injected in its run, and without triggers. */
+export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nodes: readonly NodeName[]): Plan {
+  const faults = injectedFaults(events, builtInKinds).map(({ fault, targets, startNs, healNs }): Fault => {
+    const forNs = (healNs ?? plan.time_limit_ms * 1e6) - startNs - earlyNs;
+    const times = { at_ms: startNs / 1e6, for_ms: Math.max(1, forNs / 1e6), glitch: true };
+    const { series: _series, ...spec } = fault;
+    if ("shape" in spec) return { kind: spec.kind, ...times, shape: "custom", mode: spec.mode, links: targets };
+    // A fault on the links of a node takes all that leave it.
+    const isHit = (node: NodeName): boolean =>
+      targets.includes(node) ||
+      targets.filter((link) => link.startsWith(`${node}>`)).length === Math.max(1, nodes.length - 1);
+    return { ...spec, ...times, target: { by: "name", nodes: nodes.filter(isHit) } };
   });
   // A load goes on while the nodes settle. A few operations can meet no floor.
   const endMs = operationsIn.of(plan).reduce((most, one) => Math.max(most, Math.ceil(one.at_ms)), plan.time_limit_ms);
@@ -59,8 +55,8 @@ export function onNodes(plan: Plan, all: readonly NodeName[], kept: readonly str
 /** Simpler faults that may do the same: on fewer nodes, or a cut that holds nothing back. */
 export function simplerThan(fault: Fault, nodes: readonly NodeName[]): readonly Fault[] {
   if ("target" in fault && fault.target.by === "name" && fault.target.nodes.length > 1)
-    return fault.target.nodes.flatMap((spared) =>
-      renamed(fault, (node) => nodes.find((one) => one === node && one !== spared)),
+    return fault.target.nodes.flatMap((dropped) =>
+      renamed(fault, (node) => nodes.find((one) => one === node && one !== dropped)),
     );
   return "links" in fault && fault.mode !== "drop" ? [{ ...fault, mode: "drop" }] : [];
 }

@@ -1,12 +1,24 @@
-// Finds few faults that still show a failure on a real cluster, and then counts what each of them does.
+// Finds few faults that still reproduce a failure on a real cluster, and then counts what each of them does.
 // The search favours lucky candidates, so none of its runs enters the counts.
 import { grouped } from "../../../checker/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { silenceNeeded, surelyAtLeast } from "../bisect/rates.js";
-import { nothingSeen, ratedRuns, withResult, type Tally } from "../bisect/tally.js";
-import type { Candidate, Struck, Timing } from "./candidate.js";
-import { ddmin } from "./ddmin.js";
-import type { SameFailure } from "../same-failure.js";
+import type { InjectedFault } from "../injected-faults.js";
+import { cleanRunsNeeded, surelyAtLeast } from "../rates.js";
+import {
+  allRuns,
+  inconclusiveRuns,
+  noRuns,
+  oneByOne,
+  rateOf,
+  repeat,
+  reproductionIn,
+  seedsFrom,
+  type Tally,
+} from "../repeat.js";
+import type { Repro } from "../repro.js";
+import type { Signature } from "../signature.js";
+import type { Candidate, Timing } from "./candidate.js";
+import { ddmin, shrink, type Pass } from "./shrink.js";
 
 export interface SearchLimits {
   /** No run starts after this time, or after `maxRuns` runs. */
@@ -18,8 +30,8 @@ export interface SearchLimits {
 }
 
 export interface SearchOptions extends SearchLimits {
-  readonly struck: readonly Struck[];
-  readonly failure: SameFailure;
+  readonly injected: readonly InjectedFault[];
+  readonly signature: Signature;
   readonly early: Timing;
   readonly asRecorded: Timing;
   /** Null: it was interrupted. */
@@ -35,11 +47,11 @@ export interface EndedRun {
   readonly phase: "search" | "count";
   readonly candidate: Candidate;
   readonly run: RunSummary;
-  /** The class under which the failure showed; null if it did not. */
-  readonly shownAs: string | null;
+  /** The class under which the failure was reproduced; null if it was not. */
+  readonly reproducedAs: string | null;
 }
 
-export interface Need extends Struck {
+export interface Need extends InjectedFault {
   /** Fresh runs of the result without this fault. */
   readonly without: Tally;
   readonly needed: boolean | "unknown";
@@ -57,28 +69,38 @@ export interface SearchResult {
 }
 
 /** One failure may be luck, and would lead to a plan that hardly ever fails. */
-const showsNeeded = 2;
-/** Valid runs that reject a candidate. The search gets more patient only until it has a plan of `fewSeries`. */
-const patiences = [2, 4, 8];
+const reproductionsNeeded = 2;
+/** The effort is the number of clean runs that reject a candidate. It grows only until a plan has `fewSeries`. */
+const maxEffort = 8;
 const fewSeries = 3;
 /** The rest of the budget is for the counts. */
 const shareOfSearch = 0.6;
-/** For the lower bound of the rate, and again for the silence without a fault: 5 % together. */
-const doubt = 0.025;
+/** For the lower bound of the rate, and again for the clean runs without a fault: 5 % together. */
+const errorChance = 0.025;
 
-export const searchFaults = (options: SearchOptions): Promise<SearchResult> => new Search(options).perform();
+export const searchFaults = (options: SearchOptions): Promise<SearchResult> => new FaultSearch(options).perform();
 
-const inconclusive = ({ other, unknown }: Tally): number => other + unknown;
-const rateOf = ({ shown, silent }: Tally): number => shown / Math.max(1, shown + silent);
+const shareOf = ({ reproduced, clean }: Tally): number => reproduced / Math.max(1, reproduced + clean);
 /** Whether to go on for `wanted` runs that count. As many that do not count end the attempt. */
-const lacks = (tally: Tally, wanted: number): boolean => Math.max(ratedRuns(tally).runs, inconclusive(tally)) < wanted;
+const lacks = (tally: Tally, wanted: number): boolean => Math.max(rateOf(tally).runs, inconclusiveRuns(tally)) < wanted;
 
 /** The faults of a series make sense together, so they come and go together at first. */
-const seriesOf = (struck: readonly Struck[]): readonly (readonly Struck[])[] => [
-  ...grouped(struck, ({ fault, index }) => fault.series ?? index).values(),
+const seriesOf = (injected: readonly InjectedFault[]): readonly (readonly InjectedFault[])[] => [
+  ...grouped(injected, ({ fault, index }) => fault.series ?? index).values(),
 ];
 
-class Search {
+/** Some of the faults, at their recorded times, and the way to move them. */
+type Choice = Repro<{ readonly injected: readonly InjectedFault[]; readonly timing: Timing }>;
+
+/** Removes whole series, and then single faults. */
+const fewerFaults: Pass<Choice> = async (search, effort) => {
+  const { timing } = search.best.plan;
+  const accepts = (injected: readonly InjectedFault[]) => search.accepts({ injected, timing }, effort);
+  await ddmin(seriesOf(search.best.plan.injected), (left) => accepts(left.flat()), search.hasTime);
+  await ddmin(seriesOf(search.best.plan.injected).flat(), accepts, search.hasTime);
+};
+
+class FaultSearch {
   readonly #beganMs = performance.now();
   readonly #runs: EndedRun[] = [];
   readonly #tallies = new Map<string, Tally>();
@@ -87,7 +109,7 @@ class Search {
   #isCutShort = false;
 
   constructor(private readonly options: SearchOptions) {
-    this.#best = options.asRecorded(options.struck);
+    this.#best = options.asRecorded(options.injected);
   }
 
   async perform(): Promise<SearchResult> {
@@ -98,68 +120,69 @@ class Search {
     return { end, isReproduced: this.#isReproduced, best: this.#best, ...counts, runs: this.#runs };
   }
 
-  /** Tries the last 1, 2, 3, 6, 12, … faults, and shrinks the first list that shows the failure. */
   async #search(): Promise<void> {
-    const { struck, early, asRecorded } = this.options;
-    const series = seriesOf(struck);
-    const starts: (readonly [readonly Struck[], Timing])[] = [];
-    for (let count = 1; count < series.length; count += count < 3 ? 1 : count)
-      starts.push([series.slice(-count).flat(), early]);
-    starts.push([struck, early], [struck, asRecorded]);
-    for (const patience of patiences)
-      for (const [start, timing] of starts)
-        if (await this.#shows(timing(start), patience)) return this.#fewer(start, timing, patience);
+    const { injected, signature, asRecorded } = this.options;
+    const passes: readonly Pass<Choice>[] = [
+      async (search, effort) => {
+        for (const start of this.#starts()) if (!this.#isReproduced) await search.accepts(start, effort);
+      },
+      async (search, effort) => this.#isReproduced && fewerFaults(search, effort),
+    ];
+    const all: Choice = { plan: { injected, timing: asRecorded }, signature };
+    await shrink(all, passes, (choice, effort) => this.#reproduces(choice, effort), {
+      hasTime: () => !this.#isCutShort,
+      goesOn: (effort, _, { plan }) =>
+        effort < maxEffort && (!this.#isReproduced || seriesOf(plan.injected).length > fewSeries),
+    });
   }
 
-  async #fewer(start: readonly Struck[], timing: Timing, leastPatience: number): Promise<void> {
-    const goesOn = (): boolean => !this.#isCutShort;
-    let struck = start;
-    for (const patience of patiences.filter((one) => one >= leastPatience)) {
-      const fails = (left: readonly Struck[]): Promise<boolean> => this.#shows(timing(left), patience);
-      const series = await ddmin(seriesOf(struck), (left) => fails(left.flat()), goesOn);
-      struck = await ddmin(series.flat(), fails, goesOn);
-      if (seriesOf(struck).length <= fewSeries) return;
-    }
+  /** The last 1, 2, 3, 6, 12, … faults. The first list that reproduces the failure is shrunk. */
+  *#starts(): Generator<Choice["plan"]> {
+    const { injected, early, asRecorded } = this.options;
+    const series = seriesOf(injected);
+    for (let count = 1; count < series.length; count += count < 3 ? 1 : count)
+      yield { injected: series.slice(-count).flat(), timing: early };
+    for (const timing of [early, asRecorded]) yield { injected, timing };
   }
 
   /** Runs a candidate until it is rejected, or becomes the best one. Its earlier runs count. */
-  async #shows(candidate: Candidate, patience: number): Promise<boolean> {
+  async #reproduces(choice: Choice, effort: number): Promise<Choice | null> {
+    const candidate = choice.plan.timing(choice.plan.injected);
     const key = JSON.stringify(candidate);
-    let tally = this.#tallies.get(key) ?? nothingSeen;
-    while (tally.shown < showsNeeded) {
-      const allowed = patience * (tally.shown + 1);
-      if (tally.silent >= allowed || inconclusive(tally) > allowed) return false;
-      if (!this.#hasRoom(this.#isReproduced ? shareOfSearch : 1)) return false;
-      tally = await this.#run("search", candidate, tally);
-      this.#tallies.set(key, tally);
-    }
+    const tally = await this.#repeat("search", candidate, this.#tallies.get(key) ?? noRuns, (soFar) => {
+      const allowed = effort * (soFar.reproduced + 1);
+      return soFar.reproduced >= reproductionsNeeded || soFar.clean >= allowed || inconclusiveRuns(soFar) > allowed;
+    });
+    this.#tallies.set(key, tally);
+    if (tally.reproduced < reproductionsNeeded) return null;
     this.#keep(candidate);
-    return true;
+    return choice;
   }
 
   /** Counts the best candidate, and then each one with a fault less. These keep all times, so only the fault differs. */
   async #count(): Promise<Pick<SearchResult, "withAll" | "needs">> {
     const { repeats } = this.options;
     const best = this.#best;
-    let withAll = nothingSeen;
-    while (this.#isReproduced && lacks(withAll, repeats) && this.#hasRoom())
-      withAll = await this.#run("count", best, withAll);
-    const silence = silenceNeeded(surelyAtLeast(ratedRuns(withAll), doubt), doubt);
-    const rows = best.struck.map((one) => ({ ...one, without: nothingSeen }));
+    const withAll = await this.#repeat("count", best, noRuns, (soFar) => !this.#isReproduced || !lacks(soFar, repeats));
+    const cleanNeeded = cleanRunsNeeded(surelyAtLeast(rateOf(withAll), errorChance), errorChance);
+    const rows = best.injected.map((one) => ({ ...one, without: noRuns }));
     const isOpen = ({ without }: Pick<Need, "without">): boolean =>
-      withAll.shown > 0 && lacks(without, without.shown > 0 ? repeats : Math.min(silence, 2 * repeats));
+      withAll.reproduced > 0 && lacks(without, without.reproduced > 0 ? repeats : Math.min(cleanNeeded, 2 * repeats));
     while (rows.some(isOpen) && this.#hasRoom())
       for (const [at, row] of rows.entries()) {
         if (!isOpen(row) || !this.#hasRoom()) continue;
-        const fewer = { ...best, struck: best.struck.toSpliced(at, 1) };
-        row.without = await this.#run("count", fewer, row.without);
-        const isAsGood = row.without.shown >= showsNeeded && rateOf(row.without) >= Math.min(0.5, rateOf(withAll));
+        const fewer = { ...best, injected: best.injected.toSpliced(at, 1) };
+        const runs = allRuns(row.without);
+        row.without = await this.#repeat("count", fewer, row.without, (soFar) => allRuns(soFar) > runs);
+        const isAsGood =
+          row.without.reproduced >= reproductionsNeeded && shareOf(row.without) >= Math.min(0.5, shareOf(withAll));
         if (isOpen(row) || !isAsGood) continue;
         // The search has missed this one by chance.
         this.#keep(fewer);
         return this.#count();
       }
-    const needOf = ({ shown, silent }: Tally): Need["needed"] => (shown > 0 ? false : silent >= silence || "unknown");
+    const needOf = ({ reproduced, clean }: Tally): Need["needed"] =>
+      reproduced > 0 ? false : clean >= cleanNeeded || "unknown";
     return { withAll, needs: rows.map((row) => ({ ...row, needed: needOf(row.without) })) };
   }
 
@@ -178,14 +201,26 @@ class Search {
     return hasRoom;
   }
 
-  async #run(phase: EndedRun["phase"], candidate: Candidate, tally: Tally): Promise<Tally> {
-    const { failure, signal, onRun } = this.options;
-    const run = await this.options.run(candidate);
-    if (run === null || signal.aborted) return tally;
-    const violations = run.valid === false ? (run.violations ?? []).filter(failure.matches) : [];
-    const ended = { number: this.#runs.length + 1, phase, candidate, run, shownAs: violations[0]?.class ?? null };
-    this.#runs.push(ended);
-    onRun(ended);
-    return withResult(tally, { seed: 0, ...run, violations }, { classes: failure.classes, fingerprints: null });
+  /** Runs a candidate until its tally is enough, or the budget ends. */
+  #repeat(phase: EndedRun["phase"], candidate: Candidate, from: Tally, isEnough: (tally: Tally) => boolean) {
+    const { signature, signal, run: start, onRun } = this.options;
+    const runner = oneByOne((one: Candidate) => start(one).then((run) => (signal.aborted ? null : run)));
+    return repeat(
+      { plan: candidate, signature },
+      {
+        from,
+        runner,
+        // Each run keeps the seed of the recorded one.
+        seeds: seedsFrom(0, { step: 0 }),
+        until: (tally) =>
+          isEnough(tally) || !this.#hasRoom(phase === "search" && this.#isReproduced ? shareOfSearch : 1),
+        onRun: (run) => {
+          const reproducedAs = reproductionIn(run, signature)?.class ?? null;
+          const ended = { number: this.#runs.length + 1, phase, candidate, run, reproducedAs };
+          this.#runs.push(ended);
+          onRun(ended);
+        },
+      },
+    );
   }
 }

@@ -1,4 +1,4 @@
-// Shrinks a stored real run: reads its folder, and runs each candidate as a plan file.
+// Shrinks a stored real run: lists its faults, and runs each candidate as a plan file.
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -7,9 +7,7 @@ import { isSwarm, type FaultKinds } from "../../../nemesis/index.js";
 import { isVirtualBackend, planFileOf, prepareRun, refuseCode, type ClusterSettings } from "../../../plan/index.js";
 import {
   DamagedFile,
-  readStoredPlan,
   readStoredText,
-  readStoredVerdict,
   runDirectoryAt,
   runWithHistoryAt,
   scheduleLimits,
@@ -18,55 +16,58 @@ import {
   type RunDirectory,
 } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
-import { asRecorded, early, planFileFor, struckUntil, type Candidate, type Struck } from "./candidate.js";
-import { firstSeenMs, sameFailure } from "../same-failure.js";
+import { injectedFaults, type InjectedFault } from "../injected-faults.js";
+import { assertViolation, type StoredRepro } from "../repro.js";
+import { firstSeenMs, matches, signatureOf } from "../signature.js";
+import { asRecorded, early, inOrder, planFileFor, type Candidate } from "./candidate.js";
 import { searchFaults, type SearchLimits, type SearchOptions } from "./search.js";
 
 export interface ShrinkRequest {
   readonly allowCode: boolean;
-  /** The classes that count as the failure. Default: see `sameFailure`. */
+  /** The classes that count as the failure. Default: see `signatureOf`. */
   readonly classes: readonly string[] | undefined;
   readonly cluster: ClusterSettings;
 }
 
-export type FailedRun = Awaited<ReturnType<typeof readFailedRun>>;
+export type PreparedShrink = Awaited<ReturnType<typeof prepareShrink>>;
 export type ShrunkRun = Awaited<ReturnType<typeof shrinkRun>>;
 
-/** Reads a run's folder and loads its system. Throws UsageError, or ClusterError if this machine cannot repeat it. */
-export async function readFailedRun(path: string, { allowCode, classes, cluster }: ShrinkRequest) {
+/** Loads the system of a run, and lists its faults. Throws UsageError, or ClusterError if this machine cannot repeat it. */
+export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cluster }: ShrinkRequest) {
+  const { path, plan, summary, violations = [] } = repro;
   // Any other run moves the link `latest`.
   const directory = runDirectoryAt(realpathSync(runWithHistoryAt(path).path));
-  const plan = readStoredPlan(directory);
   const file = planFileOf(plan, directory.planFile);
-  if (!allowCode) refuseCode(file.options, directory.planFile);
-  const { valid, violations, summary } = readStoredVerdict(directory);
-  if (valid !== false) throw new UsageError(`${path} holds no violation: there is nothing to shrink`, summary);
+  if (!allowCode) refuseCode(plan, directory.planFile);
+  assertViolation(repro);
   if (isVirtualBackend(plan.on))
     throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
-  const failure = sameFailure(violations, classes);
+  const signature = signatureOf(violations, classes);
   const prepared = await prepareRun({ flags: {}, file }, cluster);
   const limits = { ...(await scheduleLimits(prepared)), isSwarm: isSwarm(plan.nemesis) };
-  const untilMs = firstSeenMs(violations.filter(failure.matches));
-  const struck = readStruck(directory, untilMs, limits.kinds);
+  const untilMs = firstSeenMs(violations.filter((one) => matches(signature, one)));
+  const injected = inOrder(faultsOfRun(directory, limits.kinds)).filter(
+    ({ startNs }) => Math.floor(startNs / 1e6) <= untilMs,
+  );
   // A workload that brings its own faults expects them at their times.
   const timings =
     prepared.workload.ownFaults == null
       ? { early: early(limits), asRecorded: asRecorded(limits, untilMs) }
       : { early: asRecorded(limits, Infinity), asRecorded: asRecorded(limits, Infinity) };
-  return { directory, plan, summary, failure, struck, kinds: limits.kinds, cluster, ...timings };
+  return { directory, plan, summary, signature, injected, kinds: limits.kinds, cluster, ...timings };
 }
 
-const faultEvent = v.looseObject({ fault: v.number(), time: v.number(), stage: v.string() });
+const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), time: v.number(), stage: v.string() });
 
 /** The file has the fault events of the history, which may be too long to read again. */
-function readStruck({ faultsFile }: RunDirectory, untilMs: number, kinds: FaultKinds): readonly Struck[] {
+function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
   // A violation may end a run before its first paced fault.
   if (statSync(faultsFile, { throwIfNoEntry: false })?.size === 0) return [];
   const lines = readStoredText(faultsFile).trimEnd().split("\n");
   try {
     const events = lines.map((line) => JSON.parse(line) as FaultEvent);
     v.parse(v.array(faultEvent), events);
-    return struckUntil(events, untilMs, kinds);
+    return injectedFaults(events, kinds);
   } catch (error) {
     throw new DamagedFile(faultsFile, `is damaged: ${messageOf(error)}`);
   }
@@ -79,10 +80,10 @@ export interface ShrinkRunOptions extends SearchLimits, Pick<SearchOptions, "onR
 }
 
 /** Works in a new folder inside the run's. Its `planFile` has the best plan at any time. */
-export async function shrinkRun(failed: FailedRun, options: ShrinkRunOptions) {
-  const { plan, cluster } = failed;
+export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOptions) {
+  const { plan, cluster } = prepared;
   const { program, signal, onStart } = options;
-  const folder = newFolderIn(failed.directory.path);
+  const folder = newFolderIn(prepared.directory.path);
   // With the name plan.json, a plan still needs --allow-code.
   const [planFile, triedFile] = [join(folder, "plan.json"), join(folder, "candidate.json")];
   const flags = {
@@ -95,7 +96,7 @@ export async function shrinkRun(failed: FailedRun, options: ShrinkRunOptions) {
   };
   const words = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
   const result = await searchFaults({
-    ...failed,
+    ...prepared,
     ...options,
     onBest: (best) => writeJson(planFile, planFileFor(plan, best)),
     run: async (candidate) => {

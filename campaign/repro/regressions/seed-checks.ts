@@ -4,12 +4,11 @@ import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../../../plan/index.js";
 import { noFloors } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
-import { classesOf, smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
+import { smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
 import type { Hunt } from "../../hunt/hunt.js";
-import type { ShrinkOptions } from "../shrink/shrink-search.js";
-import { shrink } from "../shrink/shrink.js";
+import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
 import { processorMsSince } from "./regressions.js";
-import { seconds, type Outcome, type Trial } from "./trial.js";
+import { seconds, type Outcome, type Check } from "./check.js";
 
 interface Seeds {
   readonly first: number;
@@ -18,7 +17,7 @@ interface Seeds {
 
 const fixedSeeds: Seeds = { first: 1, count: 50 };
 /** Upper limit of a commit's seeds. Usually the budget ends first. */
-export const mostSeeds = 1_000_000;
+export const maxSeeds = 1_000_000;
 export const shrinkMs = 30_000;
 /** Starting threads does not pay off for less time. */
 const shortestMs = 3_000;
@@ -27,31 +26,31 @@ const hangMs = 180_000;
 /** Threads that got less than this share of their processors were starved. */
 const starvedShare = 0.5;
 
-const spareTrial = { file: null, needMs: 0, spare: true } as const;
+const optionalCheck = { file: null, needMs: 0, isOptional: true } as const;
 
-export const fixedSeedsTrial = (hunt: Hunt, signal: AbortSignal): Trial => ({
-  ...spareTrial,
+export const fixedSeedsCheck = (hunt: Hunt, signal: AbortSignal): Check => ({
+  ...optionalCheck,
   part: "fixed seeds",
   name: "fixed seeds",
   title: `simulated runs of the seeds ${fixedSeeds.first} to ${fixedSeeds.count}`,
   perform: (leftMs) => runSeeds(hunt, fixedSeeds, leftMs, signal),
 });
 
-/** The trial of a commit's seeds. It may use `share` of the remaining budget. */
-export function commitSeedsTrial(hunt: Hunt, commit: string, share: number, signal: AbortSignal): Trial {
+/** The check of a commit's seeds. It may use `share` of the remaining budget. */
+export function commitSeedsCheck(hunt: Hunt, commit: string, share: number, signal: AbortSignal): Check {
   // These seeds are far from the fixed ones.
-  const first = mostSeeds + (createHash("sha256").update(commit).digest().readUInt32BE() % 2 ** 31);
+  const first = maxSeeds + (createHash("sha256").update(commit).digest().readUInt32BE() % 2 ** 31);
   return {
-    ...spareTrial,
+    ...optionalCheck,
     part: "seeds of this commit",
     name: "seeds of this commit",
     title: `simulated runs of the seeds from ${first} on, which ${commit} decides`,
-    perform: (leftMs) => runSeeds(hunt, { first, count: mostSeeds }, leftMs * share, signal),
+    perform: (leftMs) => runSeeds(hunt, { first, count: maxSeeds }, leftMs * share, signal),
   };
 }
 
 /**
- * Simulates a hunt's seeds on all processors, up to the first violation. Returns its plan and classes, or null.
+ * Simulates a hunt's seeds on all processors, up to the first violation. Returns its plan, or null.
  * It starts no run that is unlikely to end within `leftMs`.
  */
 export async function findViolation(
@@ -64,15 +63,15 @@ export async function findViolation(
   const { system, build } = hunt;
   const untilMs = performance.now() + leftMs;
   let [ended, spentMs] = [0, 0];
-  const orders = function* () {
+  const requests = function* () {
     for (let at = 0; at < count && performance.now() + (2 * spentMs) / Math.max(1, ended) < untilMs; at += 1)
       yield { plan: { ...hunt.planOf(first + at), floors: noFloors }, build };
   };
-  for await (const [{ plan }, run] of batch(orders(), { workers: availableParallelism(), signal, hangMs })) {
+  for await (const [{ plan }, run] of batch(requests(), { workers: availableParallelism(), signal, hangMs })) {
     ended += 1;
     spentMs += run.duration_ms;
     onRun(run);
-    if (run.valid === false) return { system, plan, classes: classesOf(run) };
+    if (run.valid === false) return { system, plan };
     // Each further seed could take as long.
     if (run.error?.code === "hung") break;
   }
@@ -102,9 +101,9 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
     return { kind: starved ? "starved" : "undecided", why, share: open.length / runs, runs };
   }
   if (runs === 0) return { kind: "skipped", why: "no run ended within the budget" };
-  const missing = seeds.count === mostSeeds ? 0 : seeds.count - runs;
+  const missing = seeds.count === maxSeeds ? 0 : seeds.count - runs;
   return {
-    kind: "held",
+    kind: "passed",
     why: `${runs} runs, seeds ${seeds.first} to ${seeds.first + runs - 1}, no violation`,
     runs,
     ...(missing <= 0 ? {} : { leftOut: `the budget ended before ${missing} of ${seeds.count} seeds` }),
@@ -118,7 +117,7 @@ async function violatedBy(found: Omit<ShrinkOptions, "onProgress">, runs: number
   const { plan, system, limitMs } = found;
   const whole = await simulateAndJudge(plan, system);
   const shrunk =
-    limitMs < shortestMs ? null : await shrink({ ...found, keepsNodes: true, onProgress: () => undefined });
+    limitMs < shortestMs ? null : await shrinkSimulation({ ...found, keepsNodes: true, onProgress: () => undefined });
   const good = shrunk?.hunted ?? whole;
   const [violation] = good.verdict.violations;
   if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);

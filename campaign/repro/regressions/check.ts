@@ -1,4 +1,4 @@
-// Runs the trials of `minos ci` within a budget. A trial is a regression, a lie or a seed batch.
+// Runs the checks of `minos ci` within a budget. A check is a regression, a lie or a seed batch.
 import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../../run/index.js";
 import type { Violation } from "../../../checker/index.js";
 import type { JudgedSimulation } from "../../../plan/index.js";
@@ -6,7 +6,7 @@ import type { JudgedSimulation } from "../../../plan/index.js";
 export const parts = ["regressions", "canary", "fixed seeds", "seeds of this commit"] as const;
 export type Part = (typeof parts)[number];
 
-export interface Trial {
+export interface Check {
   readonly part: Part;
   readonly name: string;
   /** One sentence about what it tests. */
@@ -17,8 +17,8 @@ export interface Trial {
   readonly needMs: number;
   /** No known-bad build shows that it can still detect its bug. */
   readonly lacksKnownBad?: boolean;
-  /** An optional trial. Skipping it is reported, but does not make the result unknown. */
-  readonly spare?: boolean;
+  /** An optional check. Skipping it is reported, but does not make the result unknown. */
+  readonly isOptional?: boolean;
   /** `leftMs`: the remaining budget, or Infinity. */
   perform(leftMs: number): Promise<Outcome>;
 }
@@ -28,7 +28,7 @@ export type FoundViolation = Pick<Violation, "sentence" | "fingerprint" | "class
 
 export type Outcome =
   /** `leftOut`: what there was no time for. */
-  | { readonly kind: "held"; readonly why: string; readonly runs?: number; readonly leftOut?: string }
+  | { readonly kind: "passed"; readonly why: string; readonly runs?: number; readonly leftOut?: string }
   /** `good`: the violating run of the current build, if it was simulated. */
   | {
       readonly kind: "violated";
@@ -58,18 +58,18 @@ export type Outcome =
 export const reasonOf = (outcome: Outcome): string =>
   outcome.kind === "violated" ? outcome.violation.sentence : outcome.why;
 
-export interface TrialResult {
-  readonly trial: Trial;
+export interface CheckResult {
+  readonly check: Check;
   readonly outcome: Outcome;
   readonly tookMs: number;
 }
 
-interface TrialsInput {
-  readonly trials: readonly Trial[];
+interface ChecksInput {
+  readonly checks: readonly Check[];
   /** Null: no limit. */
   readonly budgetMs: number | null;
-  readonly onBegin?: (trial: Trial) => void;
-  readonly onResult: (result: TrialResult) => void;
+  readonly onBegin?: (check: Check) => void;
+  readonly onResult: (result: CheckResult) => void;
   readonly signal?: AbortSignal;
   /** Milliseconds by the clock, for tests. */
   readonly nowMs?: () => number;
@@ -80,41 +80,41 @@ const reserve = 1.5;
 /** A machine that is slower by this factor counts as starved. */
 const starvedFrom = 2;
 
-/** Performs trials in order. A trial that would exceed the budget is reported but not started. */
-export async function performTrials(input: TrialsInput): Promise<readonly TrialResult[]> {
-  const { trials, budgetMs, onBegin, onResult, signal, nowMs = () => performance.now() } = input;
+/** Performs checks in order. A check that would exceed the budget is reported but not started. */
+export async function performChecks(input: ChecksInput): Promise<readonly CheckResult[]> {
+  const { checks, budgetMs, onBegin, onResult, signal, nowMs = () => performance.now() } = input;
   const beganMs = nowMs();
-  const results: TrialResult[] = [];
+  const results: CheckResult[] = [];
   let neededMs = 0;
   let spentOnKnownMs = 0;
-  for (const trial of trials) {
-    const trialBeganMs = nowMs();
-    const leftMs = budgetMs === null ? Infinity : budgetMs - (trialBeganMs - beganMs);
+  for (const check of checks) {
+    const checkBeganMs = nowMs();
+    const leftMs = budgetMs === null ? Infinity : budgetMs - (checkBeganMs - beganMs);
     // How much slower this machine is than the one that made the regressions, as seen so far.
     const slowness = neededMs === 0 ? 1 : Math.max(1, spentOnKnownMs / neededMs);
-    const calmMs = neededMs + trial.needMs * reserve;
+    const calmMs = neededMs + check.needMs * reserve;
     const outcome: Outcome =
       signal?.aborted === true
         ? { kind: "skipped", why: "interrupted" }
-        : leftMs > 0 && trial.needMs * slowness * reserve <= leftMs
-          ? await performed(trial, leftMs, onBegin)
-          : notBegun(trial, slowness, leftMs, calmMs <= (budgetMs ?? Infinity));
-    const tookMs = nowMs() - trialBeganMs;
-    if (trial.needMs > 0 && outcome.kind !== "skipped" && outcome.kind !== "starved") {
-      neededMs += trial.needMs;
+        : leftMs > 0 && check.needMs * slowness * reserve <= leftMs
+          ? await performed(check, leftMs, onBegin)
+          : notBegun(check, slowness, leftMs, calmMs <= (budgetMs ?? Infinity));
+    const tookMs = nowMs() - checkBeganMs;
+    if (check.needMs > 0 && outcome.kind !== "skipped" && outcome.kind !== "starved") {
+      neededMs += check.needMs;
       spentOnKnownMs += tookMs;
     }
-    const result = { trial, outcome, tookMs };
+    const result = { check, outcome, tookMs };
     results.push(result);
     onResult(result);
   }
   return results;
 }
 
-async function performed(trial: Trial, leftMs: number, onBegin: TrialsInput["onBegin"]): Promise<Outcome> {
-  onBegin?.(trial);
+async function performed(check: Check, leftMs: number, onBegin: ChecksInput["onBegin"]): Promise<Outcome> {
+  onBegin?.(check);
   try {
-    return await trial.perform(leftMs);
+    return await check.perform(leftMs);
   } catch (error) {
     const { message, exitCode } = failureOf(moduleErrorOf(error) ?? error);
     return { kind: "crashed", why: message, exitCode };
@@ -123,15 +123,15 @@ async function performed(trial: Trial, leftMs: number, onBegin: TrialsInput["onB
 
 export const seconds = (ms: number): string => `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
 
-function notBegun({ needMs, spare }: Trial, slowness: number, leftMs: number, fitsWhenCalm: boolean): Outcome {
+function notBegun({ needMs, isOptional }: Check, slowness: number, leftMs: number, fitsWhenCalm: boolean): Outcome {
   const room = `it may need ${seconds(needMs * slowness * reserve)}, and ${seconds(leftMs)} of the budget are left`;
-  if (spare !== true && fitsWhenCalm && slowness >= starvedFrom)
+  if (isOptional !== true && fitsWhenCalm && slowness >= starvedFrom)
     return { kind: "starved", why: `this machine takes ${slowness.toFixed(1)} times as long as expected; ${room}` };
   return { kind: "skipped", why: room };
 }
 
-/** The share of a trial without a verdict. Ineffective trials fail regardless of this share. */
-export function doubtOf({ trial, outcome }: Pick<TrialResult, "trial" | "outcome">): number {
+/** The share of a check without a verdict. Ineffective checks fail regardless of this share. */
+export function unknownShareOf({ check, outcome }: Pick<CheckResult, "check" | "outcome">): number {
   if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;
-  return outcome.kind === "skipped" && trial.spare !== true ? 1 : 0;
+  return outcome.kind === "skipped" && check.isOptional !== true ? 1 : 0;
 }

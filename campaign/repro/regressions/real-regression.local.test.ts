@@ -5,9 +5,9 @@ import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
 import { addRegression } from "./add-regression.js";
 import { ciLines } from "./ci-report.js";
-import { regressionTrial, trialsOf } from "./regression-run.js";
+import { regressionCheck, checksOf } from "./regression-run.js";
 import { readRegressions } from "./regressions.js";
-import { parts } from "./trial.js";
+import { parts } from "./check.js";
 
 /** Ends as the first letter of the file `ends` says, and removes that letter. */
 const fake = `import { readFileSync, writeFileSync } from "node:fs";
@@ -42,16 +42,16 @@ test("a real run becomes a regression that is red until enough repeats are valid
   expect(readFileSync(join(folder, "plan.json"), "utf8")).toContain('"system": "./own/system.js"');
 
   const regressions = readRegressions(root).map((one) => ({ ...one, clean_repeats: 2 }));
-  expect(await trialsOf({ regressions, parts, commit: null }, around)).toHaveLength(1);
-  for (const trial of regressions.map((one) => regressionTrial(one, around))) {
+  expect(await checksOf({ regressions, parts, commit: null }, around)).toHaveLength(1);
+  for (const check of regressions.map((one) => regressionCheck(one, around))) {
     const linesOf = async (ends: string): Promise<string> => {
-      const outcome = await ending(ends, () => trial.perform(Infinity));
-      return ciLines([{ trial, outcome, tookMs: 0, replayFile: null, reportFile: null }], 0.1).join("\n");
+      const outcome = await ending(ends, () => check.perform(Infinity));
+      return ciLines([{ check, outcome, tookMs: 0, replayFile: null, reportFile: null }], 0.1).join("\n");
     };
     expect(await linesOf("01")).toMatch(/^VIOLATION[^]*in repeat 2[^]*also change "settings"/);
     expect(await linesOf("0222")).toMatch(/^UNKNOWN[^]*only 1 of 2 clean repeats/);
     const green = await linesOf("020");
-    expect(green).toMatch(/^HELD[^]*fixed: 2 clean repeats; with the bug, 2 of 2 failed/);
+    expect(green).toMatch(/^PASSED[^]*fixed: 2 clean repeats; with the bug, 2 of 2 failed/);
     expect(green).not.toContain("known-bad");
   }
 });

@@ -2,7 +2,7 @@
 // fail is left alone.
 import { expect, test } from "vitest";
 import { huntPlan } from "../../hunt/hunt-plan.js";
-import { shrink } from "./shrink.js";
+import { shrinkSimulation } from "./shrink-simulation.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { withBug } from "../../../system/index.js";
@@ -23,10 +23,9 @@ test("shrinking a stale read removes operations and keeps the fault that deposed
   const { system, deterministic } = await prepare("M14");
   const plan = huntPlan(3001, { system, deterministic, settings: "bug=M14", timeLimitMs: 10_000, ratePerS: 50 });
   const seen: number[] = [];
-  const shrunk = await shrink({
+  const shrunk = await shrinkSimulation({
     plan,
     system,
-    classes: ["stale read"],
     ...withinLooks(isNightly ? 1_000 : 50),
     onProgress: ({ operations }) => seen.push(operations),
   });
@@ -47,10 +46,9 @@ if (isNightly)
       ratePerS: 50,
     });
     expect([plan.nodes, plan.replication]).toEqual([6, 3]);
-    const shrunk = await shrink({
+    const shrunk = await shrinkSimulation({
       plan,
       system,
-      classes: ["stale read"],
       ...withinLooks(500),
       onProgress: () => undefined,
     });
@@ -62,6 +60,6 @@ if (isNightly)
 test("a plan that does not fail cannot be shrunk", async () => {
   const { system, deterministic } = await prepare(null);
   const plan = huntPlan(3, { system, deterministic, timeLimitMs: 2_000, ratePerS: 20 });
-  const options = { plan, system, deterministic, classes: ["stale read"], limitMs: 5_000, onProgress: () => undefined };
-  expect(await shrink(options)).toBeNull();
+  const options = { plan, system, deterministic, limitMs: 5_000, onProgress: () => undefined };
+  expect(await shrinkSimulation(options)).toBeNull();
 });

@@ -4,7 +4,7 @@ import { canaryOf, lieKinds, lieNames, lying, whyNotApplicable, type LieName } f
 import { swarmName } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
 import { huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
-import type { Outcome, Trial } from "./trial.js";
+import type { Outcome, Check } from "./check.js";
 import { formOf } from "../../../workloads/index.js";
 
 /** Duration of one run, measured with the store. */
@@ -14,8 +14,8 @@ const ratePerS = 100;
 /** Several seeds, because a lie may be a legal answer by chance. */
 const seeds = [1, 2, 3] as const;
 
-/** One trial for each lie that the system's functions allow. */
-export function canaryTrials(base: HuntBase): readonly Trial[] {
+/** One check for each lie that the system's functions allow. */
+export function canaryChecks(base: HuntBase): readonly Check[] {
   const plan = planOf(base, 1);
   const { functions } = formOf(workloadNamed(plan.workload.name, base.system), base.system, plan.workload.options);
   return lieNames
@@ -42,7 +42,7 @@ async function injectLie(base: HuntBase, lie: LieName): Promise<Outcome> {
     const system = lying(base.system, lie);
     const { verdict } = await simulateAndJudge(planOf(base, seed), system, base.deterministic);
     const outcome = canaryOf(verdict);
-    if (outcome?.caught === true) return { kind: "held", why: `found by ${outcome.caught_by}` };
+    if (outcome?.caught === true) return { kind: "passed", why: `found by ${outcome.caught_by}` };
     told += outcome?.told ?? 0;
   }
   const why = told === 0 ? "there was no opportunity to tell it" : `it was told ${told} times and never found`;

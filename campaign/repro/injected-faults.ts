@@ -1,0 +1,32 @@
+// The faults that took place in a run. They differ from the planned ones: some found no target, and triggers add more. Pure.
+import { grouped } from "../../checker/index.js";
+import type { FaultEvent } from "../../history/index.js";
+import { parseFaults, type Fault, type FaultKinds } from "../../nemesis/index.js";
+
+export interface InjectedFault {
+  /** Its number in the history, from 0. */
+  readonly index: number;
+  /** With the details that it chose during the run. */
+  readonly fault: Fault;
+  /** Nodes, or links such as "n1>n2". */
+  readonly targets: readonly string[];
+  /** The times of its first event, of the request to heal it, and of its last event. */
+  readonly startNs: number;
+  readonly healNs: number | null;
+  readonly endNs: number;
+}
+
+/** The faults that found a target, in the order of their starts. Throws an Error if an event names no valid fault. */
+export function injectedFaults(
+  events: readonly { readonly type: string }[],
+  kinds: FaultKinds,
+): readonly InjectedFault[] {
+  const ofFaults = events.filter((event): event is FaultEvent => event.type === "fault");
+  return [...grouped(ofFaults, ({ fault }) => fault)].flatMap(([index, own]) => {
+    const [first, last] = [own[0], own.at(-1)];
+    if (first === undefined || last === undefined || own.some(({ stage }) => stage === "void")) return [];
+    const healNs = own.find(({ stage }) => stage === "heal-requested")?.time ?? null;
+    const about = { index, targets: first.targets, startNs: first.time, healNs, endNs: last.time };
+    return parseFaults([last.spec], kinds).map((fault) => ({ ...about, fault }));
+  });
+}

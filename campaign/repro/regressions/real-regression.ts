@@ -1,0 +1,203 @@
+// A regression on a real cluster: a plan that must be clean in a number of runs. With a known-bad build
+// (the kind `campaign`), a few seeds do, and that build must fail in one of them. Without one (the kind
+// `repeats`), Minos measures how often the plan fails while the bug is still there, and derives the number.
+import { join } from "node:path";
+import { UsageError, type Plan } from "../../../run/index.js";
+import { classesOf } from "../../batch/run-summary.js";
+import { cleanRunsNeeded, surelyAtLeast, type Rate } from "../rates.js";
+import { allRuns, seedsFrom, violatedRuns, type Tally } from "../repeat.js";
+import type { Repro, StoredRepro } from "../repro.js";
+import { reasonOf, type Outcome } from "./check.js";
+import { outcomeOfCurrent, repeatOnCluster, type CiSurroundings } from "./cluster-runs.js";
+import {
+  header,
+  knownBadIn,
+  type CampaignRegression,
+  type RegressionFile,
+  type RepeatsRegression,
+} from "./regressions.js";
+
+/** The chance that a system which still has the bug passes all repeats is below 1 minus this. */
+export const fixedConfidence = 0.95;
+/** Half of the error probability is for the measured rate, and half for the repeats. */
+const errorChance = (1 - fixedConfidence) / 2;
+/** The measurement ends at this many failures. More would save few repeats. */
+const enoughFailures = 5;
+export const defaultRepeats = 20;
+/** More would hold up every commit. */
+const maxCleanRepeats = 60;
+/** Runs without a verdict after which more repeats are of no use. */
+const patience = 3;
+
+/** How many valid repeats make a bug of this rate fixed; Infinity if it was never reproduced. */
+export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(surelyAtLeast(rate, errorChance), errorChance);
+
+/** The plan stays in its file, which the user may edit. */
+const reproOf = ({ folder, classes }: CampaignRegression | RepeatsRegression): Repro<string> => ({
+  plan: join(folder, "plan.json"),
+  signature: { classes },
+});
+
+export async function performCampaign(regression: CampaignRegression, surroundings: CiSurroundings): Promise<Outcome> {
+  const { seeds, known_bad: name, classes } = regression;
+  const repro = reproOf(regression);
+  const current = outcomeOfCurrent((await repeatOnCluster(repro, { knownBad: null, seeds }, surroundings)).outcomes);
+  if (current !== null) return current;
+  const until = ({ reproduced }: Tally): boolean => reproduced > 0;
+  const { tally, outcomes } = await repeatOnCluster(
+    repro,
+    { knownBad: knownBadIn(regression), seeds, until },
+    surroundings,
+  );
+  if (tally.reproduced > 0)
+    return { kind: "passed", why: `${name} is still detected, in run ${outcomes.length}`, runs: seeds.length };
+  const starved = outcomes.find(({ kind }) => kind === "starved");
+  if (starved !== undefined)
+    return { kind: "starved", why: `its known-bad build ${name} had no time to show anything: ${reasonOf(starved)}` };
+  const ends = outcomes.map((outcome) => (outcome.kind === "violated" ? outcome.violation.class : reasonOf(outcome)));
+  return {
+    kind: "ineffective",
+    why: `its known-bad build ${name} has no ${classes.join(" or ")} in ${ends.length} runs: ${ends.join(", ")}`,
+  };
+}
+
+/** A run without a verdict does not count, and is made again. One violation ends it. */
+export async function performRepeats(regression: RepeatsRegression, surroundings: CiSurroundings): Promise<Outcome> {
+  const { name, seed, clean_repeats: needed, measured } = regression;
+  const repro = reproOf(regression);
+  const { tally, outcomes } = await repeatOnCluster(
+    repro,
+    {
+      knownBad: null,
+      seeds: seedsFrom(seed, { step: 0 }),
+      until: (soFar, last) =>
+        soFar.clean >= needed ||
+        violatedRuns(soFar) > 0 ||
+        last?.kind === "crashed" ||
+        soFar.unknown >= (surroundings.signal.aborted ? 1 : patience),
+      progressOf: ({ clean }) => `${name}: ${clean} of ${needed} clean repeats`,
+    },
+    surroundings,
+  );
+  const runs = allRuns(tally);
+  const failed = tally.clean >= needed ? null : outcomeOfCurrent(outcomes);
+  if (failed === null) {
+    const why = `fixed: ${needed} clean repeats; with the bug, ${measured.shown} of ${measured.runs} failed`;
+    return { kind: "passed", why, runs };
+  }
+  if (failed.kind === "violated") {
+    const remark = `in repeat ${runs}; ${needed} clean ones make it fixed`;
+    return { ...failed, remarks: [remark, ...pinsOf(failed.plan, repro.plan)] };
+  }
+  if (failed.kind === "crashed") return failed;
+  const why = `${tally.unknown} had no verdict: ${reasonOf(outcomes.at(-1) ?? failed)}`;
+  return { kind: failed.kind, runs, why: `only ${tally.clean} of ${needed} clean repeats; ${why}` };
+}
+
+/** Says what a fix outside of the code must change in the plan; nothing if the plan pins nothing. */
+export function pinsOf(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
+  const version = plan?.client === undefined ? plan?.system_version : undefined;
+  return Object.entries({ settings: plan?.settings, system_version: version }).flatMap(([field, value]) =>
+    value === undefined ? [] : [`with ${value}; if your fix changes that, also change "${field}" in ${planFile}`],
+  );
+}
+
+/** A known-bad build must fail in two of three runs, or the regression would be flaky. */
+const tries = 3;
+const minDetections = 2;
+
+/** Creates a regression with a known-bad build. Throws UsageError if it would not detect its bug. */
+export async function makeCampaign(
+  { path, plan, signature }: StoredRepro,
+  { planFile, knownBad }: { readonly planFile: string; readonly knownBad: string },
+  surroundings: CiSurroundings,
+): Promise<RegressionFile> {
+  const [repro, seeds] = [{ plan: planFile, signature }, [...seedsFrom(plan.seed, { count: tries })]];
+  const beganMs = performance.now();
+  const until = (tally: Tally): boolean => allRuns(tally) > tally.clean;
+  const { outcomes } = await repeatOnCluster(repro, { knownBad: null, seeds, until }, surroundings);
+  const failed = outcomes.find(({ kind }) => kind !== "passed");
+  if (failed !== undefined)
+    throw new UsageError(
+      `the system does not pass ${path}: ${reasonOf(failed)}`,
+      failed.kind === "violated"
+        ? `fix it first: a regression shows that a bug has not come back; the report: ${failed.report ?? "none"}`
+        : "a run that leaves the system without a verdict shows nothing",
+    );
+  const bad = (await repeatOnCluster(repro, { knownBad, seeds }, surroundings)).runs.filter(
+    ({ valid }) => valid === false,
+  );
+  const [first] = bad;
+  if (first === undefined || bad.length < minDetections)
+    throw new UsageError(
+      `${knownBad} is detected in ${bad.length} of ${tries} runs like ${path}: too rarely to be relied on`,
+      "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
+    );
+  return {
+    ...header,
+    kind: "campaign",
+    title: reasonOf(first.outcome),
+    took_ms: Math.ceil(performance.now() - beganMs),
+    known_bad: knownBad,
+    classes: [...new Set(bad.flatMap(classesOf))],
+    seeds,
+  };
+}
+
+/**
+ * Measures how often the failure comes again, in at most `maxRepeats` runs with a verdict.
+ * Throws UsageError if that is too seldom for a regression.
+ */
+export async function makeRepeats(
+  { path, plan, signature, classes }: StoredRepro,
+  { planFile, maxRepeats }: { readonly planFile: string; readonly maxRepeats: number },
+  surroundings: CiSurroundings,
+): Promise<RegressionFile> {
+  const judged = (tally: Tally): number => allRuns(tally) - tally.unknown;
+  const isEnough = (tally: Tally): boolean => tally.reproduced >= enoughFailures || judged(tally) >= maxRepeats;
+  const { tally, runs, outcomes } = await repeatOnCluster(
+    { plan: planFile, signature },
+    {
+      knownBad: null,
+      seeds: seedsFrom(plan.seed, { step: 0 }),
+      until: (soFar, last) =>
+        isEnough(soFar) ||
+        last?.kind === "crashed" ||
+        soFar.unknown >= patience + judged(soFar) ||
+        surroundings.signal.aborted,
+      progressOf: (soFar) =>
+        `${soFar.reproduced} of ${judged(soFar)} repeats failed; it ends at ${enoughFailures} failures or ${maxRepeats} repeats`,
+    },
+    surroundings,
+  );
+  const last = outcomes.at(-1);
+  if (last === undefined || surroundings.signal.aborted) throw new UsageError("interrupted: no regression was added");
+  if (!isEnough(tally)) throw new UsageError(`the repeats of ${path} come to no verdict: ${reasonOf(last)}`);
+  const measured = { reproduced: tally.reproduced, runs: judged(tally) };
+  const needed = cleanRepeatsFor(measured);
+  if (needed > maxCleanRepeats) throw tooSeldom(path, measured, needed);
+  return {
+    ...header,
+    kind: "repeats",
+    // The run's own summary names operations that no repeat has.
+    title: `The workload ${plan.workload.name} showed ${classes.join(" and ")} (faults: ${plan.nemesis.name}).`,
+    took_ms: needed * Math.max(plan.time_limit_ms, ...runs.map((run) => run.duration_ms ?? 0)),
+    classes: [...classes],
+    seed: plan.seed,
+    measured: { shown: measured.reproduced, runs: measured.runs },
+    clean_repeats: needed,
+  };
+}
+
+function tooSeldom(from: string, { reproduced, runs }: Rate, needed: number): UsageError {
+  const seen = `${reproduced} of ${runs} repeats of ${from} reproduce its violation`;
+  return reproduced === 0
+    ? new UsageError(
+        `${seen}, so no number of clean repeats would show a fix`,
+        "if the bug is fixed already, add the run in a checkout that still has it; else raise --repeats",
+      )
+    : new UsageError(
+        `${seen}, so a fix would need ${needed} clean repeats; a regression may have ${maxCleanRepeats}`,
+        "raise --repeats, or find a run that fails more often: a longer --time-limit, or only the faults that matter",
+      );
+}

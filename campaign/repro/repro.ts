@@ -1,0 +1,85 @@
+// A failure that can be run again. Shrinking, replays, bisect and regressions all start from one.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import type { Validity, Violation } from "../../checker/index.js";
+import { checkedPlan, parseContent } from "../../plan/index.js";
+import { readJson, readStoredVerdict, runDirectoryAt, UsageError, type Plan } from "../../run/index.js";
+import { classesOf } from "../batch/run-summary.js";
+import { readReplayFile, type ReplayFile } from "./replay-file.js";
+import { noFailure, signatureOf, type Signature } from "./signature.js";
+
+/** `P` is the form in which a runner takes the plan, such as the path of its file. */
+export interface Repro<P = Plan> {
+  readonly plan: P;
+  readonly signature: Signature;
+}
+
+export interface StoredRepro extends Repro {
+  readonly path: string;
+  /** Absent: the run did not end. */
+  readonly valid?: Validity;
+  readonly summary: string;
+  /** The classes of all recorded violations, the worst first. */
+  readonly classes: readonly string[];
+  /** Regressions and older replay files have none. */
+  readonly fingerprints?: readonly string[] | undefined;
+  /** Only the folder of a run has them. */
+  readonly violations?: readonly Violation[];
+  readonly replay?: ReplayFile;
+}
+
+const regressionSchema = v.object({ title: v.string(), classes: v.optional(v.array(v.string()), []) });
+
+/**
+ * Reads a replay file, or the folder of a run or of a regression. Throws UsageError naming the file.
+ * The plan may name code (see `refuseCode`), and its run may have had no violation (see `assertViolation`).
+ */
+export function readRepro(path: string): StoredRepro {
+  const at = (name: string): string => join(path, name);
+  const repro = existsSync(at("replay.json"))
+    ? ofReplayFile(at("replay.json"))
+    : existsSync(at("plan.json"))
+      ? ofRun(path)
+      : ofReplayFile(path);
+  if (!existsSync(at("regression.json"))) return { ...repro, path };
+  const { title, classes } = parseContent(regressionSchema, readJson(at("regression.json")), at("regression.json"));
+  const known = { path, valid: classes.length === 0, summary: repro.summary || title };
+  return { ...repro, ...known, classes, signature: { classes }, fingerprints: undefined };
+}
+
+function ofReplayFile(path: string): StoredRepro {
+  const replay = readReplayFile(path);
+  const { plan, valid, summary, classes, fingerprints } = replay;
+  // The file does not say whether its violation is a documented one.
+  const signature = { ...signatureOf(classes.map((name) => ({ class: name }))), excludesDocumented: false };
+  return { path, plan, signature, valid, summary, classes, fingerprints, replay };
+}
+
+function ofRun(path: string): StoredRepro {
+  const [directory, planFile] = [runDirectoryAt(path), join(path, "plan.json")];
+  const plan = checkedPlan(readJson(planFile), planFile);
+  if (!existsSync(directory.verdictFile)) return { path, plan, signature: noFailure, summary: "", classes: [] };
+  const { valid, summary, violations } = readStoredVerdict(directory);
+  const [signature, classes] = [signatureOf(violations), classesOf({ violations })];
+  const fingerprints = [...new Set(violations.map(({ fingerprint }) => fingerprint))];
+  return { path, plan, signature, valid, summary, classes, fingerprints, violations };
+}
+
+/** Throws UsageError unless the recorded run had a violation. */
+export function assertViolation({ path, valid, summary }: StoredRepro): void {
+  if (valid === undefined) throw new UsageError(`${path} has no verdict: its run did not end`);
+  if (valid !== false) throw new UsageError(`${path} holds no violation: there is nothing to look for`, summary);
+}
+
+/** Throws UsageError unless the recorded run had a violation that another build of its system could fix. */
+export function assertBugOfBuild(repro: StoredRepro): void {
+  const { path, plan } = repro;
+  if (plan.program !== undefined)
+    throw new UsageError(
+      `${path} is the plan of a program, which has no builds to compare`,
+      "repeat a run with minos run --plan; minos ci add takes the replay file of minos hunt --program",
+    );
+  assertViolation(repro);
+  if (plan.canary !== undefined) throw new UsageError(`${path} is a canary run, so the system is not to blame`);
+}

@@ -1,0 +1,114 @@
+// Shrinks a failing simulated run. A removal shifts later random choices, so a candidate that
+// passes is tried again with other seeds.
+import { createHash } from "node:crypto";
+import { simulateAndJudge, type JudgedSimulation } from "../../../plan/index.js";
+import type { Plan, SystemWithParts } from "../../../run/index.js";
+import { needsGuard, withGuard, type TryRun } from "../../batch/guard.js";
+import { oneByOne, repeat, reproductionIn, type Result } from "../repeat.js";
+import type { Repro } from "../repro.js";
+import { signatureOf, type Signature } from "../signature.js";
+import { variationSeeds } from "../variations.js";
+import { programPasses, smallFaults, smallOperations, worldPasses, type SimulatedRepro } from "./passes.js";
+import { shrink } from "./shrink.js";
+
+export interface ShrinkOptions {
+  readonly plan: Plan;
+  readonly system: SystemWithParts;
+  /** A program keeps its number of nodes, because it may work with no other. */
+  readonly keepsNodes?: boolean;
+  /** Tries a program's candidates. Default: a new thread. */
+  readonly tryRun?: TryRun;
+  readonly limitMs: number;
+  /** Clock of the limit; default: wall time. Use processor time on a shared machine. */
+  readonly nowMs?: () => number;
+  /** Gets the size of the original run, and then that of each smaller one. */
+  onProgress(progress: { readonly tried: number; readonly faults: number; readonly operations: number }): void;
+}
+
+export interface Shrunk {
+  readonly hunted: JudgedSimulation;
+  readonly tried: number;
+  /** By `nowMs`. */
+  readonly elapsedMs: number;
+  /** The limit of time ended the search. */
+  readonly isOutOfTime: boolean;
+  /** Why the first candidate without a verdict had none, such as a program that never waits. */
+  readonly unjudged: string | null;
+}
+
+const maxTries = 5_000;
+
+/** Shrinks a plan. Returns null if the plan does not fail. */
+export const shrinkSimulation = (options: ShrinkOptions): Promise<Shrunk | null> =>
+  withGuard((tryRun) => shrinkWith({ tryRun, ...options }));
+
+async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }): Promise<Shrunk | null> {
+  const { system, tryRun, limitMs, onProgress, nowMs = () => performance.now() } = options;
+  const beganMs = nowMs();
+  const whole = await simulateAndJudge(options.plan, system);
+  const [worst] = whole.verdict.violations;
+  if (worst === undefined) return null;
+  const isProgram = whole.run.worldSettings === null;
+  // One mistake of a program shows in many classes, and the simplest one explains it best.
+  const signature: Signature = {
+    ...signatureOf(whole.verdict.violations),
+    ...(isProgram ? { checker: worst.checker } : {}),
+  };
+  let [tried, longestMs] = [1, nowMs() - beganMs];
+  let unjudged: string | null = null;
+  /** The candidates of a program that did not fail. Each round would try many of them again. */
+  const passed = new Set<string>();
+  /** Whether the slowest candidate so far would still fit into the limit. */
+  const hasTime = (): boolean => tried < maxTries && nowMs() - beganMs + longestMs < limitMs;
+
+  async function failsInThread(plan: Plan): Promise<boolean> {
+    const hash = createHash("sha1").update(JSON.stringify(plan)).digest("base64");
+    if (passed.has(hash)) return false;
+    const run = await tryRun(plan);
+    unjudged ??= run.error?.message ?? null;
+    if (reproductionIn(run, signature) === undefined) passed.add(hash);
+    return !passed.has(hash);
+  }
+
+  async function simulate(plan: Plan): Promise<Result & { readonly judged?: JudgedSimulation }> {
+    tried += 1;
+    const startMs = nowMs();
+    try {
+      if (needsGuard(plan) && !(await failsInThread(plan))) return {};
+      const judged = await simulateAndJudge(plan, system);
+      return { ...judged.verdict, judged };
+    } catch {
+      // A plan that cannot run does not reproduce the failure.
+      return {};
+    } finally {
+      longestMs = Math.max(longestMs, nowMs() - startMs);
+    }
+  }
+
+  function kept(judged: JudgedSimulation): SimulatedRepro {
+    onProgress({ tried, faults: judged.run.faults, operations: judged.verdict.counts.operations });
+    return { ...judged, signature };
+  }
+
+  async function reproduces(candidate: Repro, seeds: number): Promise<SimulatedRepro | null> {
+    let last: JudgedSimulation | undefined;
+    const runner = oneByOne((plan, seed) => simulate({ ...plan, seed }));
+    const tally = await repeat(candidate, {
+      runner,
+      seeds: variationSeeds(candidate.plan, seeds),
+      until: ({ reproduced }) => reproduced > 0 || !hasTime(),
+      onRun: ({ judged }) => (last = judged),
+    });
+    return tally.reproduced > 0 && last !== undefined ? kept(last) : null;
+  }
+
+  const passes = isProgram ? programPasses(system, options.keepsNodes === true) : worldPasses(system);
+  const hunted = await shrink(kept(whole), passes, reproduces, { hasTime, goesOn });
+  return { hunted, tried, unjudged, isOutOfTime: tried < maxTries && !hasTime(), elapsedMs: nowMs() - beganMs };
+}
+
+/** A run that is still large gets more rounds without progress. */
+function goesOn(seeds: number, before: SimulatedRepro, { plan, run, verdict }: SimulatedRepro): boolean {
+  const isSmall = verdict.counts.operations <= smallOperations && run.faults <= smallFaults;
+  return JSON.stringify(before.plan) !== JSON.stringify(plan) || seeds < (isSmall ? 8 : 64);
+}

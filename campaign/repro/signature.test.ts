@@ -1,0 +1,36 @@
+// Tests which violations count as the stored failure.
+import { expect, test } from "vitest";
+import { firstSeenMs, matches, signatureOf, type Signature, type Symptom } from "./signature.js";
+
+const seen = (name: string) => ({ class: name, checker: "", fingerprint: name, sentence: "" });
+const stored = [seen("lost write"), seen("unavailable")];
+const isOf = (signature: Signature) => (one: Symptom) => matches(signature, one);
+
+test("a loss counts under its other classes, but its lesser companions do not", () => {
+  const later = ["forked CAS", "stale read", "unavailable", "G2-item"].map(seen);
+  expect(later.map(isOf(signatureOf(stored)))).toEqual([true, true, false, false]);
+  expect(later.some(isOf(signatureOf([seen("crash")])))).toBe(false);
+});
+
+test("a stale read is no loss if the log or the documentation explains it", () => {
+  const counts = isOf(signatureOf(stored));
+  expect(counts({ ...seen("stale read"), evidence: "decided-log" })).toBe(false);
+  expect(counts({ ...seen("stale read"), documented: { sentence: "", source: "" } })).toBe(false);
+});
+
+test("the user's classes replace the choice, if the run has one of them", () => {
+  expect(stored.map(isOf(signatureOf(stored, ["unavailable"])))).toEqual([false, true]);
+  expect(() => signatureOf(stored, ["crash"])).toThrow("no such violation");
+});
+
+test("fingerprints narrow a signature, and a checker widens it", () => {
+  const later = [seen("forked CAS"), { ...seen("crash"), checker: "crashes" }, seen("lost write")];
+  expect(later.map(isOf({ ...signatureOf(stored), fingerprints: ["lost write"] }))).toEqual([false, false, true]);
+  expect(later.map(isOf({ ...signatureOf(stored), checker: "crashes" }))).toEqual([false, true, false]);
+});
+
+test("a loss has the time at which it was seen, not that of its write", () => {
+  const written = { checker: "acknowledged", timeNs: 1e9 };
+  expect(firstSeenMs([written, { checker: "linearizability", timeNs: 4e9 }])).toBe(4000);
+  expect(firstSeenMs([written, { checker: "agreement", timeNs: null }])).toBe(Infinity);
+});

@@ -1,0 +1,74 @@
+// Decides which violations of a new run are the same failure as a recorded one. Pure.
+import { isAsBad, type Violation } from "../../checker/index.js";
+import { UsageError } from "../../run/index.js";
+
+/** What a signature reads of a violation. A summary or a replay file may know only some of it. */
+export type Symptom = Pick<Violation, "class"> &
+  Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence">>;
+
+export interface Signature {
+  readonly classes: readonly string[];
+  /** Every other symptom of lost data counts too. */
+  readonly isLoss?: boolean;
+  /** A violation that the system's documentation allows does not count. */
+  readonly excludesDocumented?: boolean;
+  /** Narrows the failure to these fingerprints, whatever their classes are. */
+  readonly fingerprints?: readonly string[] | undefined;
+  /** Widens the failure to all that this checker finds. */
+  readonly checker?: string;
+}
+
+/** The signature of a run without a violation. Under it, each violation is another failure. */
+export const noFailure: Signature = { classes: [] };
+
+/** The operation that happens to meet a loss first decides which of these it gets. So fingerprints are too narrow. */
+const classesOfLoss = [
+  "lost write",
+  "stale read",
+  "forked CAS",
+  "dirty read",
+  "resurrected write",
+  "replica divergence",
+];
+
+/** The system's own log proves that a stale read lost nothing. */
+const mayBeLoss = ({ class: name, evidence }: Symptom): boolean =>
+  classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
+
+/**
+ * The failure behind the first, and so the worst, of a verdict's violations. The classes that the user
+ * `asked` for replace this choice. Throws UsageError if no violation has one of them.
+ */
+export function signatureOf(violations: readonly Symptom[], asked?: readonly string[]): Signature {
+  const seen = [...new Set(violations.map((one) => one.class))];
+  const worst = violations.find((one) => asked?.includes(one.class) ?? true);
+  if (worst === undefined && asked === undefined) return noFailure;
+  if (worst === undefined) throw new UsageError("--class: the run has no such violation", `it has: ${seen.join(", ")}`);
+  return {
+    classes: asked ?? seen.filter((name) => isAsBad(name, worst.class)),
+    isLoss: asked === undefined && mayBeLoss(worst),
+    // A bug must not shrink to what the system's documentation allows.
+    excludesDocumented: worst.documented === undefined,
+  };
+}
+
+/** Whether a violation is the failure that the signature describes. */
+export function matches(signature: Signature, violation: Symptom): boolean {
+  const { classes, isLoss = false, excludesDocumented = false, fingerprints, checker } = signature;
+  if (fingerprints !== undefined) return fingerprints.some((one) => one === violation.fingerprint);
+  if (excludesDocumented && violation.documented !== undefined) return false;
+  if (checker !== undefined) return violation.checker === checker;
+  return classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
+}
+
+/** All classes under which the failure may appear. */
+export const classesOfSignature = ({ classes, isLoss = false }: Signature): readonly string[] => [
+  ...new Set([...classes, ...(isLoss ? classesOfLoss : [])]),
+];
+
+/** The time by which the damage was certainly done. Infinity if no violation tells. */
+export function firstSeenMs(violations: readonly Pick<Violation, "checker" | "timeNs">[]): number {
+  // This checker gives the time of the missing write, and the fault that loses it comes later.
+  const seen = violations.filter(({ checker }) => checker !== "acknowledged");
+  return seen.reduce((firstMs, { timeNs }) => Math.min(firstMs, (timeNs ?? Infinity) / 1e6), Infinity);
+}
