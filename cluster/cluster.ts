@@ -4,6 +4,7 @@ import type { Arena, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
 import type { Interceptors } from "./real/interceptor/contract.js";
+import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
 import type { Operations } from "./operations.js";
 import type * as parts from "./parts.js";
@@ -23,6 +24,8 @@ export interface Cluster extends Partial<Parts> {
   readonly checker?: Checker | undefined;
   /** What `System.clientsAt` gave. The cluster sets them up and closes them. */
   readonly clients?: Clients | undefined;
+  /** The register through which it passes its events. Default: the run has one for it. */
+  readonly exits?: ExpectedExits | undefined;
   /** A clock of its own, with its clients. Default: the real clock, and the addresses below. */
   readonly runtime?: Runtime;
   /**
@@ -82,7 +85,7 @@ export type ClusterEvent =
       readonly node: NodeName;
       readonly code: number | null;
       readonly signal: string | null;
-      /** True when kill or terminate of this cluster asked for it. */
+      /** True if Minos asked for it, or if a rule in `ExpectedExits` allows it. */
       readonly expected: boolean;
       readonly logTail: readonly string[];
       /** The exit decides the verdict, and nothing after it is judged. */

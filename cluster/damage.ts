@@ -1,7 +1,6 @@
-// What a node with a damaged disk no longer owes.
+// What Minos no longer requires of a node with a damaged disk.
 import { normalize } from "node:path";
-import type { ClusterEvent } from "./cluster.js";
-import type { NodeName } from "./names.js";
+import { panicAsNotice, type ExitRule } from "./expected-exits.js";
 import type { Launch, NodeStatus } from "./system.js";
 
 export interface DamagedFile {
@@ -19,16 +18,14 @@ export const isRewritten = (path: string, files: Launch["files"]): boolean =>
 export type DiskState = "wiped" | "full" | "corrupt";
 
 /**
- * Marks the exit or panic of a damaged node as expected. On a wiped or full disk, it must exit with an error code.
+ * A damaged node may panic and exit. On a wiped or full disk, it must exit with an error code.
  * On corrupt files it may end in any way, because many programs abort at a wrong checksum.
  */
-export function excuseDamaged(event: ClusterEvent, disks: ReadonlyMap<NodeName, DiskState>): ClusterEvent {
-  if (event.type === "panic" && disks.has(event.node))
-    return { type: "notice", detail: `${event.node} on its damaged disk: ${event.line}` };
-  if (event.type !== "exited" || !disks.has(event.node)) return event;
-  const hasErrorCode = event.code !== null && event.code !== 0;
-  return hasErrorCode || disks.get(event.node) === "corrupt" ? { ...event, expected: true } : event;
-}
+export const exitOnDamage = (state: DiskState): ExitRule => ({
+  cause: "damaged-disk",
+  allows: (end) => end.type === "panic" || state === "corrupt" || (end.code ?? 0) !== 0,
+  report: panicAsNotice("on its damaged disk"),
+});
 
 /** A node may hold corrupt data as long as it serves none. So no checker gets what it says of its log. */
 export const withoutLog = (status: NodeStatus): NodeStatus => ({

@@ -26,6 +26,7 @@ export { interceptorInside, type NodeInterceptor } from "./real/interceptor/node
 export { whyNoInterceptors } from "./real/interceptor/program.js";
 export * from "./clients/invoke-client.js";
 export * from "./damage.js";
+export * from "./expected-exits.js";
 export * from "./clients/library-client.js";
 export * from "./common/limit.js";
 export type * from "./real/link-proxies.js";

@@ -264,7 +264,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       probeWrites(this.member(node).options.docker, this.member(node).container(), bytes),
     fillDisk: async (node, full) => {
       // A node may exit on a full disk, because it must not acknowledge what it cannot store.
-      if (!this.damaged.has(node)) this.damaged.set(node, "full");
+      if (!this.damaged.has(node)) this.markDamaged(node, "full");
       await made(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
       if (!full && this.damaged.get(node) === "full") this.damaged.delete(node);
     },

@@ -70,7 +70,7 @@ export class Execution {
     const directory = folder?.directory.path;
     // A simulated node has a simulated disk.
     const isFullNow = (): boolean => !this.#isVirtual && directory !== undefined && lacksRoom(directory);
-    const recording = (this.#recording = new Recording(note, isFullNow));
+    const recording = (this.#recording = new Recording(note));
     const runtime =
       cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
     if (runtime === null) throw new Error("a run on the real clock needs a folder");
@@ -89,7 +89,7 @@ export class Execution {
       waitMs === null || directory === undefined || this.#isVirtual
         ? null
         : new Freeze({ cluster, directory, waitMs, signal, statusOf: this.#watch.latest, note });
-    cluster.onEvent((event) => recording.see(event));
+    recording.follow(cluster, isFullNow);
     runtime.inside?.onViolation?.(({ invariant, sentence }) => {
       recording.record({ type: "runner", what: "note", detail: { violated_invariant: invariant, sentence } });
       this.#endByViolation();

@@ -46,7 +46,7 @@ test.each(["before", "after"])("a violation %s the system has settled ends the l
   expect(await done).toEqual({ groups: [], caughtUp: true });
 });
 
-test("only a damaged node is excused from a final read that it does not answer", async () => {
+test("only a damaged node may leave a final read unanswered", async () => {
   let listen: (event: object) => void = () => undefined;
   const ends = { n1: "fail", n2: "fail", n3: "ok" };
   const drive = async (_: unknown, __: unknown, keepGoing: unknown): Promise<void> => {

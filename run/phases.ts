@@ -155,7 +155,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   return quiet;
 }
 
-/** The nodes that owe no answer now. A follower is excused only while it names another leader. */
+/** The nodes that need not answer now. A follower is among them only while it names another leader. */
 function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused: Quiet["refused"]): Quiet["refused"] {
   if (system.onlyLeaderServes !== true) return refused;
   const follows = (node: NodeName): boolean =>

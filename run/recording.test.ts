@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { ClientFailed, nodeName, type ClusterEvent } from "../cluster/index.js";
+import { ClientFailed, ExpectedExits, nodeName, type ClusterEvent } from "../cluster/index.js";
 import { FileSink, Recorder } from "../history/index.js";
 import { Recording } from "./recording.js";
 
@@ -51,16 +51,22 @@ const crashes: readonly ClusterEvent[] = [
   { type: "panic", node, line: "FATAL" },
 ];
 
+/** A run that follows a cluster, with or without a register of its own. */
+function following(isFullNow: () => boolean, exits?: ExpectedExits) {
+  const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
+  const recording = new Recording(() => undefined);
+  let listener = (_: ClusterEvent): void => undefined;
+  recording.follow({ nodes: [node], exits, onEvent: (given) => void (listener = given) }, isFullNow);
+  recording.begin(recorder);
+  const emit = (event: ClusterEvent): void => (exits?.judge(event) ?? [event]).forEach((one) => listener(one));
+  return { recorder, recording, emit };
+}
+
 /** Shows a crash to a run once for each state of its disk, and counts the lines that accuse the node. */
 function afterCrash(crash: ClusterEvent, ...fullness: boolean[]) {
-  const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
   let isFull = false;
-  const recording = new Recording(
-    () => undefined,
-    () => isFull,
-  );
-  recording.begin(recorder);
-  for (isFull of fullness) recording.see(crash);
+  const { recorder, recording, emit } = following(() => isFull, new ExpectedExits());
+  for (isFull of fullness) emit(crash);
   const accusations = recorder.history.others.filter((event) => event.type === "node" && !event.expected).length;
   return { accusations, brokenOff: recording.brokenOff?.reason ?? null, diskFull: recording.diskFull };
 }
@@ -75,14 +81,9 @@ test.for(crashes)("no node is blamed once the disk was full, and the run breaks 
 });
 
 test("a crash on a full disk breaks off a run that has a violation, ends its waits and keeps the last words", () => {
-  const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
-  const recording = new Recording(
-    () => undefined,
-    () => true,
-  );
-  recording.begin(recorder);
+  const { recorder, recording, emit } = following(() => true);
   recording.cut({ reason: "a violation was seen", cause: "violation" });
-  recording.see({ type: "exited", node, code: 1, signal: null, expected: false, logTail: ["ENOSPC"], endsRun: true });
+  emit({ type: "exited", node, code: 1, signal: null, expected: false, logTail: ["ENOSPC"], endsRun: true });
   expect([recording.brokenOff?.reason, recording.decided.signal.aborted]).toEqual([recording.diskFull, true]);
   expect(JSON.stringify(recorder.history.others.at(-1))).toContain("ENOSPC");
 });

@@ -1,7 +1,7 @@
 // Records a run, and why it ended early. A full disk ends the run without a crash.
 import { setMaxListeners } from "node:events";
 import { messageOf, SinkError, type Recorder } from "../history/index.js";
-import { ClientFailed, type ClusterEvent } from "../cluster/index.js";
+import { ClientFailed, ExpectedExits, type Cluster, type ClusterEvent, type NodeEnd } from "../cluster/index.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
 
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
@@ -9,11 +9,6 @@ export interface CutShort {
   readonly reason: string;
   readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
 }
-
-type Crash = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
-
-const isCrash = (event: ClusterEvent): event is Crash =>
-  event.type === "panic" || (event.type === "exited" && !event.expected);
 
 export class Recording {
   /** Ends the faults. After a violation, clients continue until the system has settled. */
@@ -26,11 +21,7 @@ export class Recording {
   #cutShort: CutShort | null = null;
   #diskFull: string | null = null;
 
-  constructor(
-    readonly note: (text: string) => void,
-    /** Whether the disk that the nodes share with the run is full. */
-    private readonly isFullNow: () => boolean = () => false,
-  ) {
+  constructor(readonly note: (text: string) => void) {
     // All faults may wait on it at once.
     setMaxListeners(0, this.stop.signal);
   }
@@ -80,10 +71,23 @@ export class Recording {
     }
   }
 
+  /** Records the cluster's events. No node is blamed once the disk that it shares with the run has been full. */
+  follow(cluster: Pick<Cluster, "nodes" | "exits" | "onEvent">, isFullNow: () => boolean): void {
+    const exits = cluster.exits ?? new ExpectedExits();
+    for (const node of cluster.nodes)
+      exits.expectExit(node, {
+        cause: "full-results-disk",
+        allows: () => this.isOn && (this.#diskFull !== null || isFullNow()),
+        report: (end) => this.#endOnFullDisk(end),
+      });
+    cluster.onEvent((event) => {
+      for (const judged of exits === cluster.exits ? [event] : exits.judge(event)) this.see(judged);
+    });
+  }
+
   /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
-    if (this.isOn && isCrash(event) && (this.#diskFull !== null || this.isFullNow())) return this.#excuse(event);
     this.record(recordOfClusterEvent(event));
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
     if (event.type === "error" && event.endsRun === true)
@@ -96,17 +100,14 @@ export class Recording {
     this.decide(`${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`);
   }
 
-  /** The history may take this line and no later one, so the line itself must not accuse the node. */
-  #excuse(crash: Crash): void {
-    const reason = `${crash.node} ${crash.type === "exited" ? "ended" : "panicked"} while the run's disk had no room`;
+  #endOnFullDisk(end: NodeEnd): readonly ClusterEvent[] {
+    const reason = `${end.node} ${end.type === "exited" ? "ended" : "panicked"} while the run's disk had no room`;
     this.#diskFull ??= reason;
     // A run goes on after a violation, and would then blame the node for its absence.
     if (this.endedByViolation) this.#cutShort = null;
     this.cut({ reason, cause: "infrastructure" });
-    if (crash.type === "exited" && crash.endsRun === true) this.decided.abort();
-    if (crash.type === "exited") this.record(recordOfClusterEvent({ ...crash, expected: true }));
-    const lastWords = crash.type === "exited" ? crash.logTail.slice(-3) : [crash.line];
-    this.record(recordOfClusterEvent({ type: "error", detail: [reason, ...lastWords].join("\n") }));
+    const lastLines = end.type === "exited" ? end.logTail.slice(-3) : [end.line];
+    return [{ type: "error", detail: [reason, ...lastLines].join("\n"), endsRun: true }];
   }
 
   /** Ends the run at once, because a node's mistake has decided its verdict. */

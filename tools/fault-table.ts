@@ -102,7 +102,7 @@ even after the time limit.
 - A node may also exit while it leaves or joins. A panic or a segmentation fault is then still a crash, except for
   the lines in the system's \`mayEndWith\`.
 - With a compose file, Minos replaces no member, and removes one only if it goes on serving.
-- A replaced node is not excused, as a node after \`wipe-disk\` is: it must serve and catch up again.
+- Unlike a node after \`wipe-disk\`, a replaced node must serve and catch up again.
 
 ### Faults of clocks
 

@@ -1,7 +1,8 @@
 // The part `members` of every cluster: it calls the system's `membership`, and knows who is outside of a group.
 import type { ClientInvocation, ClientReply } from "../client.js";
 import { connectTo } from "../clients.js";
-import { made, type Cluster, type ClusterEvent } from "../cluster.js";
+import { made, type Cluster } from "../cluster.js";
+import { panicAsNotice, type ExpectedExits, type NodeEnd } from "../expected-exits.js";
 import { invokeClient } from "./invoke-client.js";
 import { unlessAborted, withLimit } from "../common/limit.js";
 import type { ChangeSite, Joined, MemberChange, MemberSite, RemovedNode } from "../membership.js";
@@ -9,18 +10,21 @@ import type { NodeName } from "../names.js";
 import type { Members, Standing } from "../parts.js";
 import type { NodeContext, System } from "../system.js";
 
-type Nodes = Pick<Cluster, "nodes" | "clients" | "clientAddress" | "adminAddress" | "processes">;
+type Nodes = Pick<Cluster, "nodes" | "clients" | "clientAddress" | "adminAddress" | "processes" | "exits">;
 
 /** What differs between the real clock and a virtual one. */
 export interface MemberCalls {
   readonly invoke: (node: NodeName, invocation: ClientInvocation) => Promise<ClientReply>;
   readonly limited: <T>(limitMs: number, work: (signal: AbortSignal) => Promise<T>) => Promise<T>;
+  /** Absent in a simulation, where a node that ends has always thrown an error. */
+  readonly exits?: ExpectedExits | undefined;
 }
 
 const listLimitMs = 1_000;
 const crashSignals = new Set<string | null>(["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE"]);
 
 const realCalls = (system: System, cluster: Nodes): MemberCalls => ({
+  exits: cluster.exits,
   async invoke(node, invocation) {
     const connecting = connectTo(cluster, system, node);
     const reply = await invokeClient(() => connecting, invocation, { called() {}, returned() {} });
@@ -83,6 +87,12 @@ export class SystemMembers implements Members {
 
   mark(node: NodeName, standing: Standing): void {
     this.#standings.set(node, standing);
+    this.calls.exits?.expectExit(node, {
+      cause: "membership",
+      until: () => this.#standingOf(node) === "member",
+      allows: (end) => standing === "removed" || this.#isOrderly(end),
+      report: panicAsNotice("outside of its group"),
+    });
     if (standing !== "joining") return;
     const members = this.cluster.nodes.filter((one) => this.#standingOf(one) !== "removed");
     this.#joined.set(node, { times: this.joinedOf(node).times + 1, members });
@@ -93,20 +103,11 @@ export class SystemMembers implements Members {
   }
 
   /** A removed node may end in any way. One that leaves or joins may exit, but it must not crash. */
-  excuse(event: ClusterEvent): ClusterEvent {
-    if (event.type !== "exited" && event.type !== "panic") return event;
-    const standing = this.#standingOf(event.node);
-    if (standing === "member") return event;
-    if (event.type === "exited")
-      return standing !== "removed" && this.#isCrash(event.signal) ? event : { ...event, expected: true };
-    return standing === "removed" || this.#membership.mayEndWith?.test(event.line) === true
-      ? { type: "notice", detail: `${event.node} outside of its group: ${event.line}` }
-      : event;
-  }
-
-  /** A line of `mayEndWith` may come with an abort, so then only the log decides. */
-  #isCrash(signal: string | null): boolean {
-    return signal === "SIGABRT" ? this.#membership.mayEndWith === undefined : crashSignals.has(signal);
+  #isOrderly(end: NodeEnd): boolean {
+    const { mayEndWith } = this.#membership;
+    if (end.type === "panic") return mayEndWith?.test(end.line) === true;
+    // A line of `mayEndWith` may come with an abort, so then only the log decides.
+    return end.signal === "SIGABRT" ? mayEndWith !== undefined : !crashSignals.has(end.signal);
   }
 
   #standingOf(node: NodeName): Standing {

@@ -11,7 +11,8 @@ import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
 import { NodeClock } from "./fake-clock.js";
 import { findFaketime } from "./faketime.js";
-import { excuseDamaged, isRewritten, withoutLog, type DiskState } from "../damage.js";
+import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
+import { ExpectedExits } from "../expected-exits.js";
 import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { withLimit } from "../common/limit.js";
@@ -47,12 +48,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly operations: Operations;
   readonly members: SystemMembers;
   readonly versions: RealVersions;
-  readonly interceptors = new RealInterceptors((event) => this.emit(event));
+  readonly exits = new ExpectedExits();
+  readonly interceptors = new RealInterceptors(this.exits, (event) => this.emit(event));
   protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
   protected proxies: Proxies | null = null;
-  /** Nodes with damaged disks. They are expected to exit when they start. */
+  /** Nodes with damaged disks. `markDamaged` adds them. */
   protected readonly damaged = new Map<NodeName, DiskState>();
   /** The time-out of each status request during boot. */
   protected readonly readyAnswerMs: number = callLimitMs;
@@ -200,7 +202,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     wipe: async (node, isReplaced = false) => {
       await (await this.#stopped(node)).wipe();
       // A node that may not rejoin is allowed to exit when it notices the wipe.
-      if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.damaged.set(node, "wiped");
+      if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.markDamaged(node, "wiped");
     },
     dataFiles: () => this.shared.system.dataFiles,
     read: async (node, isWanted) => {
@@ -212,7 +214,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       this.demand("damage-file");
       const member = await this.#stopped(node);
       // Mark the node first, because a failed write may leave damage too.
-      this.damaged.set(node, "corrupt");
+      this.markDamaged(node, "corrupt");
       await member.writeDamage(damage);
     },
   };
@@ -287,9 +289,18 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     await Promise.all([...this.loopDisks.values()].map((disk) => disk.close()));
   }
 
+  protected markDamaged(node: NodeName, state: DiskState): void {
+    this.damaged.set(node, state);
+    this.exits.expectExit(node, { ...exitOnDamage(state), until: () => !this.damaged.has(node) });
+  }
+
   protected emit(event: ClusterEvent): void {
-    const reported = excuseDamaged(this.members.excuse(this.interceptors.excuse(event)), this.damaged);
-    for (const listener of this.#listeners) listener(reported);
+    if (event.type === "exited" || event.type === "panic") this.interceptors.of(event.node)?.inspect(event);
+    for (const judged of this.exits.judge(event)) this.publish(judged);
+  }
+
+  protected publish(event: ClusterEvent): void {
+    for (const listener of this.#listeners) listener(event);
   }
 
   protected demand(...names: readonly CapabilityName[]): void {

@@ -90,6 +90,10 @@ export class SimulatedCluster implements Cluster {
     return { bootMs: (world.queue.nowNs - beganNs) / 1e6, details };
   }
 
+  get exits(): Cluster["exits"] {
+    return this.made?.exits;
+  }
+
   onEvent(listener: (event: ClusterEvent) => void): void {
     this.world.onEvent(listener);
   }

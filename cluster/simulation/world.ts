@@ -1,6 +1,7 @@
 // A world: nodes, disks, links and clients in virtual time, all drawn from one seed. It is
 // synchronous, except that `drive` lets promises continue between events.
 import {
+  ExpectedExits,
   nodeNames,
   type ClockTrouble,
   type ClusterEvent,
@@ -63,6 +64,7 @@ const logTailLength = 40;
 const sliceLength = 512;
 
 export class World {
+  readonly exits = new ExpectedExits();
   readonly queue = new EventQueue();
   readonly settings: WorldSettings;
   readonly names: readonly NodeName[];
@@ -346,11 +348,13 @@ export class World {
     this.#note(node, line);
     this.#trace?.crashed(this.queue.nowNs, node.name, line, "nothing under way");
     this.#gone(node);
+    const { name, incarnation } = node;
     // A node must stop when its disk fails, and must refuse a damaged disk.
-    const expected = error instanceof DiskFailed || error instanceof DiskRefused;
-    if (!expected) this.#emit({ type: "panic", node: node.name, line });
+    if (error instanceof DiskFailed || error instanceof DiskRefused)
+      this.exits.expectExit(name, { cause: "damaged-disk", until: () => node.incarnation !== incarnation });
+    this.#emit({ type: "panic", node: name, line });
     const exit = node.exit ?? { code: 1, signal: null };
-    this.#emit({ type: "exited", node: node.name, ...exit, expected, logTail: this.#tail(node) });
+    this.#emit({ type: "exited", node: name, ...exit, expected: false, logTail: this.#tail(node) });
   }
 
   #gone(node: SimulatedNode): void {
@@ -374,7 +378,7 @@ export class World {
   }
 
   #emit(event: ClusterEvent): void {
-    for (const listener of this.#listeners) listener(event);
+    for (const judged of this.exits.judge(event)) for (const listener of this.#listeners) listener(judged);
   }
 }
 

@@ -184,10 +184,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       data: dataMountOf(this.options.project.model, node),
       interceptor: this.interceptors.of(node),
       follower: this.followLog(node),
-      emit: (event) => this.#report(this.interceptors.excuse(event)),
+      emit: (event) => this.emit(event),
       isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
     });
     this.realNodes.set(node, member);
+    if (this.options.project.roles.mayExit.includes(node)) this.#expectExitsByDesign(member);
     await member.watch();
     await this.#checkBoot(member);
   }
@@ -197,21 +198,26 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (failure !== null) this.#bootOver.abort(failure);
   }
 
-  /** Starts a node of `may_exit` again, in place of its restart policy. */
-  #report(event: ClusterEvent): void {
-    if (event.type !== "exited" || event.expected) return this.emit(event);
-    const { node, code, signal } = event;
-    if (this.damaged.has(node)) return this.emit(event);
-    const { roles, model } = this.options.project;
-    if (!roles.mayExit.includes(node)) {
-      this.emit(event);
-      const line = `if ${node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
-      if ((model.services[node]?.restart ?? "no") !== "no") this.emit({ type: "output", line });
-      return;
-    }
-    this.emit({ ...event, expected: true });
-    this.emit({ type: "notice", detail: `${node} ended by itself (${signal ?? `code ${code}`}), as may_exit allows` });
-    this.member(node).startLater(restartAfterMs);
+  /** Starts a node of `may_exit` again, in place of its restart policy. A damaged node stays down. */
+  #expectExitsByDesign(member: ServiceNode): void {
+    const { node } = member;
+    this.exits.expectExit(node, {
+      cause: "design",
+      allows: ({ type }) => type === "exited" && !this.damaged.has(node),
+      report(end) {
+        member.startLater(restartAfterMs);
+        const how = end.type === "exited" ? (end.signal ?? `code ${end.code}`) : end.line;
+        return [{ type: "notice", detail: `${node} ended by itself (${how}), as may_exit allows` }];
+      },
+    });
+  }
+
+  protected override publish(event: ClusterEvent): void {
+    super.publish(event);
+    if (event.type !== "exited" || event.expected || this.damaged.has(event.node)) return;
+    const line = `if ${event.node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
+    if ((this.options.project.model.services[event.node]?.restart ?? "no") !== "no")
+      this.emit({ type: "output", line });
   }
 
   clientAddress(name: NodeName): Address {

@@ -27,7 +27,7 @@ describe("damage to disks", () => {
     });
   });
 
-  test("a node that starts on its damaged disk is not excused", async () => {
+  test("a node that starts on its damaged disk is still required to serve", async () => {
     const { time, nemesis, stages } = setUp([flip("n2", 1_000)]);
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);

@@ -3,27 +3,32 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterEvent } from "../../cluster.js";
+import { ExpectedExits, type NodeEnd } from "../../expected-exits.js";
+import type { LogFollower } from "../log-follower.js";
 import { nodeName } from "../../names.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 
 const node = nodeName("n1");
-const crash: ClusterEvent = { type: "exited", node, code: 127, signal: null, expected: false, logTail: [] };
+const crash: NodeEnd = { type: "exited", node, code: 127, signal: null, expected: false, logTail: [] };
 
 function crashAfter(damage: (program: string) => void) {
   const emitted: ClusterEvent[] = [];
+  const exits = new ExpectedExits();
   const interceptor = new NodeInterceptor({
     node,
+    exits,
     directory: mkdtempSync(join(tmpdir(), "minos-interceptor-")),
     report: () => undefined,
     emit: (event) => emitted.push(event),
   });
   onTestFinished(() => interceptor.close());
   damage(join(interceptor.folder, "minos-interceptor"));
-  return { judged: interceptor.excuse(crash), emitted };
+  interceptor.inspect(crash);
+  return { judged: exits.judge(crash)[0], emitted, interceptor, exits };
 }
 
 test("a node behind an intact interceptor is blamed for its crash", () => {
-  expect(crashAfter(() => undefined)).toEqual({ judged: crash, emitted: [] });
+  expect(crashAfter(() => undefined)).toMatchObject({ judged: crash, emitted: [] });
 });
 
 test.each([
@@ -34,4 +39,10 @@ test.each([
     judged: { expected: true },
     emitted: [{ type: "error", endsRun: true, detail: expect.stringContaining("minos-interceptor") as string }],
   });
+});
+
+test("the failure of an interceptor allows the end of one incarnation, and not of the next", async () => {
+  const { interceptor, exits } = crashAfter((program) => rmSync(program));
+  await interceptor.beforeStart({ finishLine: async () => undefined } as unknown as LogFollower);
+  expect(exits.judge(crash)).toEqual([crash]);
 });

@@ -6,6 +6,7 @@ import { constants } from "node:os";
 import { join } from "node:path";
 import { ClusterError, type ClusterEvent } from "../../cluster.js";
 import { within } from "../../common/limit.js";
+import { panicAsNotice, type ExpectedExits, type NodeEnd } from "../../expected-exits.js";
 import type { LogFollower } from "../log-follower.js";
 import type { NodeName } from "../../names.js";
 import type { InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
@@ -17,11 +18,6 @@ const mostLineLength = 1_000;
 /** A signal can interrupt a call that the interceptor has not received yet. No local disk does that. */
 const interrupted = /\bEINTR\b|interrupted system call/i;
 
-function lastWordsOf(event: ClusterEvent): readonly string[] {
-  if (event.type === "panic") return [event.line];
-  return event.type === "exited" && !event.expected ? event.logTail : [];
-}
-
 /** Where a container mounts the `folder` of its interceptor. */
 export const interceptorInside = "/.minos-interceptor";
 
@@ -30,6 +26,7 @@ export interface NodeInterceptorOptions {
   /** The interceptor creates this folder, and removes it. */
   readonly directory: string;
   readonly report: (event: InterceptorEvent) => void;
+  readonly exits: ExpectedExits;
   readonly emit: (event: ClusterEvent) => void;
 }
 
@@ -57,8 +54,8 @@ export class NodeInterceptor {
   #requests = 0;
   #isEndExpected = false;
   #hasToldDenial = false;
-  /** Why this incarnation may end or panic. */
-  #excuse: string | null = null;
+  /** This incarnation has met an injected error, or a failure of its interceptor. */
+  #mayEnd = false;
 
   constructor(private readonly options: NodeInterceptorOptions) {
     this.folder = join(options.directory, "shared");
@@ -127,28 +124,25 @@ export class NodeInterceptor {
     }
   }
 
-  /** Call this between two incarnations. The old one's last lines still have its excuse. */
+  /** Call this between two incarnations. The old one's last lines still fall under its rule. */
   async beforeStart(log: LogFollower): Promise<void> {
-    if (this.#excuse !== null) await log.finishLine();
+    if (this.#mayEnd) await log.finishLine();
     this.#hangUp();
-    this.#excuse = null;
+    this.#mayEnd = false;
     this.#isEndExpected = false;
   }
 
-  /** Keeps the node from being blamed for an injected error, or for its interceptor. */
-  excuse(event: ClusterEvent): ClusterEvent {
-    if (event.type === "exited" && event.code === interceptorFailureCode) {
-      const complaint = complaintIn(event.logTail);
-      if (complaint !== null) this.#fail(complaint);
-    }
+  /** Finds out whether the interceptor has caused this end. Call it before the end is judged. */
+  inspect(end: NodeEnd): void {
+    const isExit = end.type === "exited";
+    const complaint = isExit && end.code === interceptorFailureCode ? complaintIn(end.logTail) : null;
+    if (complaint !== null) this.#fail(complaint);
+    if (this.#mayEnd || (isExit && end.expected)) return;
     // The node starts through this program, so it cannot start without it.
-    if (this.#excuse === null && event.type === "exited" && !event.expected && !this.#hasProgram())
+    if (isExit && !this.#hasProgram())
       this.#fail(`has lost its program: ${join(this.folder, "minos-interceptor")} was removed or changed`);
-    if (this.#excuse === null && lastWordsOf(event).some((line) => interrupted.test(line)))
+    else if ((isExit ? end.logTail : [end.line]).some((line) => interrupted.test(line)))
       this.#fail("may have ended its node: a signal has interrupted a call (EINTR)");
-    if (this.#excuse === null) return event;
-    if (event.type === "panic") return { type: "notice", detail: `${event.node} after ${this.#excuse}: ${event.line}` };
-    return event.type === "exited" ? { ...event, expected: true } : event;
   }
 
   /** Call this once, when the node is gone. */
@@ -225,10 +219,10 @@ export class NodeInterceptor {
     }
   }
 
-  /** The call fails only now, so that its excuse comes before any panic. */
+  /** The call fails only now, so that the rule for its node's end comes before any panic. */
   #reach(session: Session, act: InterceptorOrder["act"], point: Point): void {
     if (act === "EIO" || act === "ENOSPC") {
-      this.#excuse = `${act} at ${point}`;
+      this.#expectExitAfter(`${act} at ${point}`);
       void this.#ask(session, `fail ${constants.errno[act]}`);
     }
     this.options.report({ type: "reached", node: this.options.node, point });
@@ -256,9 +250,19 @@ export class NodeInterceptor {
     return answer;
   }
 
+  #expectExitAfter(what: string): void {
+    const { exits, node } = this.options;
+    this.#mayEnd = true;
+    exits.expectExit(node, {
+      cause: "interceptor",
+      until: () => !this.#mayEnd,
+      report: panicAsNotice(`after ${what}`),
+    });
+  }
+
   #fail(what: string): string {
     const detail = `the interceptor of ${this.options.node} ${what}`;
-    this.#excuse = "the failure of its interceptor";
+    this.#expectExitAfter("the failure of its interceptor");
     this.options.emit({ type: "error", detail, endsRun: true });
     return detail;
   }

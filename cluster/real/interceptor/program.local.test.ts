@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { ExpectedExits } from "../../expected-exits.js";
 import { nodeName, scratchFolder, whyNoInterceptors, type ClusterEvent, type InterceptorOrder } from "../../index.js";
 import { elapse, until } from "../../testing/until.js";
 import { NodeInterceptor } from "./node-interceptor.js";
@@ -17,10 +18,12 @@ async function behindInterceptor(
   const data = join(folder, "data");
   mkdirSync(data);
   const points = { seen: new Set<string>(), reached: new Set<string>() };
+  const exits = new ExpectedExits();
   const interceptor = new NodeInterceptor({
     node: nodeName("n1"),
     directory: join(folder, "interceptor"),
     report: ({ type, point }) => void points[type].add(point),
+    exits,
     emit,
   });
   onTestFinished(() => {
@@ -31,7 +34,7 @@ async function behindInterceptor(
   if (order !== undefined) await interceptor.arm(order);
   const [program = "", ...words] = interceptor.words(data);
   const ended = promisify(execFile)(program, [...words, "sh", "-c", script], { cwd: data });
-  return { interceptor, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
+  return { interceptor, exits, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
 }
 
 async function pointsOf(script: string): Promise<readonly string[]> {
@@ -97,9 +100,13 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
 
   test("takes the blame for a panic about an interrupted call, and for no other", async () => {
     const events: ClusterEvent[] = [];
-    const { interceptor, ended } = await behindInterceptor(":", undefined, (event) => void events.push(event));
+    const { interceptor, exits, ended } = await behindInterceptor(":", undefined, (event) => void events.push(event));
     await ended;
-    const typeOf = (line: string) => interceptor.excuse({ type: "panic", node: nodeName("n1"), line }).type;
+    const typeOf = (line: string) => {
+      const panic = { type: "panic", node: nodeName("n1"), line } as const;
+      interceptor.inspect(panic);
+      return exits.judge(panic)[0]?.type;
+    };
     expect(["bad index", "fsync: Interrupted system call"].map(typeOf)).toEqual(["panic", "notice"]);
     expect(events).toMatchObject([{ type: "error", endsRun: true }]);
   });

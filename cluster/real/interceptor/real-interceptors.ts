@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { allOrFirstError } from "../../common/all-or-first-error.js";
 import { made, type ClusterEvent } from "../../cluster.js";
+import type { ExpectedExits } from "../../expected-exits.js";
 import type { NodeName } from "../../names.js";
 import type { InterceptorEvent, InterceptorOrder, Interceptors, Point } from "./contract.js";
 import { NodeInterceptor } from "./node-interceptor.js";
@@ -15,7 +16,10 @@ export class RealInterceptors implements Interceptors {
   readonly #known = { files: new Set<Point>(), lines: new Set<Point>() };
   #hasToldLimit = false;
 
-  constructor(private readonly emit: (event: ClusterEvent) => void) {}
+  constructor(
+    private readonly exits: ExpectedExits,
+    private readonly emit: (event: ClusterEvent) => void,
+  ) {}
 
   listen(listener: (event: InterceptorEvent) => void): () => void {
     this.#listeners.add(listener);
@@ -36,7 +40,7 @@ export class RealInterceptors implements Interceptors {
   }
 
   async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string): Promise<void> {
-    const shared = { emit: this.emit, report: (event: InterceptorEvent) => this.#report(event) };
+    const shared = { exits: this.exits, emit: this.emit, report: (event: InterceptorEvent) => this.#report(event) };
     for (const node of nodes)
       this.#interceptors.set(
         node,
@@ -47,10 +51,6 @@ export class RealInterceptors implements Interceptors {
 
   pausing<T>(node: NodeName, pause: () => Promise<T>): Promise<T> {
     return this.of(node)?.pausing(pause) ?? pause();
-  }
-
-  excuse(event: ClusterEvent): ClusterEvent {
-    return "node" in event ? (this.of(event.node)?.excuse(event) ?? event) : event;
   }
 
   /** Closes the interceptors when `removeNodes` is done. Earlier, a held call would run. */

@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import type { ClusterEvent } from "./cluster.js";
+import { ExpectedExits, panicAsNotice, type ExitRule } from "./expected-exits.js";
+import { nodeName } from "./names.js";
+
+const node = nodeName("n1");
+const exit = { type: "exited", node, code: 1, signal: null, expected: false, logTail: [] } as const;
+const panic = { type: "panic", node, line: "FATAL" } as const;
+const allowed = { ...exit, expected: true };
+
+function judged(event: ClusterEvent, ...rules: readonly ExitRule[]): readonly ClusterEvent[] {
+  const exits = new ExpectedExits();
+  for (const rule of rules) exits.expectExit(node, rule);
+  return exits.judge(event);
+}
+
+test.for([exit, panic])("an end is a crash without a rule of its node that is in force and allows it: $type", (end) => {
+  const other = { ...end, node: nodeName("n2") };
+  expect(judged(end)).toEqual([end]);
+  expect(judged(other, { cause: "design" })).toEqual([other]);
+  expect(judged(end, { cause: "design", until: () => true })).toEqual([end]);
+  expect(judged(end, { cause: "design", allows: () => false })).toEqual([end]);
+});
+
+test("an allowed exit is expected, and an allowed panic becomes what its rule reports", () => {
+  const rule = { cause: "membership", until: () => false, report: panicAsNotice("outside") } as const;
+  expect(judged(exit, rule)).toEqual([allowed]);
+  expect(judged(panic, rule)).toEqual([{ type: "notice", detail: "n1 outside: FATAL" }]);
+});
+
+test("no rule hears of an exit that Minos asked for, or of any other event", () => {
+  const rule = { cause: "design", report: () => expect.unreachable() } as const;
+  for (const event of [allowed, { type: "started", node, pid: 1, incarnation: "1" } as const])
+    expect(judged(event, rule)).toEqual([event]);
+});
+
+test("the order of the causes chooses among rules, and a rule that refuses leaves the end to the next", () => {
+  const ruleOf = (cause: ExitRule["cause"]): ExitRule => ({ cause, report: () => [{ type: "notice", detail: cause }] });
+  const [first, last] = [ruleOf("interceptor"), ruleOf("full-results-disk")];
+  expect(judged(exit, last, first)).toEqual([allowed, { type: "notice", detail: "interceptor" }]);
+  expect(judged(panic, last, { ...first, allows: () => false })).toMatchObject([{ detail: "full-results-disk" }]);
+});
+
+test("a new rule replaces the one with the same cause", () => {
+  expect(judged(exit, { cause: "damaged-disk" }, { cause: "damaged-disk", allows: () => false })).toEqual([exit]);
+});
