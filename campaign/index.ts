@@ -1,6 +1,5 @@
 // Everything that consists of many runs.
 export { batch } from "./batch/batch.js";
-export { buildOf, loadBuild } from "./batch/build.js";
 export { demandEnd, withGuard, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
 export { classesOf, withLastWords, wordOf, type RunSummary } from "./batch/run-summary.js";
@@ -32,7 +31,7 @@ export { canaryLines } from "./record/canary-summary.js";
 export { canaryOfCells } from "./many-runs/canary-campaign.js";
 export { junitOf, sarifOf } from "./results/files.js";
 export { annotationsOf, jobSummaryOf } from "./results/github.js";
-export { fileOfSystem, resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
+export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results } from "./results/results.js";
 export { resultsOfCi } from "./repro/regressions/ci-results.js";
 export {

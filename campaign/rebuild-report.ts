@@ -6,7 +6,7 @@ import { composeValidity, type Verdict } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
-import { judgeDocument } from "../plan/index.js";
+import { judgeDocument, reportSubjectOf, rerunLine } from "../plan/index.js";
 import {
   DamagedFile,
   orDamage,
@@ -21,7 +21,6 @@ import {
   type Plan,
   type RunDirectory,
 } from "../run/index.js";
-import { rerunLine } from "../plan/index.js";
 
 export interface StoredReport extends ReportInput {
   readonly plan: Plan;
@@ -57,7 +56,7 @@ export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity):
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
   const samples = readStatuses(directory);
   const input = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
-  return { ...input, events: document.events, plan, judgedAgain };
+  return { ...input, events: document.events, plan, subject: reportSubjectOf(plan), judgedAgain };
 }
 
 /** Never valid: the checks of availability, replicas and the workload need the living run. */

@@ -18,11 +18,11 @@ import {
   type RunDirectory,
   type RunObserver,
 } from "../run/index.js";
-import { allowingCode, isOfRunning, leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
+import { allowingCode, leftoverNotes, rerunLine, sourceOf, storedTest, type PreparedRun } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { plural, type HistoryEvent, type Operation } from "../history/index.js";
-import { figuresOf, systemOfPlan } from "../reports/index.js";
+import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { interruptible } from "./interrupt.js";
 import { endOfRun } from "./run-end.js";
@@ -49,16 +49,7 @@ function observerFor(terminal: Terminal): RunObserver {
 
 /** Says what is about to run. */
 export function announce(plan: Plan, terminal: Terminal): void {
-  const tested =
-    (plan.system_version ?? plan.upgrade_to ?? plan.client) === undefined &&
-    (plan.settings === undefined || plan.program !== undefined)
-      ? ""
-      : `${systemOfPlan(plan)}, `;
-  const groups = plan.compose === undefined && plan.replication < plan.nodes ? ` in groups of ${plan.replication}` : "";
-  const size = plan.program !== undefined ? ` of ${plan.system}` : groups;
-  const what = isOfRunning(plan)
-    ? `${plan.workload.name} on a system that already runs, with the client "${plan.client}":`
-    : `${tested}${plan.workload.name} on ${plan.on}: ${plural(plan.nodes, "node")}${size},`;
+  const what = sourceOf(plan).describe(plan);
   const { faults } = plan.nemesis;
   terminal.err(
     `${what} ${plan.time_limit_ms / 1000} s, ${isPaced(faults) ? "up to " : ""}${plural(faults.length, "fault")}, seed ${plan.seed}`,
@@ -109,8 +100,7 @@ export async function runAndPrint(
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
     shrink: allowingCode(`minos shrink ${quoted(fromHere(directory.path))}`, prepared.plan),
     isSimulated: prepared.on.isVirtual === true,
-    isOfRunning: isOfRunning(prepared.plan),
-    isOfProgram: prepared.plan.program !== undefined,
+    source: sourceOf(prepared.plan),
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document({

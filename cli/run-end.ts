@@ -12,6 +12,7 @@ import {
 } from "../checker/index.js";
 import { blindSpots, spotsOfFaults } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
+import type { SystemSource } from "../plan/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
@@ -28,10 +29,8 @@ export interface EndOfRun {
   /** The command that looks for the faults that a violation needs. */
   readonly shrink?: string;
   readonly isSimulated: boolean;
-  /** The nodes are programs, which have a trace of their messages, but neither disks nor a status. */
-  readonly isOfProgram?: boolean;
-  /** The system already ran, so the run has no logs of nodes. */
-  readonly isOfRunning?: boolean;
+  /** What a run can show about this system. */
+  readonly source?: Pick<SystemSource, "hasStatus" | "hasLogs" | "tracesMessages">;
 }
 
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
@@ -53,11 +52,11 @@ function checkerLines(verdict: Verdict): readonly string[] {
   ];
 }
 
-function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: string): readonly string[] {
+function validLines({ verdict, faults, source }: EndOfRun, word: string): readonly string[] {
   const known = [...blindSpots([]), ...spotsOfFaults, ...spotsOfStatuses];
   const spots = verdict.cannotSee
     .flatMap((said) => known.filter(({ sentence }) => sentence === said))
-    .filter(({ topic }) => !isOfProgram || topic === "partitions");
+    .filter(({ topic }) => source?.hasStatus !== false || topic === "partitions");
   const topics = (unknown: boolean): string =>
     [...new Set(spots.flatMap(({ topic = [], isUnknown = false }) => (isUnknown === unknown ? topic : [])))].join(", ");
   const unseen = topics(false) + (topics(true) === "" ? "" : `; not known to have run: ${topics(true)}`);
@@ -69,7 +68,7 @@ function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: st
 }
 
 function brokenLines(
-  { verdict, faults, directory, shrink, isSimulated, isOfProgram = false, isOfRunning = false }: EndOfRun,
+  { verdict, faults, directory, shrink, isSimulated, source }: EndOfRun,
   word: string,
 ): readonly string[] {
   const [first, ...others] = verdict.violations;
@@ -77,9 +76,9 @@ function brokenLines(
   const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
   const more = others.length === 0 ? "" : ` And ${others.length} more.`;
   const folder = quoted(directory);
-  // The messages of a program explain its mistakes, and its log explains a crash.
-  const isTraced = isSimulated || (isOfProgram && first?.class !== "crash");
-  const inLogs = isOfRunning ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
+  // The messages of a node explain its mistakes, and its log explains a crash.
+  const isTraced = isSimulated || (source?.tracesMessages && first?.class !== "crash");
+  const inLogs = source?.hasLogs === false ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
   const look = isTraced ? `minos trace ${folder}` : inLogs;
   const wasStruck = faults.some(({ requested }) => requested !== null);
   return [

@@ -1,7 +1,14 @@
 // Command-line options made from the table of options, and the options' values read back from them.
 import { basename } from "node:path";
 import { Option, type Command } from "commander";
-import { givenOptions, readPlanFile, refuseCode, type ClusterSettings, type PlanRequest } from "../plan/index.js";
+import {
+  givenOptions,
+  readPlanFile,
+  refuseCode,
+  sourceOf,
+  type ClusterSettings,
+  type PlanRequest,
+} from "../plan/index.js";
 import {
   parseOption,
   runOptions,
@@ -82,8 +89,9 @@ export function requestFrom(words: RunWords): PlanRequest {
 
 /** Throws UsageError if `--require-system` is given, and the request would test the store by default. */
 export function withSystemIfRequired(request: PlanRequest, { requireSystem }: RunWords): PlanRequest {
-  const { system, program, compose, client } = givenOptions(request);
-  if (requireSystem !== true || (system ?? program ?? compose ?? client) !== undefined) return request;
+  const given = givenOptions(request);
+  const isNamed = given.system !== undefined || Object.keys(sourceOf(given).options).length > 0;
+  if (requireSystem !== true || isNamed) return request;
   throw new UsageError(
     "nothing names a system to test",
     "give compose and client, or system: in the plan file, as options, or as inputs of the Action (docs/ci.md)",

@@ -3,7 +3,8 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { nodeNames, type Backend, type PlanDefaults } from "../cluster/index.js";
-import { orRefusal, unknownWord, UsageError, type ProgramOptions, type SystemWithParts } from "../run/index.js";
+import { orRefusal, unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import type { SystemChoice } from "../plan/index.js";
 import type { Program } from "./cluster/cluster.js";
 import { commandOf } from "./cluster/command.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
@@ -39,14 +40,14 @@ const simulation = (program: Program): Backend => ({
 const settingsOf = (text?: string) => orRefusal(() => parseProgramSettings(text), "maelstrom", "--set: ");
 
 /** Throws UsageError. */
-export function systemOf(text: string, options: ProgramOptions): SystemWithParts {
-  const { workload: name = "lin-kv", canary, on_violation: onViolation } = options;
+export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {}): SystemWithParts {
+  const { canary, on_violation: onViolation } = choice;
   if (canary !== undefined || onViolation === "freeze")
     throw new UsageError("--program does not go with --canary or --on-violation freeze");
   const workload = programWorkloads.get(name);
   if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
   const command = orRefusal(() => commandOf(text), "maelstrom", "--program: ");
-  const settings = settingsOf(options.settings);
+  const settings = settingsOf(choice.settings);
   const program = { command, workload, settings };
   const files = command.filter((word) => isAbsolute(word) && word !== process.execPath);
   const hash = createHash("sha256");

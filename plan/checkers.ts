@@ -1,5 +1,5 @@
 // The checkers by the model that a history's file or `--model` names.
-import { ownChecker, type Extension, type FileModel } from "../run/index.js";
+import { ownChecker, type FileModel } from "../run/index.js";
 import {
   all,
   atLeastOnceQueue,
@@ -15,6 +15,7 @@ import {
 import { transactionModels } from "../history/index.js";
 import { offsetLog, orderedWatches, refusedByLog, refusedByWatch, workloads } from "../workloads/index.js";
 import * as listed from "./extensions.js";
+import type { Extension } from "./sources/source.js";
 
 export const extensions: readonly Extension[] = Object.values(listed);
 

@@ -7,17 +7,16 @@ import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { listOption, parseOperations, planSchema, UsageError, withCurrentKeys, type Plan } from "../run/index.js";
 import { planFileOf } from "./plan-file.js";
-import { isPath } from "./systems.js";
+import { sourceOf } from "./sources/index.js";
+import { isPath, type SystemChoice } from "./sources/source.js";
 
-type NamesCode = Partial<
-  Readonly<Record<"system" | "settings" | "mutant" | "program" | "client" | "compose" | "upgrade_to", unknown>>
->;
+type NamesCode = SystemChoice & Partial<Readonly<Record<"mutant" | "upgrade_to", unknown>>>;
 
-function codeOf({ system, settings, mutant, program, client, compose, upgrade_to }: NamesCode): readonly string[] {
-  const commands = [program, client, compose].filter((one) => typeof one === "string");
-  if (typeof program === "string") return commands;
+function codeOf(plan: NamesCode): readonly string[] {
+  const { commands, paths } = sourceOf(plan);
   // A flag may choose another system than the file, so a patch counts whatever the system is.
-  return [...commands, ...[system, mutant, upgrade_to, bugOf(String(settings))].map(String).filter(isPath)];
+  const patches = [plan.mutant, plan.upgrade_to, bugOf(String(plan.settings))].map(String).filter(isPath);
+  return [...commands, ...Object.values(paths), ...patches];
 }
 
 /** Throws UsageError if the plan from the file at `path` names a module, a patch, a command, an image or a compose file. */

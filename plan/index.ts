@@ -7,7 +7,6 @@ export {
   modelChoices,
   modelOfChoice,
 } from "./checkers.js";
-export { isOfRunning } from "./client.js";
 export { allowingCode, checkedPlan, parseContent, refuseCode } from "./foreign-plan.js";
 export { exportsOf } from "./load-module.js";
 export {
@@ -31,12 +30,24 @@ export {
   withKnownBad,
   type BuildChoice,
 } from "./planted-bugs.js";
-export { prepareRun, storedTest, systemOfRequest, type PreparedRun } from "./prepare.js";
-export { installClient, installDebian, installVersion, notSimulated } from "./real-systems.js";
+export { prepareRun, storedTest, type PreparedRun } from "./prepare.js";
+export { entryNamed, installClient, installDebian, installVersion } from "./sources/catalogue.js";
 export { givenOptions, needsOf, refuseUnknownNames, type PlanRequest } from "./request.js";
-export { inRealTime, rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
+export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
-export { deterministicOf, entryNamed, isModule, isPath, isSimulated, systemNamed, systemOfProgram } from "./systems.js";
+export { moduleAdvice, type SetupAdvice } from "./sources/advice.js";
+export { assertSimulable, sourceOf } from "./sources/index.js";
+export { isModule, isPath, type Extension, type SystemChoice, type SystemSource } from "./sources/source.js";
+export {
+  buildOf,
+  deterministicOf,
+  inRealTime,
+  isSimulated,
+  loadBuild,
+  reportSubjectOf,
+  systemNamed,
+  type Build,
+} from "./systems.js";
 export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";
 export { judgeTransactionDocument } from "./recorded/judge-transaction-document.js";
 export { documentReport } from "./recorded/report-document.js";

@@ -3,7 +3,8 @@
 import { basename, dirname, join } from "node:path";
 import { UsageError, type Plan } from "../run/index.js";
 import { bugOf, isPatchFile, plantedBug, withBug } from "../system/index.js";
-import { isModule, isPath } from "./systems.js";
+import { sourceOf } from "./sources/index.js";
+import { isModule, isPath, type SystemChoice } from "./sources/source.js";
 
 /** What chooses a build. */
 export type BuildChoice = Pick<Plan, "system" | "settings">;
@@ -53,8 +54,8 @@ export function storyOf(knownBad: string): string | null {
 }
 
 /** Names the system and its bug without absolute paths, which differ between machines. */
-export function subjectOf(plan: BuildChoice & Pick<Plan, "compose">): string {
-  const system = plan.compose ?? plan.system;
+export function subjectOf(plan: BuildChoice & SystemChoice): string {
+  const system = sourceOf(plan).file ?? plan.system;
   const name = isPath(system) ? join(basename(dirname(system)), basename(system)) : system;
   const bug = knownBadOf(plan);
   return bug === null ? name : `${name} with ${basename(bug)}`;

@@ -16,12 +16,12 @@ import {
 } from "../run/index.js";
 import { withSyncedCopies } from "../run/synced-copies/index.js";
 import { formOf, hasTransactions } from "../workloads/index.js";
-import { refuseFaultsOfRunning, systemWordOf } from "./client.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { provenanceOf } from "./rerun.js";
-import { systemNamed, systemOfProgram } from "./systems.js";
+import { sourceOf } from "./sources/index.js";
+import { reportSubjectOf } from "./systems.js";
 
 export interface PreparedRun extends PreparedTest {
   readonly provenance: Provenance;
@@ -32,26 +32,16 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
   return withKindsLoaded({
     plan,
     system,
+    subject: reportSubjectOf(plan),
     on: backendNamed(plan.on, system),
     workload: formOf(workloadNamed(plan.workload.name, system), system, plan.workload.options),
   });
 }
 
-/** Loads the system that the flags and the plan file name, in their version and settings. */
-export async function systemOfRequest(request: PlanRequest): Promise<SystemWithParts> {
-  const given = givenOptions(request);
-  if (given.program === undefined) return systemNamed(systemWordOf(given), given);
-  if (given.compose !== undefined)
-    throw new UsageError("--compose: Minos starts the nodes of --program itself", "leave one of the two out");
-  if (given.client !== undefined)
-    throw new UsageError("--client: the clients of --program speak Maelstrom's protocol", "leave one of the two out");
-  return systemOfProgram(given.program, given);
-}
-
 /** Throws UsageError or ClusterError. */
 export async function prepareRun(request: PlanRequest, settings: ClusterSettings = {}): Promise<PreparedRun> {
   const prepared = await prepare(await testOf(request, settings));
-  return { ...prepared, provenance: provenanceOf(request, prepared) };
+  return { ...prepared, subject: reportSubjectOf(prepared.plan), provenance: provenanceOf(request, prepared) };
 }
 
 /** Lies and the tags of synced copies replace the values of registers, so they need the form by cas. */
@@ -66,10 +56,11 @@ function workloadOf(request: PlanRequest, system: SystemWithParts) {
 /** The values that a request names. `prepare` fills in all defaults. Throws UsageError. */
 export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}): Promise<Test> {
   const given = givenOptions(request);
-  const { program, client, compose, targets, serve, exclude, allow, settings, canary, concurrency, nodes } = given;
-  const labels = { program, client, compose, targets, serve, exclude, allow, settings, canary };
-  refuseFaultsOfRunning(given);
-  const system = await systemOfRequest(request);
+  const { settings, canary, concurrency, nodes } = given;
+  const source = sourceOf(given);
+  const labels = { ...source.options, settings, canary };
+  source.assertNemesis?.(given.nemesis);
+  const system = await source.load();
   const { workload, options } = workloadOf(request, system);
   const why = canary === undefined ? null : whyNotApplicable(canary, workload.functions);
   if (why !== null) throw new UsageError(`--canary ${canary}: ${why} in ${workload.name} on ${system.name}`);
@@ -115,13 +106,13 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */
 function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
-  const [{ file }, { nemesis: words, program }] = [request, givenOptions(request)];
+  const [{ file }, { nemesis: words }] = [request, givenOptions(request)];
   // A hunt may have shrunk all faults of a run away.
   if (file?.faults?.length === 0 && words === swarmName) return faults("none");
   if (file?.faults != null) {
     const [name, options] = [words ?? system.defaults?.nemesis ?? "standard", file.nemesisOptions ?? {}];
     const listed = { ...schedule(file.faults), name };
-    if (program === undefined || !isSwarm({ name, options })) return listed;
+    if (system.parts?.nemesis === undefined || !isSwarm({ name, options })) return listed;
     return { ...listed, drawSwarmOptions: () => ({ ...options, triggers: parseTriggers(options["triggers"]) }) };
   }
   return words === undefined ? undefined : (system.parts?.nemesis?.(words) ?? nemesisNamed(words, system));

@@ -2,12 +2,11 @@
 import type { JsonValue } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import type { Floors, OptionValues, Plan } from "../run/index.js";
-import { namesRunning } from "./client.js";
 import { backendNamed, workloadNamed } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { faultsFrom } from "./plan-file.js";
 import { patchFileOf, refuseUnknownBug, settingOfMutant } from "./planted-bugs.js";
-import { isPath } from "./systems.js";
+import { sourceOf } from "./sources/index.js";
 
 export interface PlanRequest {
   readonly flags: OptionValues;
@@ -28,7 +27,7 @@ export interface PlanFile {
 /** What the flags and the plan file say. Flags win, and `--set` adds to the file's settings. */
 export function givenOptions({ flags, file }: PlanRequest): OptionValues {
   const given = { ...file?.options, ...flags };
-  const system = given.program ?? given.system ?? "store";
+  const system = sourceOf(given).name;
   const settings = [file?.options ?? {}, flags]
     .flatMap(({ settings: set, mutant }) => [set ?? [], mutant == null ? [] : settingOfMutant(system, mutant)])
     .flat()
@@ -38,11 +37,11 @@ export function givenOptions({ flags, file }: PlanRequest): OptionValues {
 
 /**
  * Checks the names without loading anything, because workers may have what this machine lacks.
- * A module, a program, a compose file or a client brings names of its own. Throws UsageError that begins with `place`.
+ * Some sources bring names of their own. Throws UsageError that begins with `place`.
  */
 export function refuseUnknownNames(options: OptionValues, place = "", faults: PlanFile["faults"] = null): void {
-  const { system = "store", program, compose, workload, nemesis, on, settings = "" } = options;
-  if ((program ?? compose) !== undefined || isPath(system) || namesRunning(options)) return;
+  const { system = "store", workload, nemesis, on, settings = "" } = options;
+  if (sourceOf(options).bringsNames) return;
   workloadNamed(workload, undefined, place);
   if (on !== undefined) backendNamed(on, undefined, {}, place);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
@@ -51,13 +50,11 @@ export function refuseUnknownNames(options: OptionValues, place = "", faults: Pl
 }
 
 /** What a machine needs for such a run besides Minos. `files` are in words, such as "the system etcd". */
-export function needsOf({ on, system = "store", settings = "", compose, client }: OptionValues) {
+export function needsOf(options: OptionValues) {
+  const { on, system = "store", settings = "" } = options;
   const patch = patchFileOf({ system, settings });
-  const files = [
-    ...(compose === undefined ? [] : [`the compose file ${compose}`]),
-    ...(client === undefined ? [] : [`the client ${client}`]),
-    ...(system === "store" ? [] : [`the system ${system}`]),
-    ...(patch === null ? [] : [`the patch ${patch}`]),
-  ];
-  return { docker: on === "docker" || compose !== undefined, files };
+  return {
+    docker: on === "docker",
+    files: [...sourceOf(options).needs, ...(patch === null ? [] : [`the patch ${patch}`])],
+  };
 }

@@ -1,6 +1,5 @@
 // Where each value of a plan came from, and the command that repeats the plan.
-import { isAbsolute, relative, sep } from "node:path";
-import { composeName } from "../docker/compose/index.js";
+import { relative } from "node:path";
 import {
   quoted,
   runOptions,
@@ -14,7 +13,8 @@ import {
 import { allowingCode } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
 import { givenOptions, type PlanRequest } from "./request.js";
-import { isPath, isSimulated } from "./systems.js";
+import { sourceOf } from "./sources/index.js";
+import { isPath } from "./sources/source.js";
 
 const optionValuesOf = (plan: Plan): Partial<Record<OptionName, OptionValue>> => ({
   ...plan,
@@ -53,24 +53,16 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
   if (provenance?.["seed"] === undefined || beyondFlags.some((name) => provenance[name]?.from === "plan"))
     return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
   const values = optionValuesOf(plan);
+  const { implied = [] } = sourceOf(plan);
   const words = runOptions.flatMap(({ name, flag, type }) => {
     const [value, from] = [values[name], provenance[name]?.from];
-    if (value == null || (plan.program !== undefined && (name === "system" || (name === "on" && !isSimulated(plan)))))
-      return [];
-    if (plan.compose !== undefined && (name === "on" || (name === "system" && value === composeName))) return [];
+    if (value == null || implied.includes(name)) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];
     const word = type.wordOf(value);
     return [`--${flag} ${quoted(name === "system" && isPath(word) ? shortPath(word) : word)}`];
   });
   return ["minos run", ...words].join(" ");
-}
-
-/** The advice for a program that virtual time cannot run. */
-export function inRealTime({ program = "", workload, nodes }: Pick<Plan, "program" | "workload" | "nodes">): string {
-  // The default of five nodes would accuse a program that is written for one.
-  const options = nodes > 1 ? "--nemesis rough --time-limit 20" : "--node-count 1";
-  return `test it in real time: minos maelstrom -w ${workload.name} --program ${quoted(program)} ${options}`;
 }
 
 /** The command that repeats the stored run in this folder. */
@@ -85,13 +77,8 @@ export function rerunOfStored(folder: string): string {
   }
 }
 
-/** The plan for another checkout: its module and its compose file have paths from the working directory. */
-export function withRelativePaths(plan: Plan): Plan {
-  const { system, compose } = plan;
-  const fromHere = (path: string): string =>
-    isAbsolute(path) ? `./${relative(process.cwd(), path).split(sep).join("/")}` : path;
-  return { ...plan, system: fromHere(system), ...(compose === undefined ? {} : { compose: fromHere(compose) }) };
-}
+/** The plan for another checkout, with paths from the working directory. */
+export const withRelativePaths = (plan: Plan): Plan => ({ ...plan, ...sourceOf(plan).relocate(process.cwd()) });
 
 /** Makes a path relative if it is below the working directory. */
 function shortPath(path: string): string {

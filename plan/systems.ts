@@ -1,45 +1,40 @@
-// Loads systems under test by their names.
+// Loads systems under test, in this thread and in others.
 import type { DeterministicSystem, System } from "../cluster/index.js";
-import { catalogue, store, type CatalogueEntry } from "../system/index.js";
-import { quoted, unknownWord, UsageError, type ProgramOptions, type SystemWithParts } from "../run/index.js";
-import { extensions } from "./checkers.js";
-import { systemWithClient } from "./client.js";
-import { refuseServicesWithoutCompose, systemOfCompose } from "./compose.js";
-import { systemOfModule } from "./module-parts.js";
-import { notSimulated, realSystem, type SystemChoice } from "./real-systems.js";
+import type { ReportSubject } from "../reports/index.js";
+import { quoted, type Plan, type SystemWithParts } from "../run/index.js";
+import { storeBuiltIn } from "../system/index.js";
+import { notSimulated } from "./sources/catalogue.js";
+import { sourceOf } from "./sources/index.js";
+import type { SystemChoice } from "./sources/source.js";
 
 /** Finds a system by name, or by the path of a module (`docs/system-module.md`). */
-export async function systemNamed(name: string, choice: SystemChoice = {}): Promise<System> {
-  const { client, compose } = choice;
-  if (compose !== undefined) return systemOfCompose(name, compose, choice, (rest) => systemItself(name, rest));
-  refuseServicesWithoutCompose(choice);
-  if (client !== undefined) return systemWithClient(name, client, choice, (rest) => systemItself(name, rest));
-  return systemItself(name, choice);
+export const systemNamed = (system: string, choice: SystemChoice = {}): Promise<System> =>
+  sourceOf({ ...choice, system }).load();
+
+/** Names a system so that another thread can load it. A mutant is one of its settings. */
+export interface Build extends SystemChoice {
+  readonly system: string;
+  /** Takes the included store from this folder, where other sources were built. */
+  readonly directory?: string;
 }
 
-async function systemItself(name: string, choice: SystemChoice): Promise<System> {
-  if (name !== "store" && !isPath(name)) return realSystem(await entryNamed(name), choice);
-  if (choice.system_version !== undefined)
-    throw new UsageError(`${name} has no versions to choose from`, "`minos systems` lists those that do");
-  if (name === "store") return store({ settings: choice.settings });
-  return systemOfModule(name, choice);
-}
+/** The build that runs a stored plan, or the plans of a hunt. */
+export const buildOf = (choice: Build): Build => ({
+  ...(sourceOf(choice).build ?? { settings: choice.settings }),
+  system: choice.system,
+});
 
-/** Finds a real system in the catalogue. Throws UsageError for an unknown name. */
-export async function entryNamed(name: string): Promise<CatalogueEntry> {
-  const entries = await catalogue();
-  const entry = entries.find((one) => one.name === name);
-  if (entry === undefined) throw unknownWord("system", name, ["store", ...entries.map((one) => one.name)]);
-  return entry;
-}
+/** Throws UsageError. */
+export const loadBuild = (build: Build, on: Plan["on"]): Promise<SystemWithParts> =>
+  build.directory === undefined
+    ? sourceOf({ ...buildOf(build), on }).load()
+    : storeBuiltIn(build.directory, { settings: build.settings });
 
-/** A path has a slash or a file extension. */
-export function isPath(word: string): boolean {
-  return word.includes("/") || /\.(?:m?[jt]s|json)$/.test(word);
+/** What a report must know about the system of a plan. */
+export function reportSubjectOf(plan: Plan): ReportSubject {
+  const { title, hasStatus } = sourceOf(plan);
+  return { title: title?.(plan), hasStatus };
 }
-
-/** Whether the word is the path of a system's module, not of a patch. */
-export const isModule = (word: string): boolean => isPath(word) && !word.endsWith(".json");
 
 /** Whether a stored plan runs in virtual time. */
 export const isSimulated = ({ on }: { readonly on: string }): boolean => on === "simulation";
@@ -51,9 +46,5 @@ export async function deterministicOf(system: System): Promise<DeterministicSyst
   return deterministic;
 }
 
-/** The system of `--program`. Throws UsageError. */
-export async function systemOfProgram(program: string, options: ProgramOptions): Promise<SystemWithParts> {
-  const [extension] = extensions;
-  if (extension === undefined) throw new UsageError("--program: this build of Minos runs no programs");
-  return (await extension.load()).systemOf(program, options);
-}
+/** How to test a system that virtual time cannot run; null if its source knows no way. */
+export const inRealTime = (plan: Plan): string | null => sourceOf(plan).watchdog?.advice(plan) ?? null;

@@ -9,13 +9,14 @@ import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.
 import { writeLinearization, type KeyPlaces } from "./linearizations.js";
 import { gatherForks, gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory } from "./pack-events.js";
-import { payloadVersion, type ExactTimes, type LogExcerpt } from "./payload.js";
+import { payloadVersion, type ExactTimes, type LogExcerpt, type ReportSubject } from "./payload.js";
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
 import { drawTrace } from "./trace/diagram.js";
 
 /** Everything that a report shows. */
 export interface ReportInput {
   readonly plan: ReportPlan | RecordedFile;
+  readonly subject?: ReportSubject | undefined;
   /** environment.json: anything that JSON can carry. */
   readonly environment: unknown;
   readonly events: readonly HistoryEvent[];
@@ -90,6 +91,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
   const payload: Payload = {
     version: payloadVersion,
     plan,
+    subject: input.subject,
     environment: (input.environment ?? null) as JsonValue,
     verdict,
     rerun: input.rerun,

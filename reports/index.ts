@@ -26,3 +26,4 @@ export { figuresOf, isolationOf, meaningOf, verdictNames, systemOfPlan } from ".
 export { reportOfHistory } from "./recorded-history.js";
 export type { LogExcerpt, ReportPlan } from "./payload.js";
 export { PackedHistory } from "./pack-events.js";
+export type { ReportSubject } from "./payload.js";

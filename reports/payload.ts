@@ -14,6 +14,14 @@ export const payloadElement = "minos-data";
 /** The part of a plan that the report needs. */
 export type ReportPlan = Omit<Plan, "version" | "floors" | "checker">;
 
+/** What the source of the system says about it. */
+export interface ReportSubject {
+  /** The name of the system, if the plan's own is not enough. */
+  readonly title?: string | undefined;
+  /** False: the report has only the messages and the logs of the nodes, and neither leaders nor disks. */
+  readonly hasStatus?: boolean | undefined;
+}
+
 /** How the page's nanoseconds stand for the times of a history: `time = origin + ns / scale`. */
 export interface PageClock {
   /** The history's unit: nanoseconds, line numbers or event numbers. */
@@ -119,6 +127,7 @@ export interface PayloadVerdict extends Verdict {
 export interface Payload {
   readonly version: typeof payloadVersion;
   readonly plan: ReportPlan | RecordedFile;
+  readonly subject?: ReportSubject | undefined;
   readonly environment: JsonValue;
   readonly verdict: PayloadVerdict;
   readonly rerun: string;

@@ -64,12 +64,10 @@ export function kindsOf({ valid, violations, unknown }: Verdict): readonly strin
   return valid === "unknown" ? [...new Set(unknown.map(({ code }) => code))] : [];
 }
 
-/** What was tested, such as `etcd 3.5.9 (reads=serializable)`. */
-export function systemOfPlan(plan: ReportPlan): string {
-  const { system, system_version: version, upgrade_to: upgrade, settings, client, compose } = plan;
+/** What was tested, such as `etcd 3.5.9 (reads=serializable)`. `client` is the command of the user's own client. */
+export function systemOfPlan(plan: ReportPlan, client?: string): string {
+  const { system, system_version: version, upgrade_to: upgrade, settings } = plan;
   const steps = upgrade?.split(",").map((step) => `→ ${step}`) ?? [];
   const through = client === undefined ? [] : `with the client "${client}"`;
-  return [compose ?? system, version ?? [], steps, settings === undefined ? [] : `(${settings})`, through]
-    .flat()
-    .join(" ");
+  return [system, version ?? [], steps, settings === undefined ? [] : `(${settings})`, through].flat().join(" ");
 }

@@ -1,6 +1,6 @@
 // What a folder can add to the names that Minos knows. A user's module adds parts in the same way.
 import type { Operation } from "../history/index.js";
-import type { Command, Option } from "commander";
+import type { Option } from "commander";
 import type { Checker } from "../checker/index.js";
 import type { Backend, System, Plan } from "../cluster/index.js";
 import type { Nemesis } from "../nemesis/index.js";
@@ -54,24 +54,6 @@ export interface FileModel {
   /** It judges what the reads at the end of a run show. */
   readonly needsFinalReads?: true;
 }
-
-/** A kind of test with its own command. `plan/extensions.ts` lists them. */
-export interface Extension {
-  /** These judge its stored histories, and the files of other tools. */
-  readonly models: readonly FileModel[];
-  /** The model of each of its workloads, where the two names differ. */
-  readonly modelsOfWorkloads: Readonly<Record<string, string>>;
-  /** Judges every stored history, and has a result only for the extension's own events. */
-  readonly ofEvents: Checker;
-  /** Imports `./parts.js`. The bundle of `minos check` leaves that file out. */
-  load(): Promise<{
-    /** The system that `--program` names. Throws UsageError. */
-    readonly systemOf: (program: string, options: ProgramOptions) => SystemWithParts;
-    readonly register: (minos: Command, host: CommandHost) => void;
-  }>;
-}
-
-export type ProgramOptions = Readonly<Partial<Record<"workload" | "settings" | "canary" | "on_violation", string>>>;
 
 /** What the command line lends to the command of an extension. */
 export interface CommandHost {

@@ -12,7 +12,7 @@ export {
   UsageError,
   type ExitCode,
 } from "./exit-code.js";
-export type { CommandHost, Extension, FileModel, HuntWishes, ProgramOptions, SystemWithParts } from "./extension.js";
+export type { CommandHost, FileModel, HuntWishes, SystemWithParts } from "./extension.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
 export { machineName, type MachineLoad } from "./machine-load.js";

@@ -20,7 +20,7 @@ import {
   type HistoryDocument,
   type HistoryEvent,
 } from "../history/index.js";
-import { writeReport, type ReportInput } from "../reports/index.js";
+import { systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped, quoted } from "./command-line.js";
 import { logExcerpt } from "./stored-runs/log-excerpts.js";
 import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/store.js";
@@ -89,10 +89,12 @@ function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   const coverage = coverageOf(history, input.workload.functions);
   observer.progress(noProgress(plan, "report"));
   const rerun = input.rerun(directory.planFile);
+  const subject = input.subject ?? { title: systemOfPlan(plan, system.clientCommand) };
   const report = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
   // The diagram of a trace needs the events themselves.
   writeReport(directory.reportFile, {
     ...report,
+    subject,
     events: (report.trace === undefined && folder.packed) || history.events,
   });
   return { verdict, coverage };

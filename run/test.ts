@@ -4,6 +4,7 @@ import { isolationLevels, type IsolationLevel, floorNames, type Floors } from ".
 import { thresholdsPattern, versionsPattern, type Backend, type System, type Plan } from "../cluster/index.js";
 import type { Nemesis } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
+import type { ReportSubject } from "../reports/index.js";
 import { UsageError } from "./exit-code.js";
 import { refuseIncomplete, refuseMisspelt } from "./misspelt.js";
 
@@ -78,6 +79,8 @@ export interface Load {
 /** A test whose plan decides everything. It runs exactly as the plan says, without further checks. */
 export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
   readonly plan: Plan;
+  /** What the report says about the system. A test in code has none. */
+  readonly subject?: ReportSubject;
 }
 
 const hourMs = 3_600_000;

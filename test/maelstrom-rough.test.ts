@@ -6,7 +6,7 @@ import { folderWith } from "../cli/testing/perform.js";
 import { parseTriggers } from "../nemesis/index.js";
 import { prepareRun, simulateAndJudge, type PlanRequest } from "../plan/index.js";
 import { planFileOf } from "../plan/plan-file.js";
-import { systemOfProgram } from "../plan/systems.js";
+import { sourceOf } from "../plan/index.js";
 import { cases, isNightly } from "./testing/cases.js";
 import { mistaken, mistakes } from "./testing/maelstrom-mistakes.js";
 
@@ -31,7 +31,7 @@ async function swarm(flags: PlanRequest["flags"], faults: readonly object[], opt
 }
 
 async function hunted(program: string, workload: string, seed: number) {
-  const system = await systemOfProgram(program, { workload });
+  const system = await sourceOf({ program, workload }).load();
   const plan = system.parts?.huntPlan?.(seed, {});
   if (plan === undefined) throw new Error("a program has no hunt");
   return (await simulateAndJudge(plan, system)).verdict;
@@ -49,7 +49,7 @@ test("every size and length gets a schedule with the named kind, and its stored 
 });
 
 test("a few seeds of a hunt only leave their leaders alone for seconds", async () => {
-  const { parts } = await systemOfProgram(raft, {});
+  const { parts } = await sourceOf({ program: raft }).load();
   const plain = Array.from({ length: 40 }, (_, seed) => parts?.huntPlan?.(seed, {}).nemesis.faults ?? []).filter(
     (faults) =>
       faults.length <= 6 &&
@@ -114,7 +114,7 @@ test("a restarted node is blamed for a missing init_ok only if no other fault wa
 });
 
 test("a hunt slows its faults for a program that answers late, unless the user has chosen the timing", async () => {
-  const { parts } = await systemOfProgram(raft, {});
+  const { parts } = await sourceOf({ program: raft }).load();
   const fitted = (tookMs: number | undefined, settings: string) => parts?.fitHunt?.({ settings }, async () => tookMs);
   expect(await fitted(2_000, "loss=0.1")).toBe("loss=0.1,fault-interval-ms=2400");
   expect(await fitted(2_000, "fault-interval-ms=100")).toBeUndefined();

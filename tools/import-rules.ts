@@ -56,7 +56,10 @@ export const rooms: Readonly<Record<string, Room>> = {
   "run/canary": { may: value("history", "checker", "cluster") },
   "run/synced-copies": { may: { ...value("history", "checker", "cluster", "nemesis"), ...type("run") } },
   maelstrom: {
-    may: value("history", "checker", "cluster", "cluster/simulation", "cluster/local", "workloads", "nemesis", "run"),
+    may: {
+      ...value("history", "checker", "cluster", "cluster/simulation", "cluster/local", "workloads", "nemesis", "run"),
+      ...type("plan"),
+    },
   },
   plan: { may: value(...belowPlan, "maelstrom") },
   campaign: { may: value(...belowPlan, "plan") },
@@ -76,8 +79,11 @@ export function isTest(path: string): boolean {
   return path.endsWith(".test.ts") || path.includes("/testing/");
 }
 
+/** The implementations of `SystemSource`. */
+const isSource = (path: string): boolean => path.startsWith("plan/sources/") || path === "maelstrom/source.ts";
+
 /** These folders turn a user's words into values. bench/ is not part of the product. */
-export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path);
+export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path) || isSource(path);
 
 /** These files read the messages of other programs, such as databases, Docker and Node.js, which give no values. */
 export const readsOtherPrograms = (path: string): boolean =>

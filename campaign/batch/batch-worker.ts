@@ -7,12 +7,13 @@ import {
   backendNamed,
   historyHash,
   inRealTime,
+  loadBuild,
   simulateAndJudge,
+  sourceOf,
   storedTest,
   type JudgedSimulation,
 } from "../../plan/index.js";
 import { exitCodeOf, keepModuleErrors, run, type Plan } from "../../run/index.js";
-import { loadBuild } from "./build.js";
 import { summaryOfError, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";
 import type { ThreadOrder, ToThread } from "./threads.js";
@@ -53,8 +54,7 @@ function figuresOf({ plan, run: made, verdict }: JudgedSimulation): Made {
   return {
     verdict,
     sizes: { operations, completed, faults, skipped_faults: skippedFaults, simulated_ms: simulatedMs },
-    // A program reports no state.
-    states: plan.program === undefined ? statesOf(made) : [],
+    states: sourceOf(plan).hasStatus === false ? [] : statesOf(made),
     invariants: [...new Set(made.violations.map(({ invariant }) => invariant))],
   };
 }

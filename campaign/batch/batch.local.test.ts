@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { deterministicOf } from "../../plan/systems.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { batch, type BatchOptions, type Order } from "./batch.js";
-import { loadBuild } from "./build.js";
+import { loadBuild } from "../../plan/index.js";
 
 const { signal } = new AbortController();
 

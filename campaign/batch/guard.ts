@@ -1,9 +1,8 @@
 // Tries a run of a user's program in a watched thread. A plan gives the same run again, so one that
 // has ended there is safe in this thread too, where a debugger sees it and nothing can stop it.
 import { SystemFailed } from "../../cluster/index.js";
-import { isSimulated } from "../../plan/index.js";
+import { buildOf, isSimulated, sourceOf } from "../../plan/index.js";
 import { UsageError, type Plan } from "../../run/index.js";
-import { buildOf } from "./build.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads } from "./threads.js";
 import { isDebugged } from "./watchdog.js";
@@ -24,7 +23,7 @@ export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise
   }
 }
 
-export const needsGuard = (plan: Plan): boolean => plan.program !== undefined && isSimulated(plan);
+export const needsGuard = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
 
 /** Throws the error that kept a run from its verdict, if there is one. */
 export function demandVerdict(run: RunSummary): RunSummary {

@@ -2,9 +2,8 @@
 import type { Worker } from "node:worker_threads";
 import { Turns } from "../../cluster/index.js";
 import { startWorker } from "../../history/index.js";
-import { inRealTime, isModule, isVirtualBackend, patchFileOf } from "../../plan/index.js";
+import { inRealTime, isModule, isVirtualBackend, patchFileOf, sourceOf, type Build } from "../../plan/index.js";
 import { exitCodes, type Plan } from "../../run/index.js";
-import type { Build } from "./build.js";
 import type { RunSummary } from "./run-summary.js";
 import { mostMemoryMb, tooMuchMemory, watchProgram } from "./watchdog.js";
 
@@ -37,6 +36,8 @@ interface Thread {
 
 type Failure = NonNullable<RunSummary["error"]>;
 
+const isWatched = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined;
+
 /** The watchdog has stopped a program. */
 const stopped = (plan: Plan, why: string): Failure => ({
   code: "hung",
@@ -45,13 +46,13 @@ const stopped = (plan: Plan, why: string): Failure => ({
 });
 
 function failureOfThread(plan: Plan, error: Error): Failure {
-  const isFull = plan.program !== undefined && "code" in error && error.code === "ERR_WORKER_OUT_OF_MEMORY";
+  const isFull = isWatched(plan) && "code" in error && error.code === "ERR_WORKER_OUT_OF_MEMORY";
   return isFull ? stopped(plan, tooMuchMemory) : { code: "crash", message: error.stack ?? error.message };
 }
 
 function summaryOfFailure(plan: Plan, error: Failure, tookMs: number): RunSummary {
   // An endless loop in a user's code is no fault of Minos.
-  const hasForeignCode = plan.program !== undefined || isModule(plan.system) || patchFileOf(plan) !== null;
+  const hasForeignCode = isWatched(plan) || isModule(plan.system) || patchFileOf(plan) !== null;
   const exit_code = error.code === "hung" && hasForeignCode ? exitCodes.unknown : exitCodes.crash;
   return { exit_code, duration_ms: Math.round(tookMs), summary: error.message, seed: plan.seed, error };
 }
@@ -124,14 +125,14 @@ export class Threads {
     await Promise.all(unused.map(({ worker }) => worker.terminate()));
   }
 
-  #idleFor({ program, on }: Plan): Thread[] {
-    if (program === undefined || !isVirtualBackend(on)) return this.#idle;
+  #idleFor(plan: Plan): Thread[] {
+    if (!isWatched(plan) || !isVirtualBackend(plan.on)) return this.#idle;
     ofPrograms.users.add(this);
     return ofPrograms.idle;
   }
 
   #watch({ turns }: Thread, plan: Plan, fail: (error: Failure) => void) {
-    if (turns === null || plan.program === undefined) return null;
+    if (turns === null || !isWatched(plan)) return null;
     const watched = { turns, timeLimitMs: plan.time_limit_ms, others: () => this.#busy - 1 };
     return watchProgram(watched, (why) => fail(stopped(plan, why)));
   }

@@ -1,8 +1,7 @@
 // How a hunt makes its runs: each seed draws a plan, which a thread simulates.
 import { SystemFailed, type System } from "../../cluster/index.js";
-import { deterministicOf, inRealTime } from "../../plan/index.js";
+import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
 import { UsageError, type Plan, type SystemWithParts } from "../../run/index.js";
-import { loadBuild, type Build } from "../batch/build.js";
 import { demandVerdict, needsGuard, type TryRun } from "../batch/guard.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
@@ -78,13 +77,13 @@ export function huntRunner({ first_seed: firstSeed }: HuntWork, hunt: Hunt): Run
 
 /** The options of `minos hunt` for a load, without those that have their defaults. */
 export function wordsOfLoad(load: HuntWork["load"], usualSystem: string): readonly string[] {
-  const { system, program, workload, isolation, settings, nodes, concurrency, keys, nemesis } = load;
-  // The seeds of a program draw what is missing.
-  const usual = program === undefined ? usualLoad : null;
+  const { system, workload, isolation, settings, nodes, concurrency, keys, nemesis } = load;
+  const source = sourceOf(load);
+  const usual = source.drawsLoad ? null : usualLoad;
   const timeLimitMs = load.timeLimitMs === usual?.timeLimitMs ? undefined : load.timeLimitMs;
   const options = {
     system: system === usualSystem ? null : system,
-    program,
+    ...source.options,
     workload,
     isolation,
     set: settings,

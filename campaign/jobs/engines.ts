@@ -1,5 +1,12 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import { givenOptions, isVirtualBackend, needsOf, parsePlanFile, refuseUnknownNames } from "../../plan/index.js";
+import {
+  givenOptions,
+  isVirtualBackend,
+  needsOf,
+  parsePlanFile,
+  refuseUnknownNames,
+  sourceOf,
+} from "../../plan/index.js";
 import { readText, UsageError, type OptionValues } from "../../run/index.js";
 import { cellOptions } from "../many-runs/matrix.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
@@ -120,9 +127,10 @@ function refuseContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): 
 }
 
 function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly OptionValues[]): void {
-  if (kinds.some(({ compose }) => compose !== undefined))
+  const [inDocker] = kinds.flatMap((kind) => sourceOf(kind).needsDockerFor ?? []);
+  if (inDocker !== undefined)
     throw new UsageError(
-      `a worker of ${engine} has no Docker engine for a compose file`,
+      `a worker of ${engine} has no Docker engine for ${inDocker}`,
       "use minos jobs github, or minos campaign --shard on machines with Docker (docs/campaigns.md#use-many-machines)",
     );
   if (kinds.some((kind) => needsOf(kind).docker))

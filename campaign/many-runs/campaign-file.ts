@@ -5,7 +5,7 @@ import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
 import { parseOption, readText, UsageError, type OptionName } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
-import { exportsOf, planFileOf, refuseUnknownNames, settingOfMutant } from "../../plan/index.js";
+import { exportsOf, planFileOf, refuseUnknownNames, settingOfMutant, sourceOf } from "../../plan/index.js";
 import type { Cell } from "../record/header.js";
 import { matrixOf, parseSeeds } from "./matrix.js";
 
@@ -139,11 +139,9 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     placed(`${where}.plan`, () => planFileOf(one.plan ?? {}, `${where}.plan`));
     plans.push({ ...plan, ...one.plan });
     const { options, faults } = planFileOf(plans.at(-1), where);
-    const { system = "store", program, compose, client, on: ofPlan = "auto" } = options;
-    const tested = {
-      system,
-      ...Object.fromEntries(Object.entries({ program, compose, client }).filter(([, word]) => word !== undefined)),
-    };
+    const { system = "store", on: ofPlan = "auto" } = options;
+    const source = sourceOf(options);
+    const tested = { system, ...source.options };
     placed("plan", () => refuseUnknownNames({ ...tested, on: ofPlan }, "plan: ", faults));
     const wordsOf = (
       field: "workloads" | "nemeses" | "clusters" | "mutants" | "settings",
@@ -156,7 +154,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
       });
       return list;
     };
-    const bugs = wordsOf("mutants", "mutant").map((bug) => settingOfMutant(program ?? system, bug));
+    const bugs = wordsOf("mutants", "mutant").map((bug) => settingOfMutant(source.name, bug));
     const settings = wordsOf("settings", "settings");
     const request = {
       workloads: wordsOf("workloads", "workload"),

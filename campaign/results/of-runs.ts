@@ -1,7 +1,7 @@
 // The results of one run, and of a campaign or a hunt.
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { formatDuration } from "../../cluster/index.js";
-import { isPath } from "../../plan/index.js";
+import { sourceOf } from "../../plan/index.js";
 import { wordOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";
 import { missingShardsSentence } from "../record/shards.js";
@@ -21,10 +21,6 @@ function caseOf(name: string, file: string | null, run: Ended): Case {
   return { ...common, state, label, why: summary, fingerprint: violation?.fingerprint };
 }
 
-/** The file that describes a plan's system, if there is one. */
-export const fileOfSystem = ({ compose, system }: Pick<Plan, "compose" | "system">): string | null =>
-  compose ?? (isPath(system) ? system : null);
-
 function adviceOf(exitCode: ExitCode): string | null {
   if (exitCode === exitCodes.valid) return null;
   return exitCode === exitCodes.violation
@@ -40,7 +36,7 @@ export function resultsOfRun(
 ): Results {
   const name = [plan.workload.name, plan.nemesis.name, plan.settings ?? []].flat().join(" ");
   const { exit_code: exitCode } = run;
-  return { exitCode, lines, advice: adviceOf(exitCode), cases: [caseOf(name, fileOfSystem(plan), run)] };
+  return { exitCode, lines, advice: adviceOf(exitCode), cases: [caseOf(name, sourceOf(plan).file ?? null, run)] };
 }
 
 /** GitHub refuses a summary of more than 1 MiB. */

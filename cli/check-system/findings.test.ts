@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Violation } from "../../checker/index.js";
 import { nodeNames, type GroupStatus, type NodeName, type NodeStatus, type StatusSample } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue, Outcome } from "../../history/index.js";
+import { moduleAdvice, sourceOf } from "../../plan/index.js";
 import { findingsOf, type TriedDescription } from "./findings.js";
 
 const nodes = nodeNames(3);
@@ -96,6 +97,7 @@ function tried(
 ) {
   const events = [...[...calls, ...more].flatMap(operation), ...faults, ...extra];
   return findingsOf({
+    advice: moduleAdvice,
     system: { timing: { electionTimeoutMs: 500, bootTimeoutMs: 10_000 }, functions: ["get", "put", "cas"] },
     nodes,
     operationTimeoutMs: 500,
@@ -176,6 +178,7 @@ test("finds a `fail` that took effect, and names its error", () => {
     fingerprint: "",
   };
   const [finding] = findingsOf({
+    advice: moduleAdvice,
     system: { timing: { electionTimeoutMs: 500, bootTimeoutMs: 10_000 }, functions: [] },
     nodes: [],
     operationTimeoutMs: 500,
@@ -231,8 +234,7 @@ test("advice for a compose file and a client command names their words, and no f
   const events = [...[...calls, answered, timedOut].flatMap(operation), ...faults];
   const text = JSON.stringify(
     findingsOf({
-      compose: "compose.yaml",
-      client: "python3 client.py",
+      advice: { ...moduleAdvice, ...sourceOf({ compose: "compose.yaml", client: "python3 client.py" }).advice },
       system: { timing: { electionTimeoutMs: 500, bootTimeoutMs: 1_000 }, functions: ["get"], electsLeaders: false },
       nodes,
       operationTimeoutMs: 500,

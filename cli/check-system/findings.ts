@@ -18,7 +18,7 @@ import {
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
-import { adviceFor, type Advice, type Written } from "./advice.js";
+import type { SetupAdvice } from "../../plan/index.js";
 
 export interface Finding {
   /** `wrong`: runs would misjudge the system. `missing`, `unused`: they would detect less. */
@@ -27,7 +27,8 @@ export interface Finding {
   readonly advice: string;
 }
 
-export interface TriedDescription extends Written {
+export interface TriedDescription {
+  readonly advice: SetupAdvice;
   readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
   /** The functions that change nothing, if the workload declares them. */
   readonly reads?: readonly string[] | undefined;
@@ -43,12 +44,11 @@ export interface TriedDescription extends Written {
 interface Seen extends TriedDescription {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
-  readonly advice: Advice;
 }
 
 export function findingsOf(tried: TriedDescription): readonly Finding[] {
   const { events } = tried;
-  const seen = { ...tried, operations: operationsOf(events), faults: faultSpans(events), advice: adviceFor(tried) };
+  const seen = { ...tried, operations: operationsOf(events), faults: faultSpans(events) };
   const order = ["wrong", "missing", "unused"];
   return [...ofStatus(seen), ...ofGroups(seen), ...ofClients(seen), ...ofFaults(seen), ...ofTiming(seen)].toSorted(
     (one, other) => order.indexOf(one.kind) - order.indexOf(other.kind),
@@ -74,11 +74,11 @@ const isStopped = ({ kind, targets, confirmedOn, healRequested }: FaultSpan, nod
   fromNs > confirmedOn &&
   fromNs < (healRequested ?? Infinity);
 
-/** Whether no fault affects the node, and it has had time to answer. A service may need any other to be healthy. */
-const isWell = ({ faults, compose }: Seen, node: string, timeNs: number): boolean =>
+/** Whether no fault affects the node, and it has had time to answer. */
+const isWell = ({ faults, advice }: Seen, node: string, timeNs: number): boolean =>
   faults.every(
     ({ targets, requested, confirmedOff }) =>
-      (compose === undefined && !targets.some((target) => target.split(">").includes(node))) ||
+      (!advice.nodesDependOnEachOther && !targets.some((target) => target.split(">").includes(node))) ||
       timeNs < (requested ?? Infinity) ||
       timeNs > (confirmedOff ?? Infinity) + answerNs,
   );
@@ -118,7 +118,7 @@ function* ofStatus(seen: Seen): Generator<Finding> {
 
 /** Checks the reported leaders and logs over the whole run. */
 function* ofGroups(seen: Seen): Generator<Finding> {
-  const { system, events, samples, operations, verdict, reads, advice, compose } = seen;
+  const { system, events, samples, operations, verdict, reads, advice } = seen;
   const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
   const leaders = views.map(({ leader }) => leader);
@@ -133,11 +133,8 @@ function* ofGroups(seen: Seen): Generator<Finding> {
     yield system.electsLeaders === true
       ? wrong(advice.noLeader, advice.nameLeader)
       : unused("no status named a `leader`", "name it if there is one; otherwise set `electsLeaders: false`");
-  if (compose !== undefined && system.electsLeaders === false && seen.nodes.length >= 3)
-    yield unused(
-      "the client has no `status`, so faults strike random services",
-      "if the system elects a leader, add `status` (docs/clients.md): faults then aim at it",
-    );
+  if (advice.withoutStatus !== null && system.electsLeaders === false && seen.nodes.length >= 3)
+    yield unused(...advice.withoutStatus);
   if (changes > 0 && system.electsLeaders !== true)
     yield missing(
       `the leader changed ${times(changes)}, and \`electsLeaders\` is not true`,

@@ -1,7 +1,7 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../history/index.js";
 import { nodesOn, type System } from "../../cluster/index.js";
-import { backendNamed, workloadsOf, type PlanRequest } from "../../plan/index.js";
+import { backendNamed, sourceOf, workloadsOf, type PlanRequest } from "../../plan/index.js";
 import { noFloors, UsageError, type OptionValues } from "../../run/index.js";
 import { formOf } from "../../workloads/index.js";
 
@@ -13,7 +13,7 @@ export function trialOf(system: System, flags: OptionValues): PlanRequest {
   // Long enough for the rules of schedules, and for the election of a new leader.
   const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
   const gapMs = 4 * electionTimeoutMs;
-  const isFixed = flags.compose !== undefined || system.refuses(3, 3) !== null;
+  const isFixed = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
   const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
   const group = nodesOn(backendNamed(flags.on ?? "auto", system), flags.replication ?? flags.nodes ?? nodes);
   const [first, ...others] = group;

@@ -4,15 +4,16 @@ import { nodesOn, servingOf } from "../../cluster/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
 import { readStatuses } from "../../campaign/index.js";
+import { moduleAdvice, sourceOf } from "../../plan/index.js";
 import { findingsOf } from "./findings.js";
 
 /** Judges a trial run. A wrong description makes it unknown, even with a violation. */
 export function tryDescription({ system, on, workload, plan }: PreparedTest, result: Run) {
   const { directory, verdict, bootMs } = result;
   const nodes = nodesOn(on, plan.nodes);
+  const advice = { ...moduleAdvice, ...sourceOf(plan).advice };
   const findings = findingsOf({
-    client: plan.client,
-    compose: plan.compose,
+    advice,
     reads: workload.reads,
     system: { ...system, onlyLeaderServes: servingOf(system, nodes).onlyLeaderServes },
     nodes,
@@ -23,5 +24,5 @@ export function tryDescription({ system, on, workload, plan }: PreparedTest, res
     verdict,
   });
   const valid: Validity = findings.some(({ kind }) => kind === "wrong") ? "unknown" : verdict.valid;
-  return { valid, findings };
+  return { valid, findings, subject: advice.subject };
 }

@@ -56,7 +56,7 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
   assertBugOfBuild(recorded);
   const { plan, signature, fingerprints } = recorded;
   if (words.allowCode !== true)
-    refuseCode({ ...withKnownBad(plan, null), ...(words.system === undefined ? {} : { system: null }) }, path);
+    refuseCode({ ...withKnownBad(plan, null), ...(words.system === undefined ? {} : { system: undefined }) }, path);
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
     try {
       const repository = await Repository.at(words.repository, signal);

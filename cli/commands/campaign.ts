@@ -7,12 +7,11 @@ import {
   BatchRecord,
   campaignRunner,
   canaryOfCells,
+  cellOptions,
   cellTitle,
   demandSameBuild,
-  fileOfSystem,
   folderToResume,
   isJob,
-  cellOptions,
   matrixOf,
   parseSeeds,
   parseShard,
@@ -44,6 +43,7 @@ import {
   prepareRun,
   readPlanFields,
   settingOfMutant,
+  sourceOf,
   type PlanRequest,
   type PreparedRun,
 } from "../../plan/index.js";
@@ -200,10 +200,7 @@ async function printRuns(
 const list = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
-function testedBy(words: CampaignWords): string {
-  const { program, system = "store" } = givenOptions(requestFrom(words));
-  return program ?? system;
-}
+const testedBy = (words: CampaignWords): string => sourceOf(givenOptions(requestFrom(words))).name;
 
 async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
   const { flags, file } = requestFrom(words);
@@ -339,7 +336,7 @@ async function sessionOf(
     runner: campaignRunner(work, { record, program, note }),
     workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : realRoom),
     eventsTo: words.events,
-    file: fileOfSystem(prepared.plan),
+    file: sourceOf(prepared.plan).file ?? null,
     untilMs: performance.now() + leftMs,
   };
 }

@@ -4,7 +4,7 @@ import { tryDescription } from "../check-system/try-description.js";
 import { trialOf } from "../check-system/trial.js";
 import type { Finding } from "../check-system/findings.js";
 import { exitCodeOf, UsageError } from "../../run/index.js";
-import { prepareRun, systemOfRequest } from "../../plan/index.js";
+import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { requestFrom, settingsFrom, type RunWords } from "../run-options.js";
 import { performRun } from "../perform-run.js";
@@ -42,7 +42,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
       ) => {
         const { terminal } = session;
         const asked = requestFrom(words.nodes === undefined ? words : { replication: words.nodes, ...words });
-        const tested = file ?? asked.flags.compose;
+        const tested = file ?? sourceOf(asked.flags).file;
         if (tested === undefined)
           throw new UsageError(
             "nothing names a system",
@@ -50,7 +50,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
           );
         const name = file?.includes(".") === true && !file.includes("/") ? `./${file}` : file;
         const flags = { ...asked.flags, ...(name === undefined ? {} : { system: name }) };
-        const system = await systemOfRequest({ ...asked, flags });
+        const system = await sourceOf(flags).load();
         const prepared = await prepareRun(trialOf(system, flags), settingsFrom(words));
         const { plan } = prepared;
         const seconds = Math.round(plan.time_limit_ms / 1000);
@@ -58,10 +58,9 @@ export function registerCheckSystem(program: Command, session: Session): void {
           `testing ${tested} on ${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
         );
         const result = await performRun(prepared, words.results, terminal);
-        const { valid, findings } = tryDescription(prepared, result);
-        const what = (plan.client ?? plan.compose) === undefined ? "the description" : "the setup";
+        const { valid, findings, subject } = tryDescription(prepared, result);
         for (const finding of findings) printFinding(finding, terminal);
-        terminal.out(`\n${conclusionOf(what, findings, valid, result.verdict.summary)}`);
+        terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);
         terminal.out(`report   ${result.directory.reportFile}`);
         terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
         session.exitCode = exitCodeOf({ ...result.verdict, valid });

@@ -7,8 +7,6 @@ import {
   againOf,
   allowedUnknown,
   bisectOf,
-  buildOf,
-  loadBuild,
   chosenRegressions,
   ciLines,
   commitHere,
@@ -26,6 +24,7 @@ import {
   type CheckResult,
 } from "../../campaign/index.js";
 import { exitCodes, makeStoreFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
+import { buildOf, loadBuild } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";

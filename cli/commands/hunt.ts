@@ -18,8 +18,8 @@ import {
   type Summary,
   type TryRun,
 } from "../../campaign/index.js";
-import { givenOptions, notSimulated } from "../../plan/index.js";
-import { parseOption, quoted, UsageError, type ExitCode } from "../../run/index.js";
+import { assertSimulable, givenOptions, sourceOf } from "../../plan/index.js";
+import { parseOption, UsageError, type ExitCode } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom, withEarlier } from "../run-options.js";
@@ -146,19 +146,17 @@ async function performHunt(words: HuntWords, tryRun: TryRun, terminal: Terminal)
 
 /** What the options say about each run of a hunt. */
 export function loadOf(words: HuntWords): HuntWork["load"] {
-  const real = Object.entries({ compose: words.compose, client: words.client }).flatMap(([flag, word]) =>
-    word === undefined ? [] : [`--${flag} ${quoted(word)}`],
-  );
-  if (real.length > 0) throw notSimulated("a system with --compose or --client", real.join(" "));
-  const { system, program, mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = words;
-  if (program === undefined && (nodeCount ?? concurrency ?? keyCount ?? nemesis) !== undefined)
+  assertSimulable(words);
+  const { drawsLoad, options } = sourceOf(words);
+  const { system, mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = words;
+  if (!drawsLoad && (nodeCount ?? concurrency ?? keyCount ?? nemesis) !== undefined)
     throw new UsageError(
       "--node-count, --concurrency, --key-count and --nemesis go with --program",
       "for a system, each seed draws them",
     );
   const given = givenOptions({ flags: { ...optionsFrom({ mutant, set, concurrency, nemesis }), system }, file: null });
   // The commands of Maelstrom's tutorials have bare seconds.
-  const duration = program === undefined ? timeLimit : timeLimit?.replace(/^[\d.]+$/, "$&s");
+  const duration = drawsLoad ? timeLimit?.replace(/^[\d.]+$/, "$&s") : timeLimit;
   return {
     system,
     timeLimitMs: duration === undefined ? undefined : parseDuration(duration, "--time-limit"),
@@ -166,7 +164,7 @@ export function loadOf(words: HuntWords): HuntWork["load"] {
     workload: words.workload,
     isolation: words.isolation,
     settings: given.settings,
-    program,
+    ...options,
     nodes: nodeCount === undefined ? undefined : parseOption("nodes", nodeCount, "--node-count"),
     concurrency: given.concurrency,
     keys: keyCount === undefined ? undefined : parseOption("keys", keyCount, "--key-count"),

@@ -10,7 +10,7 @@ import {
   type EngineName,
   type JobRequest,
 } from "../../campaign/index.js";
-import { givenOptions, needsOf, prepareRun, systemOfRequest, type PlanRequest } from "../../plan/index.js";
+import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom } from "../run-options.js";
@@ -131,10 +131,11 @@ async function refuseForAll(request: PlanRequest, prepare: () => Promise<unknown
   if (!(error instanceof UsageError)) return;
   const given = givenOptions(request);
   if (error instanceof UnsupportedFault && given.on !== "simulation") return;
-  const mayLack = given.program !== undefined || needsOf(given).files.length > 0;
+  const source = sourceOf(given);
+  const mayLack = source.commands.length > 0 || needsOf(given).files.length > 0;
   if (
     !mayLack ||
-    (await systemOfRequest(request).then(
+    (await source.load().then(
       () => true,
       () => false,
     ))

@@ -15,6 +15,7 @@ import {
   type RunDirectory,
 } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
+import { sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { logText } from "../log-text.js";
 import { durationOption } from "../options.js";
@@ -58,9 +59,9 @@ async function queryOf(directory: RunDirectory, path: string, words: LogWords): 
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
     throw new UsageError(
-      plan.program === undefined
-        ? "nodes of a simulated run write no logs"
-        : "in virtual time, the trace holds the standard error of the nodes",
+      sourceOf(plan).tracesMessages
+        ? "in virtual time, the trace holds the standard error of the nodes"
+        : "nodes of a simulated run write no logs",
       `minos trace ${path} shows what happened inside`,
     );
   const known = storedNodes(directory).map(String);

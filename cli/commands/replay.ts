@@ -2,9 +2,7 @@
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
-  buildOf,
   demandEnd,
-  loadBuild,
   readRepro,
   unpackPlan,
   withProgram,
@@ -22,7 +20,7 @@ import {
   type Plan,
   type Run,
 } from "../../run/index.js";
-import { historyHash, inRealTime, isModule, patchFileOf, refuseCode } from "../../plan/index.js";
+import { buildOf, historyHash, inRealTime, isModule, loadBuild, patchFileOf, refuseCode } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom, withEarlier } from "../run-options.js";
 import { allowCodeOption, largestSeed, numberOption, resultsOption } from "../options.js";

@@ -38,10 +38,10 @@ function factsOf(input: ReportInput): string {
   ].join(" · ");
 }
 
-function planOf({ plan }: ReportInput): string {
+function planOf({ plan, subject }: ReportInput): string {
   if (isRecorded(plan)) return plan.assumed.join(" · ");
   return [
-    `${plan.workload.name} on ${systemOfPlan(plan)}, ${plan.on}`,
+    `${plan.workload.name} on ${subject?.title ?? systemOfPlan(plan)}, ${plan.on}`,
     plural(plan.nodes, "node"),
     `nemesis ${plan.nemesis.name}`,
     `seed ${plan.seed}`,

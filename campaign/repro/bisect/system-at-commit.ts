@@ -7,8 +7,7 @@ import { messageOf } from "../../../history/index.js";
 import { projectFolder, scratchFolder, sendSignal, withLimit } from "../../../cluster/index.js";
 import { UsageError, type Plan } from "../../../run/index.js";
 import { buildSystem } from "../../../system/index.js";
-import { isPath } from "../../../plan/index.js";
-import type { Build } from "../../batch/build.js";
+import { isPath, type Build } from "../../../plan/index.js";
 import type { Commit, Repository } from "./repository.js";
 
 export interface Checkout {

@@ -1,8 +1,7 @@
 // A regression that is a case of a program's hunt. It needs no known-bad build, so a user can add it
 // before or after the fix.
 import { sep } from "node:path";
-import { simulateAndJudge } from "../../../plan/index.js";
-import { buildOf, loadBuild } from "../../batch/build.js";
+import { buildOf, loadBuild, simulateAndJudge } from "../../../plan/index.js";
 import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
 import { withProgram, type ReplayFile } from "../replay-file.js";

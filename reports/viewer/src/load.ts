@@ -28,8 +28,8 @@ export interface Run {
   readonly cores: readonly ReadonlyMap<number, number>[];
 }
 
-/** Whether the nodes were programs on standard input and output. They have no leaders and no disks. */
-export const isOfProgram = ({ payload }: Pick<Run, "payload">): boolean => "program" in payload.plan;
+/** Whether Minos saw inside the nodes. Otherwise the page has no leaders and no disks to show. */
+export const hasStatus = ({ payload }: Pick<Run, "payload">): boolean => payload.subject?.hasStatus !== false;
 
 /** Whether the run was simulated. */
 export const isVirtual = ({ payload }: Pick<Run, "payload">): boolean =>

@@ -13,7 +13,7 @@ import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { isRecorded, pageClock } from "../../payload.js";
 import { isolationOf, verdictNames, verdictTitles } from "../../verdict-words.js";
-import { isOfProgram, type Run } from "./load.js";
+import { hasStatus, type Run } from "./load.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
 import { loadRun } from "./read-page.js";
@@ -56,7 +56,7 @@ type Part = readonly [id: string, title: string, Component: FunctionComponent<Vi
  */
 function partsOf(run: Run): readonly Part[] {
   const { plan, verdict, diagram } = run.payload;
-  const isKeyless = isOfProgram(run) && run.keyRows.length === 0;
+  const isKeyless = !hasStatus(run) && run.keyRows.length === 0;
   const isExplained = verdict.violations.length > 0;
   const messages: readonly Part[] = diagram === null ? [] : [["messages", "Messages", Messages]];
   const isolation: readonly Part[] = isolationOf(verdict) === undefined ? [] : [["isolation", "Isolation", Isolation]];
@@ -76,7 +76,7 @@ function partsOf(run: Run): readonly Part[] {
       ? []
       : [["strength", "Test strength", Strength] as const]),
     ...ofRuns(["nodes", "Nodes", Nodes]),
-    ...(isOfProgram(run) ? [] : ofRuns(["leaders", "Leaders", Leaders])),
+    ...(hasStatus(run) ? ofRuns(["leaders", "Leaders", Leaders]) : []),
     ...ofRuns(["environment", "Run", Environment]),
   ];
 }

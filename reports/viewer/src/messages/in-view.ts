@@ -16,8 +16,8 @@ export const topics: readonly { readonly topic: Topic; readonly title: string }[
   { topic: "liveness", title: "heartbeats" },
 ];
 
-/** A program's trace has fewer of them. */
-export const topicsOfProgram: typeof topics = [
+/** A trace that sees the nodes only from outside has fewer of them. */
+export const outsideTopics: typeof topics = [
   { topic: "agreement", title: "messages" },
   { topic: "liveness", title: "repeated messages" },
   { topic: "log", title: "standard error" },

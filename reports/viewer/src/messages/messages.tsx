@@ -4,7 +4,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
 import { faultsDuring, type Span } from "../faults.js";
 import { duration, plural } from "../format.js";
-import { isOfProgram, type Run } from "../load.js";
+import { hasStatus, type Run } from "../load.js";
 import { handleKey } from "../navigate.js";
 import { Alternative, Section, useWidth } from "../parts.js";
 import { keptInside } from "../view.js";
@@ -12,7 +12,7 @@ import { messageAxis, sampled, sentenceHeight, type Stop } from "./axis.js";
 import { AsText, Legend } from "./beside.js";
 import { coneOf, onNodes, withinCone, type ConeWay } from "./cone.js";
 import { useGestures } from "./gestures.js";
-import { inView, itemsOf, topics, topicsOfProgram, type InView, type Topic } from "./in-view.js";
+import { inView, itemsOf, outsideTopics, topics, type InView, type Topic } from "./in-view.js";
 import { messageLook } from "./looks.js";
 import { headHeight, Picture, type Lane } from "./picture.js";
 import { clientLane, shapesOf, type Moment } from "./shapes.js";
@@ -27,7 +27,7 @@ export function Messages({ run }: { readonly run: Run }) {
   const { diagram } = run.payload;
   if (diagram === null) return null;
   const more = diagram.leftOut > 0 ? ` · ${plural(diagram.leftOut, "event")} further away are left out` : "";
-  const about = `${isOfProgram(run) ? "what the nodes sent and logged" : "what happened inside, in virtual time"}${more}`;
+  const about = `${hasStatus(run) ? "what happened inside, in virtual time" : "what the nodes sent and logged"}${more}`;
   return (
     <Section id="messages" title="Messages" about={about}>
       {diagram.story?.cause != null && (
@@ -169,7 +169,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
         </div>
         <fieldset class="topics">
           <legend class="hidden">What is shown around the story</legend>
-          {(isOfProgram(run) ? topicsOfProgram : topics).map(({ topic, title }) => (
+          {(hasStatus(run) ? topics : outsideTopics).map(({ topic, title }) => (
             <label key={topic}>
               <input
                 type="checkbox"
@@ -280,7 +280,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
           </>
         )}
       </p>
-      {!isOfProgram(run) && <Legend />}
+      {hasStatus(run) && <Legend />}
       {view.leftOut > 0 && (
         <p class="muted">{plural(view.leftOut, "more message")} of this stretch are not drawn: look closer.</p>
       )}

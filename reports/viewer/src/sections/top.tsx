@@ -35,11 +35,11 @@ export function VerdictSign({ valid, size }: { readonly valid: Validity; readonl
 
 /** The plan in short phrases. For a history file, the assumptions about it. */
 function planLine(run: Run): readonly string[] {
-  const { plan } = run.payload;
+  const { plan, subject } = run.payload;
   if (isRecorded(plan)) return plan.assumed;
   const groups = plan.replication > 0 ? Math.floor(plan.nodes / plan.replication) : 0;
   return [
-    `${plan.workload.name} on ${systemOfPlan(plan)}, ${plan.on}`,
+    `${plan.workload.name} on ${subject?.title ?? systemOfPlan(plan)}, ${plan.on}`,
     `${plural(plan.nodes, "node")}${groups > 1 ? ` in ${groups} groups of ${plan.replication}` : ""}`,
     `${duration(plan.time_limit_ms * 1e6)} at ${plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`}`,
     `${plural(plan.concurrency, "thread")}, ${plural(plan.keys, "key")}`,

@@ -5,7 +5,7 @@ import { showOperation } from "../around.js";
 import { count } from "../format.js";
 import { byName } from "../../../order.js";
 import type { MarkRecord } from "../../../payload.js";
-import { badgeOf, isOfProgram, type Run } from "../load.js";
+import { badgeOf, hasStatus, type Run } from "../load.js";
 import { functionColour } from "../palette.js";
 import { search } from "../search.js";
 import { Swatch } from "../parts.js";
@@ -182,7 +182,7 @@ export function Legend({ run }: { readonly run: Run }) {
           <span class="badge">{badgeOf(run, 1)}</span> the violation
         </li>
       )}
-      {run.payload.groups.length > 0 && !isOfProgram(run) && (
+      {run.payload.groups.length > 0 && hasStatus(run) && (
         <li>
           <Swatch colour="leader" /> says that it leads, by this ballot
         </li>

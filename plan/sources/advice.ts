@@ -1,33 +1,15 @@
-// What to do about each finding, in the words of what the user wrote: a module in JavaScript, a
-// client command, or a compose file.
+// What `minos check-system` advises about each finding, in terms of what the user wrote: a module in
+// JavaScript, a client command, or a compose file.
 
-/** The parts that are not in a module. */
-export interface Written {
-  /** The client is a command (docs/clients.md). */
-  readonly client?: string | undefined;
-  /** The nodes start from this compose file. */
-  readonly compose?: string | undefined;
-}
-
-const ofModuleClient = {
+export const moduleAdvice = {
+  /** What the user has to correct. */
+  subject: "the description",
   unknown: "info",
   neverAnswered: "correct the client, or set `onlyLeaderServes`",
   passedBy: "let the client speak to the address that `connect` is given, and to no other node",
   late: "end each operation after its `timeoutMs`, with `info` if it was sent",
   broken: "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
   answers: "docs/system-module.md says what each function answers",
-};
-
-const ofCommand: typeof ofModuleClient = {
-  unknown: "unknown",
-  neverAnswered: 'correct the client; if only a leader serves, let the client find it, and declare `"routes": true`',
-  passedBy: 'if the client\'s library chooses nodes by itself, answer `describe` with `"routes": true`',
-  late: "give the client's library the `timeout_ms` of `open` as its time-out",
-  broken: "answer each request with one line of JSON, catch each error, and print logs to standard error",
-  answers: "docs/clients.md says what each function answers",
-};
-
-const ofModule = {
   electionTimeout: "`timing.electionTimeoutMs`",
   bootTimeout: "`timing.bootTimeoutMs`",
   noStatus: "correct `status`: it is asked several times a second, and has a second to answer",
@@ -36,6 +18,10 @@ const ofModule = {
   nameLeader: "name the leader in each group of `status`",
   stopTimeout: "`timing.stopTimeoutMs`" as string | null,
   ended: "",
+  /** A node may need any other one to be healthy. */
+  nodesDependOnEachOther: false,
+  /** For three or more nodes that elect no leader; null: that is what the user declared. */
+  withoutStatus: null as readonly [message: string, advice: string] | null,
   faults: {
     kill: "let `status` say `ready` when the node serves again; `timing.bootTimeoutMs` is how long that may take",
     terminate:
@@ -46,7 +32,25 @@ const ofModule = {
   } as Readonly<Record<string, string>>,
 };
 
-const ofCompose: typeof ofModule = {
+export type SetupAdvice = Readonly<typeof moduleAdvice>;
+
+export const commandAdvice: Partial<SetupAdvice> = {
+  subject: "the setup",
+  unknown: "unknown",
+  neverAnswered: 'correct the client; if only a leader serves, let the client find it, and declare `"routes": true`',
+  passedBy: 'if the client\'s library chooses nodes by itself, answer `describe` with `"routes": true`',
+  late: "give the client's library the `timeout_ms` of `open` as its time-out",
+  broken: "answer each request with one line of JSON, catch each error, and print logs to standard error",
+  answers: "docs/clients.md says what each function answers",
+};
+
+export const composeAdvice: Partial<SetupAdvice> = {
+  subject: "the setup",
+  nodesDependOnEachOther: true,
+  withoutStatus: [
+    "the client has no `status`, so faults target random services",
+    "if the system elects a leader, add `status` (docs/clients.md): faults then aim at it",
+  ],
   electionTimeout: "`x-minos.election_timeout`",
   bootTimeout: "`x-minos.boot_timeout`",
   noStatus: "correct the service's healthcheck, or the client's `status`, which has a second to answer",
@@ -65,10 +69,3 @@ const ofCompose: typeof ofModule = {
     partition: "list in `x-minos.nodes` the services that talk to each other: a link that carries nothing shows no cut",
   },
 };
-
-export const adviceFor = ({ client, compose }: Written) => ({
-  ...(client === undefined ? ofModuleClient : ofCommand),
-  ...(compose === undefined ? ofModule : ofCompose),
-});
-
-export type Advice = ReturnType<typeof adviceFor>;

@@ -1,23 +1,26 @@
-// Turns `--system etcd --system-version 3.5 --set reads=serializable` into a description.
+// The catalogue of real systems. It turns `--system etcd --system-version 3.5 --set reads=serializable` into a description.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { packageInfo, type System } from "../cluster/index.js";
+import { packageInfo, type System } from "../../cluster/index.js";
 import {
+  catalogue,
   installedReleases,
   versionsFolder,
   warningOfStep,
   type CatalogueEntry,
   type Release,
-} from "../system/index.js";
-import { UsageError, type Plan } from "../run/index.js";
-import { chosenSettings, pairsIn } from "./settings.js";
+} from "../../system/index.js";
+import { unknownWord, UsageError } from "../../run/index.js";
+import { chosenSettings, pairsIn } from "../settings.js";
+import type { SystemChoice } from "./source.js";
 
-/** The fields of a plan that choose a variant of a system. */
-export interface SystemChoice extends Pick<Plan, "client" | "compose" | "targets" | "serve" | "exclude" | "allow"> {
-  readonly on?: string;
-  readonly system_version?: string;
-  readonly settings?: string | undefined;
+/** Finds a real system in the catalogue. Throws UsageError for an unknown name. */
+export async function entryNamed(name: string): Promise<CatalogueEntry> {
+  const entries = await catalogue();
+  const entry = entries.find((one) => one.name === name);
+  if (entry === undefined) throw unknownWord("system", name, ["store", ...entries.map((one) => one.name)]);
+  return entry;
 }
 
 /** The refusal of a hunt or a simulated run. `words` are the options that name the system. */

@@ -1,15 +1,23 @@
 // A user's module exports a system, and may export `settings`, `workloads`, `faults` and `backends` beside it.
 import { resolve } from "node:path";
 import * as v from "valibot";
-import type { Backend, System } from "../cluster/index.js";
-import { messageOf } from "../history/index.js";
-import { kindsWith, type FaultDefinition } from "../nemesis/index.js";
-import { actAs, ModuleError, sha256Of, systemOf, UsageError, workloadOf, type SystemWithParts } from "../run/index.js";
-import type { Workload, WorkloadDefinition } from "../workloads/index.js";
-import { exportsOf } from "./load-module.js";
-import { backendsOf, workloadsOf } from "./names.js";
-import type { SystemChoice } from "./real-systems.js";
-import { chosenSettings, declaredSettings, pairsIn, type DeclaredSettings } from "./settings.js";
+import type { Backend, System } from "../../cluster/index.js";
+import { messageOf } from "../../history/index.js";
+import { kindsWith, type FaultDefinition } from "../../nemesis/index.js";
+import {
+  actAs,
+  ModuleError,
+  sha256Of,
+  systemOf,
+  UsageError,
+  workloadOf,
+  type SystemWithParts,
+} from "../../run/index.js";
+import type { Workload, WorkloadDefinition } from "../../workloads/index.js";
+import { exportsOf } from "../load-module.js";
+import { backendsOf, workloadsOf } from "../names.js";
+import type { SystemChoice } from "./source.js";
+import { chosenSettings, declaredSettings, pairsIn, type DeclaredSettings } from "../settings.js";
 
 type Exports = Readonly<Record<string, unknown>>;
 

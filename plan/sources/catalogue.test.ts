@@ -2,14 +2,14 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
-import type { System } from "../cluster/index.js";
-import type { CatalogueEntry } from "../system/index.js";
-import { temporaryFolder } from "../test/testing/minos.js";
-import { parsePlanFile } from "./plan-file.js";
-import { realSystem } from "./real-systems.js";
-import { prepare } from "../run/prepare.js";
-import { testOf } from "./prepare.js";
-import { systemNamed } from "./systems.js";
+import type { System } from "../../cluster/index.js";
+import type { CatalogueEntry } from "../../system/index.js";
+import { temporaryFolder } from "../../test/testing/minos.js";
+import { parsePlanFile } from "../plan-file.js";
+import { realSystem } from "./catalogue.js";
+import { prepare } from "../../run/prepare.js";
+import { testOf } from "../prepare.js";
+import { systemNamed } from "../systems.js";
 
 const entry: CatalogueEntry = {
   name: "toy",

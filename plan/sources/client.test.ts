@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { folderWith } from "../cli/testing/perform.js";
-import { exitCodes } from "../run/index.js";
+import { folderWith } from "../../cli/testing/perform.js";
+import { exitCodes } from "../../run/index.js";
 
 test.each([
   [[], "or add --nemesis none to load and judge a system that already runs"],

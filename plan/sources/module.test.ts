@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { workloadNamed } from "./names.js";
-import { testOf } from "./prepare.js";
-import { parseOption, type OptionValues } from "../run/index.js";
+import { workloadNamed } from "../names.js";
+import { testOf } from "../prepare.js";
+import { parseOption, type OptionValues } from "../../run/index.js";
 
 function testWith(exports: string, flags: OptionValues = {}, made = '{ functions: ["get"], launch() {} }') {
   const folder = mkdtempSync(join(tmpdir(), "minos-parts-"));

@@ -1,0 +1,64 @@
+// The source of `--compose`. Its system brings its backend, and may be a named one that runs in the file's containers.
+import { settingsText } from "../../cluster/index.js";
+import { compose, composeName } from "../../docker/compose/index.js";
+import { systemOfPlan } from "../../reports/index.js";
+import { UsageError, type Plan, type SystemWithParts } from "../../run/index.js";
+import { pairsIn } from "../settings.js";
+import { composeAdvice } from "./advice.js";
+import { clientSource } from "./client.js";
+import { describeRun, isVariant, namedSource } from "./named.js";
+import { pathFrom, type SystemChoice, type SystemSource } from "./source.js";
+
+const serviceOptions = ["targets", "serve", "exclude", "allow"] as const;
+
+export function composeSource(file: string, choice: SystemChoice): SystemSource {
+  const { client } = choice;
+  const inner = client === undefined ? namedSource(choice) : clientSource(client, choice);
+  const services = serviceOptions.flatMap((name) =>
+    choice[name] === undefined ? [] : [[name, choice[name]] as const],
+  );
+  const title = (plan: Plan): string => systemOfPlan({ ...plan, system: file }, client);
+  return {
+    ...inner,
+    options: { ...inner.options, compose: file, ...Object.fromEntries(services) },
+    implied: choice.system === composeName ? ["on", "system"] : ["on"],
+    load: () => load(file, choice),
+    bringsNames: true,
+    paths: { compose: file, ...inner.paths },
+    relocate: (root) => ({ ...inner.relocate(root), compose: pathFrom(root, file) }),
+    needsCheckout: true,
+    needs: [`the compose file ${file}`, ...inner.needs],
+    needsDockerFor: "a compose file",
+    file,
+    title,
+    describe: (plan) =>
+      describeRun({ ...plan, replication: plan.nodes }, client !== undefined || isVariant(plan) ? title(plan) : null),
+    advice: { ...inner.advice, ...composeAdvice },
+    fixesNodes: true,
+  };
+}
+
+async function load(file: string, choice: SystemChoice): Promise<SystemWithParts> {
+  const { system: name = composeName, on: asked = "auto", client, targets, serve, exclude, allow } = choice;
+  if (asked !== "auto" && asked !== composeName)
+    throw new UsageError(`--on ${asked}: the services of a compose file run in its own containers`, "leave --on out");
+  const named = (settings: Readonly<Record<string, string>>) =>
+    namedSource({ ...choice, settings: settingsText(Object.entries(settings)) }).load();
+  const { system, on } = await compose({
+    file,
+    client,
+    system: name === composeName ? undefined : named,
+    settings: Object.fromEntries(pairsIn(choice.settings)),
+    targets: targets?.split(","),
+    serve: serve?.split(","),
+    exclude: exclude?.split(","),
+    allow: allow?.split(","),
+  });
+  return { ...system, parts: { ...(system as SystemWithParts).parts, backends: [on] } };
+}
+
+/** Throws UsageError if the choice has an option that only a compose file takes. */
+export function assertNoServices(choice: SystemChoice): void {
+  const idle = serviceOptions.find((option) => choice[option] !== undefined);
+  if (idle !== undefined) throw new UsageError(`--${idle} applies only to a compose file`, "add --compose FILE");
+}

@@ -1,0 +1,45 @@
+// The sources of the systems that `--system` names: the store, an entry of the catalogue, and a module.
+import { plural } from "../../history/index.js";
+import { systemOfPlan } from "../../reports/index.js";
+import { UsageError, type Plan } from "../../run/index.js";
+import { store } from "../../system/index.js";
+import { entryNamed, realSystem } from "./catalogue.js";
+import { systemOfModule } from "./module.js";
+import { isPath, pathFrom, type SystemChoice, type SystemSource } from "./source.js";
+
+/** A `title` of null leaves the system unnamed. */
+export function describeRun({ workload, on, nodes, replication }: Plan, title: string | null): string {
+  const groups = replication < nodes ? ` in groups of ${replication}` : "";
+  return `${title === null ? "" : `${title}, `}${workload.name} on ${on}: ${plural(nodes, "node")}${groups},`;
+}
+
+/** Whether the plan chooses a version or settings. The user knows which system runs, but may not know these. */
+export const isVariant = (plan: Plan): boolean =>
+  (plan.system_version ?? plan.upgrade_to ?? plan.settings) !== undefined;
+
+export function namedSource(choice: SystemChoice): SystemSource {
+  const { system: name = "store", settings } = choice;
+  const common = {
+    name,
+    options: {},
+    commands: [],
+    paths: {},
+    relocate: () => ({}),
+    needs: [`the system ${name}`],
+    describe: (plan: Plan) => describeRun(plan, isVariant(plan) ? systemOfPlan(plan) : null),
+  };
+  const withoutVersions = (load: SystemSource["load"]) => async () => {
+    if (choice.system_version === undefined) return load();
+    throw new UsageError(`${name} has no versions to choose from`, "`minos systems` lists those that do");
+  };
+  if (name === "store") return { ...common, needs: [], load: withoutVersions(() => store({ settings })) };
+  if (!isPath(name)) return { ...common, load: async () => realSystem(await entryNamed(name), choice) };
+  return {
+    ...common,
+    load: withoutVersions(() => systemOfModule(name, choice)),
+    bringsNames: true,
+    paths: { system: name },
+    relocate: (root) => ({ system: pathFrom(root, name) }),
+    file: name,
+  };
+}
