@@ -8,12 +8,12 @@ import { nodeNames, type Address, type Cluster, type ClusterOptions } from "../c
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { eventually } from "./eventually.js";
 
-/** Boots the store, calls `use` and tears it down. Returns the boot and teardown times. */
+/** Boots the store, calls `use` and tears it down. */
 export async function withStore(
   create: (options: ClusterOptions) => Cluster,
   count: number,
-  use: (cluster: Cluster) => Promise<void> = async () => undefined,
-): Promise<{ readonly bootMs: number; readonly teardownMs: number }> {
+  use: (cluster: Cluster) => Promise<void>,
+): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "minos-bench-"));
   const system = await storeSystem(await shippedBuild());
   const runId = `bench-${randomUUID().slice(0, 8)}`;
@@ -21,11 +21,10 @@ export async function withStore(
   try {
     const signal = AbortSignal.timeout(60_000);
     setMaxListeners(0, signal);
-    const { bootMs } = await cluster.boot(signal);
+    await cluster.boot(signal);
     await use(cluster);
-    const { teardownMs, leftBehind } = await cluster.teardown();
+    const { leftBehind } = await cluster.teardown();
     if (leftBehind.length > 0) throw new Error(`left behind: ${leftBehind.join(", ")}`);
-    return { bootMs, teardownMs };
   } finally {
     await cluster.teardown();
     await rm(directory, { recursive: true, force: true });

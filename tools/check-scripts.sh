@@ -17,4 +17,9 @@ for file in */scripts/*.sh system/*/scripts/*.sh system/*/*.sh cluster/real/inte
   "$shell" -n "$file" || status=1
   [ "${1:-}" != --shellcheck ] || shellcheck --external-sources --shell "$shell" "$file" || status=1
 done
+# `minos jobs swarm` writes its script for the user, so only its output is a whole program.
+if [ "${1:-}" = --shellcheck ]; then
+  printed=$(node dist/cli/main.js jobs swarm hunt -- --seed 1 --runs 9)
+  printf '%s\n' "$printed" | shellcheck - || status=1
+fi
 exit "$status"
