@@ -5,6 +5,7 @@ import type { Cluster, ClusterEvent } from "./cluster.js";
 import type { Address, NodeName } from "./names.js";
 import type { Plan } from "./plan.js";
 import type { NodeStatus, System } from "./system.js";
+import type { Signatures } from "./clients/signature.js";
 
 /** A client's program that has been started, on this machine or in a container. */
 export interface ClientProcess {
@@ -25,6 +26,8 @@ export interface ClientSite {
   readonly system: System;
   /** Absent if the cluster serves no run. */
   readonly plan?: Plan | undefined;
+  /** A function without a signature may change anything, and may answer anything. */
+  readonly signatures?: Signatures | undefined;
   readonly runId: string;
   /** The run's directory, for the clients' logs. */
   readonly directory: string;

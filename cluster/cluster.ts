@@ -12,6 +12,7 @@ import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
 import type { NodeStatus, System } from "./system.js";
 import type { Versions } from "./upgrades/contract.js";
+import type { Signatures } from "./clients/signature.js";
 
 /**
  * One cluster: a core, and a part for each thing that faults can strike. Minos refuses a fault
@@ -165,6 +166,8 @@ export interface ClusterOptions {
   readonly plan?: Plan;
   /** The functions that the workload calls, for the system's `setUp`. */
   readonly functions?: readonly string[];
+  /** What the workloads declare about their functions, for the clients. */
+  readonly signatures?: Signatures;
   /** A cluster that sees the messages keeps them for a trace. This never changes a history. Default: true. */
   readonly isTraced?: boolean;
 }

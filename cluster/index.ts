@@ -70,6 +70,7 @@ export {
 export * from "./upgrades/contract.js";
 export { RealVersions } from "./real/real-versions.js";
 export * from "./usage-error.js";
+export * from "./clients/signature.js";
 export * from "./clients/stored-value.js";
 export * from "./clients/watching.js";
 export { Turns, turns } from "./common/turns.js";

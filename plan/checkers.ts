@@ -2,18 +2,16 @@
 import { ownChecker, type FileModel } from "../run/index.js";
 import {
   all,
-  atLeastOnceQueue,
   isolation,
   linearizable,
   modelNames,
   monotonicReads,
   objectModels,
-  refusedByDelivery,
   refusedByMonotonic,
   type Checker,
 } from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
-import { offsetLog, orderedWatches, refusedByLog, refusedByWatch, workloads } from "../workloads/index.js";
+import { workloads } from "../workloads/index.js";
 import * as listed from "./extensions.js";
 import type { Extension } from "./sources/source.js";
 
@@ -27,11 +25,11 @@ const withoutCode = {
 
 /** The models that promise neither linearizability nor an isolation level. */
 const fileModels: readonly FileModel[] = [
-  { checker: atLeastOnceQueue, refuses: refusedByDelivery },
-  { checker: offsetLog, refuses: refusedByLog },
+  ...[...workloads.values()].flatMap(({ checker, problemOfOperation: refuses }) =>
+    refuses === undefined ? [] : { checker, refuses },
+  ),
   { checker: monotonicReads, refuses: refusedByMonotonic },
   ...Object.values(objectModels),
-  { checker: orderedWatches, refuses: refusedByWatch },
   ...extensions.flatMap(({ models }) => models),
 ];
 

@@ -1,7 +1,7 @@
 // Finds workloads and backends by name: those that ship with Minos, and those that a system brings.
 import type { Backend } from "../cluster/index.js";
 import { unknownWord, type SystemWithParts } from "../run/index.js";
-import { workloads, type Workload } from "../workloads/index.js";
+import { fittingWorkload, workloads, type Workload } from "../workloads/index.js";
 import * as backends from "./backends.js";
 
 /** The options of the command line for all backends. Each takes those that it knows. */
@@ -36,9 +36,14 @@ function named<T extends { readonly name: string }>(what: string, name: string, 
   return found;
 }
 
+/** A client command that names no workload gets one that fits its functions. */
+const defaultWorkloadOf = (system?: SystemWithParts): string | undefined =>
+  system?.defaults?.workload ??
+  (system?.clientCommand === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name);
+
 /** Without a name, the system's usual workload. Throws UsageError that begins with `place`. */
 export const workloadNamed = (name: string | undefined, system?: SystemWithParts, place = ""): Workload =>
-  named("workload", name ?? system?.defaults?.workload ?? "register", workloadsOf(system), place);
+  named("workload", name ?? defaultWorkloadOf(system) ?? "register", workloadsOf(system), place);
 
 /** `auto` is the first backend that the system brings, else `local`. Throws UsageError that begins with `place`. */
 export function backendNamed(name: string, system?: SystemWithParts, settings?: ClusterSettings, place = ""): Backend {

@@ -1,13 +1,8 @@
 // The state of client faults, which the run loop applies. It uses no sockets or timers.
-import {
-  watchReads,
-  type ClientReply,
-  type ClientRequest,
-  type NodeName,
-  type RequestRepeat,
-} from "../cluster/index.js";
+import { type ClientReply, type ClientRequest, type NodeName, type RequestRepeat } from "../cluster/index.js";
 import { fieldOf, transactionFunction } from "../history/index.js";
 import type { ClientControl, ClientCounts, ClientTrouble } from "../nemesis/index.js";
+import { builtInSignatures } from "../workloads/index.js";
 
 /** Virtual time from a request to its client's death: shorter than most answers take. */
 export const deathAfterNs = 1e6;
@@ -18,7 +13,7 @@ const mostLossesOfThread = 3;
 /** A guess from the request, good enough to time a fault. No verdict depends on it. */
 export function onlyReads({ function: name, input }: ClientRequest): boolean {
   if (name !== transactionFunction || !Array.isArray(input))
-    return input === null || name === "poll" || watchReads.includes(name);
+    return input === null || builtInSignatures.get(name)?.reads !== undefined;
   return input.every((step) => Array.isArray(step) && step[0] === "r");
 }
 

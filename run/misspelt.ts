@@ -19,7 +19,7 @@ const fieldsOf = {
   workload: [
     "description", "checker", "functions", "reads", "bearsKeys", "readsOf", "hasOwnFinalReads",
     "ownOptions", "prefers", "ownFaults",
-    "floors", "floorsBeyond", "problems", "create", "native",
+    "signatures", "problemOfOperation", "floors", "floorsBeyond", "problems", "create", "native",
   ] satisfies (keyof Workload)[],
   on: [],
   nemesis: [],

@@ -1,12 +1,23 @@
 // Unique messages go through a queue, which is drained in the end.
-import { atLeastOnceQueue } from "../checker/index.js";
+import { atLeastOnceQueue, refusedByDelivery } from "../checker/index.js";
 import type { Random } from "../history/index.js";
 import { Drain } from "./drain.js";
 import { generatedWorkload } from "./generated-workload.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";
 import { share } from "./options.js";
+import { answersValue, declareFunctions, plainWrite } from "./signatures.js";
 import { once, TaskLoad, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
+
+// The workload has no `reads`, because only the drain calls `is-empty`. During a run, a dequeue is its probe.
+const { functions, signatures } = declareFunctions({
+  enqueue: plainWrite("enqueue"),
+  dequeue: { stores: () => [], answer: answersValue },
+  "is-empty": {
+    reads: true,
+    answer: (output) => (typeof output === "boolean" ? null : "but is-empty answers a boolean"),
+  },
+});
 
 const noReads = "a queue has no reads, and the drain exposes every lost message";
 
@@ -16,7 +27,9 @@ export const queue: Workload = generatedWorkload(
     description:
       "Each key is a queue. Clients enqueue unique numbers and dequeue them. In the end they drain the queue, until it is empty through every node. A lost acknowledged message is a violation, and a redelivered one is counted. [The model](models.md#queues-that-deliver-at-least-once) says what a client must answer.",
     checker: atLeastOnceQueue,
-    functions: ["enqueue", "dequeue", "is-empty"],
+    problemOfOperation: refusedByDelivery,
+    functions,
+    signatures,
     prefers: { keys: 1 },
     floorsBeyond: {
       mean_concurrency: "a lost message shows without concurrent operations",

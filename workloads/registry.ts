@@ -1,13 +1,16 @@
 // The workloads by name.
+import type { Signatures, System } from "../cluster/index.js";
 import { counter } from "./counter.js";
 import { log } from "./log/workload.js";
 import { monotonic } from "./monotonic.js";
 import { mutex } from "./mutex.js";
 import { bank } from "./native/bank.js";
+import { formOf } from "./native/form.js";
 import { queue } from "./queue.js";
 import { casContention, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { set } from "./set.js";
+import { registerSignatures } from "./signatures.js";
 import { listAppend, rwRegister } from "./transactions.js";
 import { uniqueIds } from "./unique-ids.js";
 import { watch } from "./watch/index.js";
@@ -41,3 +44,18 @@ export const builtInWorkloads = {
 export const workloads: ReadonlyMap<string, Workload> = new Map(
   Object.values(builtInWorkloads).map((workload) => [workload.name, workload]),
 );
+
+/** The functions that the built-in workloads declare. A user's workload that calls one of them gets its checks too. */
+export const builtInSignatures: Signatures = new Map([
+  ...registerSignatures,
+  ...[...workloads.values()].flatMap((workload) => [...((workload.native ?? workload).signatures ?? [])]),
+]);
+
+/** The most general ones first. */
+const preferred = [register, readWrite, listAppend, queue, log, bank];
+
+/** The first of these workloads that calls only the system's functions, and brings no faults of its own. */
+export const fittingWorkload = (among: readonly Workload[], system: Pick<System, "functions">): Workload | undefined =>
+  [...preferred.filter((one) => among.includes(one)), ...among].find(
+    (one) => one.ownFaults === null && formOf(one, system).functions.every((name) => system.functions.includes(name)),
+  );

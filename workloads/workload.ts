@@ -1,7 +1,7 @@
 // A workload: what clients do, and what makes its answers right or wrong.
 import type { Checker, FloorsBeyond, WorkloadSetup } from "../checker/index.js";
-import type { ClientRequest, GroupLayout, NodeName } from "../cluster/index.js";
-import { transactionFunction, type JsonValue } from "../history/index.js";
+import type { ClientRequest, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
+import { transactionFunction, type JsonValue, type Operation } from "../history/index.js";
 import type { Generator } from "./generator.js";
 
 /** Everything a workload may depend on besides the seed. */
@@ -47,6 +47,13 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that change nothing. Default: `get`. */
   readonly reads?: readonly string[];
+  /** What its own functions store and answer. `declareFunctions` gives this, `functions` and `reads`. */
+  readonly signatures?: Signatures;
+  /**
+   * What is wrong with the form of an operation in a file, or null. With this and a checker that has a `model`,
+   * `minos check` judges the stored histories of a built-in workload.
+   */
+  readonly problemOfOperation?: (operation: Operation) => string | null;
   /** Its form for a system whose client has functions for these objects. `formOf` chooses. */
   readonly native?: Workload;
   /** The workload creates keys while it runs, so they are known only at the end. */

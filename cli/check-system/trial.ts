@@ -3,7 +3,7 @@ import { isTransactionModel } from "../../history/index.js";
 import { nodesOn, type System } from "../../cluster/index.js";
 import { backendNamed, sourceOf, workloadsOf, type PlanRequest } from "../../plan/index.js";
 import { noFloors, UsageError, type OptionValues } from "../../run/index.js";
-import { formOf } from "../../workloads/index.js";
+import { fittingWorkload } from "../../workloads/index.js";
 
 const calmMs = 5_000;
 
@@ -55,10 +55,7 @@ export function trialOf(system: System, flags: OptionValues): PlanRequest {
 
 function workloadFor(system: System): string {
   const { functions } = system;
-  const fitting = workloadsOf(system).find(
-    (workload) =>
-      workload.ownFaults === null && formOf(workload, system).functions.every((name) => functions.includes(name)),
-  );
+  const fitting = fittingWorkload(workloadsOf(system), system);
   if (fitting !== undefined) return fitting.name;
   throw new UsageError(
     `no workload can be made of ${functions.length === 0 ? "no functions" : functions.join(", ")}`,

@@ -68,14 +68,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     private readonly refusals: Refusals,
     site: Partial<ClientSite> = {},
   ) {
-    const { system, plan, nodes, runId, directory } = shared;
+    const { system, plan, signatures, nodes, runId, directory } = shared;
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
     this.nodes = nodes;
     this.operations = operationsOf(this, shared);
     this.members = new SystemMembers(system, this, this.#contexts);
     this.versions = new RealVersions(this, shared, emit);
-    this.clients = system.clientsAt?.({ system, plan, runId, directory, nodes, addresses, emit, ...site });
+    this.clients = system.clientsAt?.({ system, plan, signatures, runId, directory, nodes, addresses, emit, ...site });
   }
 
   /** Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot. */

@@ -7,7 +7,9 @@ import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
 import type { Workload } from "../workload.js";
 import { offsetLog } from "./checker.js";
 import { FinalPolls } from "./final-polls.js";
-import { isOffset, offsetAfter, pollOf } from "./operations.js";
+import { isOffset, offsetAfter, pollOf, refusedByLog } from "./operations.js";
+import { declareFunctions, rowsIn } from "../signatures.js";
+import { firstProblem } from "../../cluster/index.js";
 
 /** Most polls go on where the last one through their node ended. These shares begin elsewhere. */
 const atNewestShare = 0.2;
@@ -64,7 +66,14 @@ function sourceOf(logs: readonly Known[], { options }: Beginning, random: Random
   return { read, write };
 }
 
-const [functions, reads] = [["send", "poll"], ["poll"]];
+const { functions, reads, signatures } = declareFunctions({
+  send: { stores: (input) => [input] },
+  poll: {
+    // A user's own poll, without an offset, may take a message out. It may also have another answer.
+    reads: (input) => typeof input === "number",
+    answer: (output, written) => firstProblem(rowsIn(output), ([, value = null]) => written.problemOfValue(value)),
+  },
+});
 const readsOf = (keys: readonly JsonValue[]) => keys.map((key) => pollOf(key, 0));
 const mayBeStale = "a poll may be stale, and the final polls expose every lost message";
 
@@ -76,6 +85,8 @@ export const log: Workload = generatedWorkload(
     checker: offsetLog,
     functions,
     reads,
+    signatures,
+    problemOfOperation: refusedByLog,
     readsOf,
     hasOwnFinalReads: true,
     prefers: { keys: 4 },

@@ -9,7 +9,7 @@ export const bank = nativeWorkload({
   description:
     "Each key is a bank. Clients [transfer money and read all balances](clients.md#native-objects), each in one transaction. A lost update, a read skew or half a transfer changes the total, so the system needs at least snapshot isolation. A stale read or the loss of a whole transfer keeps the total: `list-append` finds those.",
   checker: objectModels.bank.checker,
-  functions: ["transfer", "balances"],
+  functions: { transfer: {}, balances: { reads: true } },
   probe: { function: "balances", input: (own) => ({ accounts: own("accounts"), opening: own("opening") }) },
   readShare: 0.4,
   prefers: { keys: 2 },

@@ -1,7 +1,9 @@
 // A system's own sets, counters and ids.
 import { objectModels } from "../../checker/index.js";
+import type { FormCheck } from "../../cluster/index.js";
 import { keySuccessors } from "../keys.js";
 import { share, wholeNumber } from "../options.js";
+import { plainWrite } from "../signatures.js";
 import { once } from "../task-load.js";
 import { nativeForm } from "./native-workload.js";
 
@@ -9,7 +11,10 @@ export const nativeSet = nativeForm({
   name: "set",
   description: "Clients add unique numbers to the system's sets, and read whole sets.",
   checker: objectModels.nativeSet.checker,
-  functions: ["set-add", "set-get"],
+  functions: {
+    "set-add": plainWrite("set-add"),
+    "set-get": { reads: true, answer: (output, written) => written.problemOfList(output ?? []) },
+  },
   probe: { function: "set-get" },
   readShare: 0.4,
   bearsKeys: true,
@@ -38,7 +43,7 @@ export const nativeCounter = nativeForm({
   description:
     "Clients add to the system's counters, and read them. By default they add 1, because the check of equal amounts is exact.",
   checker: objectModels.nativeCounter.checker,
-  functions: ["counter-add", "counter-get"],
+  functions: { "counter-add": {}, "counter-get": { reads: true } },
   probe: { function: "counter-get" },
   readShare: 0.35,
   options: [
@@ -51,11 +56,17 @@ export const nativeCounter = nativeForm({
       once("counter-add", (random.chance(own("subtract_share")) ? -1 : 1) * random.integer(1, own("max_amount")), key),
 });
 
+/** Different integers of 64 bits can become one number here, and would pass for a duplicate. */
+const problemOfId: FormCheck = (id) =>
+  Number.isInteger(id) && !Number.isSafeInteger(id)
+    ? "but an id beyond 53 bits loses digits; give it as a string"
+    : null;
+
 export const nativeIds = nativeForm({
   name: "unique-ids",
   description: "Clients ask the system for new ids. These need no order.",
   checker: objectModels.uniqueIds.checker,
-  functions: ["generate"],
+  functions: { generate: { answer: problemOfId } },
   probe: { function: "generate" },
   prefers: { keys: 4 },
   options: [],

@@ -9,7 +9,7 @@ export const nativeMutex = nativeForm({
   description:
     "A client takes a lock on a lease, writes under its fencing token, and releases it. Some holders stall until their lease has expired. Their write and their release then arrive while the next client holds the lock. [The model](models.md#leases) lists the guarantees.",
   checker: objectModels.lease.checker,
-  functions: ["lease-acquire", "fenced-write", "lease-release"],
+  functions: { "lease-acquire": {}, "fenced-write": {}, "lease-release": {} },
   probe: { function: "lease-acquire", input: (own) => ({ ttl_ms: own("ttl_ms") }) },
   options: [
     wholeNumber("ttl_ms", 2000, [100, 3_600_000], "how long a lease lasts"),

@@ -1,9 +1,10 @@
 // Shared by the workloads that call a system's own functions in place of get, put and cas.
-import type { ClientRequest } from "../../cluster/index.js";
+import type { ClientRequest, Signature } from "../../cluster/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import { generatedWorkload, type Beginning } from "../generated-workload.js";
 import { burstOption, pickerOf, shapeOptions } from "../load-shape.js";
 import { share, valueOf, type OwnOption } from "../options.js";
+import { declareFunctions } from "../signatures.js";
 import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
 import type { Workload } from "../workload.js";
 import { formOption, sayingForm } from "./form.js";
@@ -16,10 +17,8 @@ interface Context extends Beginning {
   readonly owed: Set<string>;
 }
 
-interface Specification extends Pick<
-  Workload,
-  "name" | "description" | "checker" | "functions" | "prefers" | "bearsKeys"
-> {
+interface Specification extends Pick<Workload, "name" | "description" | "checker" | "prefers" | "bearsKeys"> {
+  readonly functions: Readonly<Record<string, Signature>>;
   readonly options: readonly OwnOption[];
   /** What each node must answer for each key in the end. */
   readonly probe: { readonly function: string; readonly input?: (own: Beginning["own"]) => JsonValue };
@@ -31,8 +30,9 @@ interface Specification extends Pick<
 const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 export function nativeWorkload(specification: Specification): Workload {
-  const { options: further, probe, readShare, writer: writerOf, ...about } = specification;
-  const reads = readShare === undefined ? [] : [probe.function];
+  const { options: further, probe, readShare, writer: writerOf, ...given } = specification;
+  const about = { ...given, ...declareFunctions(given.functions) };
+  const { reads } = about;
   const readOption = readShare === undefined ? [] : [share("read_share", readShare, "share of tasks that only read")];
   const table = [...readOption, ...further, ...shapeOptions, burstOption];
   const probeOf = (key: JsonValue, own: Beginning["own"]): ClientRequest => ({
@@ -48,7 +48,7 @@ export function nativeWorkload(specification: Specification): Workload {
     exposing_reads_near_faults: onlyRegisters,
     ...(reads.length === 0 ? { reads_after_fault: "it has no reads, because each write shows the state" } : {}),
   };
-  return generatedWorkload({ ...about, reads, readsOf, floorsBeyond }, table, (beginning) => {
+  return generatedWorkload({ ...about, readsOf, floorsBeyond }, table, (beginning) => {
     const { keys, options, own } = beginning;
     const [inUse, owed, pick] = [[...keys], new Set(keys), pickerOf(options)];
     const source = (random: Random): TaskSource => {
@@ -74,7 +74,7 @@ export function nativeWorkload(specification: Specification): Workload {
 /** The native form of a workload that also has one by cas. */
 export function nativeForm(specification: Specification): Workload {
   const { options, checker, functions } = specification;
-  const sentence = `The workload used the system's own ${functions.join(", ")}.`;
+  const sentence = `The workload used the system's own ${Object.keys(functions).join(", ")}.`;
   return nativeWorkload({
     ...specification,
     options: [...options, formOption],

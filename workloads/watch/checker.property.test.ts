@@ -11,7 +11,7 @@ import {
   type Random,
 } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
-import { orderedWatches } from "./index.js";
+import { orderedWatches } from "./checker.js";
 
 const revisions = [1, 2, 3, 4, 5];
 

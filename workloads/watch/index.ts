@@ -1,17 +1,32 @@
 // The workload `watch`. docs/models.md describes it.
-import { watchFunctions as functions, watchReads as reads } from "../../cluster/index.js";
+import { firstProblem } from "../../cluster/index.js";
+import { fieldOf } from "../../history/index.js";
 import { generatedWorkload } from "../generated-workload.js";
 import { shapeOptions } from "../load-shape.js";
 import { share, wholeNumber } from "../options.js";
+import { declareFunctions, rowsIn } from "../signatures.js";
 import type { Workload } from "../workload.js";
+import { refusedByWatch } from "./calls.js";
 import { orderedWatches } from "./checker.js";
 import { Directory } from "./directory.js";
 import { finalWatches } from "./final-watches.js";
 import { WatchLoad } from "./load.js";
 import { Watchers } from "./watchers.js";
 
-export { refusedByWatch } from "./calls.js";
-export { orderedWatches };
+const { functions, reads, signatures } = declareFunctions({
+  "put-entry": { stores: (input) => [fieldOf(input, "value") ?? null] },
+  "delete-entry": { stores: () => [] },
+  watch: { reads: true },
+  events: {
+    reads: true,
+    answer: (output, { key, isKnown, problemOfValue }) =>
+      firstProblem(isKnown ? rowsIn(fieldOf(output, "events")) : [], ([, entry, value = null]) =>
+        typeof entry === "string" && typeof key === "string" && entry.includes(key)
+          ? "but the name in an event must not contain the key"
+          : problemOfValue(value),
+      ),
+  },
+});
 
 const seesAll = "a watcher sees each change, so no later write hides one";
 
@@ -23,6 +38,8 @@ const generated = generatedWorkload(
     checker: orderedWatches,
     functions,
     reads,
+    signatures,
+    problemOfOperation: refusedByWatch,
     prefers: { keys: 1 },
     floorsBeyond: {
       mean_concurrency: "a watcher stays open between its operations",

@@ -4,7 +4,8 @@ import { growingRun, grouped } from "../../checker/index.js";
 import { fieldOf, formatEdn, History, readHistory } from "../../history/index.js";
 import { testOptions } from "../testing/options.js";
 import { mostChangesOfEntry } from "./directory.js";
-import { orderedWatches, watch } from "./index.js";
+import { watch } from "./index.js";
+import { orderedWatches } from "./checker.js";
 import { play, verdictOf, type Server } from "./testing/histories.js";
 
 const compact = (server: Server): number => (server.oldest = server.revision);

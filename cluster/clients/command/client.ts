@@ -1,7 +1,7 @@
 // A `Client` whose operations go to a process.
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
-import { isRead, stepsOf, type Outputs, type Step } from "./outputs.js";
+import { stepsOf, type Outputs, type Step } from "./outputs.js";
 import { timedOut } from "./protocol.js";
 import type { Lease } from "./lease.js";
 
@@ -51,7 +51,7 @@ export class CommandClient implements Client {
     if (reply.kind === "ok" || reply.kind === "fail") hooks.returned();
     if (reply.kind === "ok") return { outcome: "ok", output: recorded(invocation, reply.output) };
     if (reply.kind === "silence") return { outcome: "info", error: timedOut(limitMs) };
-    const hasNoEffect = reply.kind === "fail" || (reply.kind === "unknown" && isRead(request));
+    const hasNoEffect = reply.kind === "fail" || (reply.kind === "unknown" && outputs.isRead(request));
     return { outcome: hasNoEffect ? "fail" : "info", error: reply.error };
   }
 }

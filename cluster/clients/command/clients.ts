@@ -60,7 +60,7 @@ export class CommandClients implements Clients {
       (reason) => site.emit({ type: "notice", detail: `the client's log ends here: ${reason}` }),
       mostLogBytes,
     );
-    this.#outputs = new Outputs(system.initialValue);
+    this.#outputs = new Outputs(system.initialValue, site.signatures);
     this.#timeoutMs = plan?.operation_timeout_ms ?? usualTimeoutMs;
     this.#overdueMs = Math.max(leastOverdueMs, 3 * this.#timeoutMs);
     const openMs = (): number => Math.max(2 * this.#overdueMs, this.#isSetUp ? 0 : system.timing.bootTimeoutMs);

@@ -3,6 +3,7 @@ import { UsageError } from "../../index.js";
 import { inVirtualTime } from "../../../test/testing/clock.js";
 import { describeClient, systemOfClient, withClient } from "./index.js";
 import { described, scripted, type Script } from "./testing/scripted.js";
+import { workloadNamed } from "../../../plan/names.js";
 
 function ask(script: Script) {
   const { processes, start } = scripted(script);
@@ -60,9 +61,14 @@ test.each([
   [["get", "put", "cas"], "register"],
   [["get", "put"], "read-write"],
   [["transaction"], "list-append"],
+  [["generate", "send", "poll"], "log"],
+  [["set-add", "set-get", "transfer", "balances"], "bank"],
+  [["set-add", "set-get"], "set"],
+  [["put-entry", "delete-entry", "watch", "events"], "watch"],
 ])("a client with %j gets the workload %s", (functions, workload) => {
   const client = { ...described, functions };
-  expect(systemOfClient("tested", client).defaults?.workload).toBe(workload);
+  expect(workloadNamed(undefined, systemOfClient("tested", client)).name).toBe(workload);
   const own = { ...systemOfClient("own", { ...described, workload: "mutex" }), repeatsRequests: true };
-  expect(withClient(own, client)).toMatchObject({ functions, defaults: { workload }, repeatsRequests: false });
+  expect(withClient(own, client)).toMatchObject({ functions, repeatsRequests: false });
+  expect(workloadNamed(undefined, withClient(own, client)).name).toBe(workload);
 });

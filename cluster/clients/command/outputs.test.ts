@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../../history/index.js";
 import { Outputs } from "./outputs.js";
+import { builtInSignatures } from "../../../workloads/index.js";
 
 function problemOf(name: string, output: JsonValue) {
-  const outputs = new Outputs(null);
+  const outputs = new Outputs(null, builtInSignatures);
   outputs.expect({ function: "put-entry", key: "k0", input: { name: "e1", value: 7 } });
   outputs.expect({ function: "watch", key: "k0", input: { watcher: 1, from: 1 } });
   return outputs.expect({ function: name, key: "k0", input: null })?.(output);

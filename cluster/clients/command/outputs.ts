@@ -1,6 +1,6 @@
 // Checks the form of outputs. A checker would blame the system for a value that the client has garbled.
-import { watchFunctions, watchReads, type ClientRequest } from "../../index.js";
-import { canonical, fieldOf, transactionFunction, type JsonValue } from "../../../history/index.js";
+import { firstProblem, type ClientRequest, type Signatures } from "../../index.js";
+import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
 import type { OutputCheck } from "./conversation.js";
 import { shown } from "./protocol.js";
 
@@ -8,36 +8,19 @@ export type Step = readonly JsonValue[];
 
 /** A client that garbles values does so from its first reads on. So values are checked only this long. */
 const mostWrites = 10_000;
-const statuses: readonly JsonValue[] = ["ok", "mismatch", "not-found"];
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
 const text = (value: JsonValue | undefined): string => shown(JSON.stringify(value ?? null), 60);
 
-const firstProblem = <Item>(items: readonly Item[], problemOf: (item: Item, at: number) => string | null) =>
-  items.map(problemOf).find((one) => one !== null) ?? null;
-
 /** The steps of a transaction; null for any other request. */
 export const stepsOf = ({ function: name, input }: ClientRequest): readonly Step[] | null =>
   name === transactionFunction && isList(input) && input.every(isList) ? input : null;
-
-/** Whether a request certainly changes nothing. */
-export const isRead = (request: ClientRequest): boolean =>
-  ["get", "is-empty", "set-get", "counter-get", "balances", ...watchReads].includes(request.function) ||
-  // A user's own poll, without an offset, may take a message out.
-  (request.function === "poll" && typeof request.input === "number") ||
-  stepsOf(request)?.every(([action]) => action === "r") === true;
 
 /** A value's JSON type. A string in quotes is JSON, or Python's bytes, that the client did not decode. */
 function formOf(value: JsonValue): string {
   if (typeof value === "string") return /^b?["']/.test(value) ? "quoted" : "string";
   return isList(value) ? "list" : typeof value;
 }
-
-/** Different integers of 64 bits can become one number here, and would pass for a duplicate. */
-const problemOfId: OutputCheck = (id) =>
-  Number.isInteger(id) && !Number.isSafeInteger(id)
-    ? "but an id beyond 53 bits loses digits; give it as a string"
-    : null;
 
 /** Knows the forms of the values that one cluster's clients have written. */
 export class Outputs {
@@ -48,53 +31,38 @@ export class Outputs {
   readonly #values: Set<string>;
   #writesLeft = mostWrites;
 
-  constructor(initialValue: JsonValue) {
+  constructor(
+    initialValue: JsonValue,
+    private readonly signatures: Signatures = new Map(),
+  ) {
     this.#values = new Set([canonical(initialValue)]);
   }
 
-  /** Call this before the request is sent. A function of the user's own may answer anything. */
+  /** Whether a request certainly changes nothing. */
+  isRead(request: ClientRequest): boolean {
+    const { reads = false } = this.signatures.get(request.function) ?? {};
+    const steps = stepsOf(request);
+    if (steps !== null) return steps.every(([action]) => action === "r");
+    return typeof reads === "boolean" ? reads : reads(request.input);
+  }
+
+  /** Call this before the request is sent. A function without a signature may answer anything. */
   expect(request: ClientRequest): OutputCheck | undefined {
     const { function: name, key, input } = request;
     const steps = stepsOf(request);
     if (steps !== null) return this.#expectSteps(steps);
-    if (name === "get" || name === "dequeue") return (output) => this.#problemOfValue(key, output);
-    if (name === "is-empty") return (output) => (typeof output === "boolean" ? null : "but is-empty answers a boolean");
-    if (name === "set-get") return (output) => this.#problemOfList(key, output ?? []);
-    if (name === "put" || name === "enqueue" || name === "set-add") {
-      this.#note(key, input);
-      return (output) => (typeof output === "object" && !isList(output) ? null : `but ${name} answers "ok":null`);
-    }
-    if (name === "poll") return (output) => this.#problemOfPoll(key, output);
-    if (name === "send") {
-      this.#note(key, input);
-      return undefined;
-    }
-    if (watchFunctions.includes(name)) return this.#expectOfWatch(request);
-    if (name !== "cas") {
-      // It may leave any value.
-      this.#writesLeft = 0;
-      return name === "generate" ? problemOfId : undefined;
-    }
-    this.#note(key, fieldOf(input, "new") ?? null);
+    const { reads, stores, answer } = this.signatures.get(name) ?? {};
+    for (const value of stores?.(input) ?? []) this.#note(key, value);
+    // It may leave any value.
+    if (reads === undefined && stores === undefined) this.#writesLeft = 0;
+    if (answer === undefined) return undefined;
     return (output) =>
-      statuses.includes(fieldOf(output, "status") ?? null)
-        ? this.#problemOfValue(key, fieldOf(output, "observed") ?? null)
-        : 'but cas answers "ok":{"status":…} with "ok", "mismatch" or "not-found"';
-  }
-
-  #expectOfWatch({ function: name, key, input }: ClientRequest): OutputCheck | undefined {
-    if (name === "put-entry") this.#note(key, fieldOf(input, "value") ?? null);
-    if (name !== "events") return undefined;
-    return (output) => {
-      const events = fieldOf(output, "events");
-      // The checker judges the form of the answer.
-      if (!isList(events) || this.#writesLeft <= 0) return null;
-      return firstProblem(events.filter(isList), ([, entry, value = null]) =>
-        typeof entry === "string" && typeof key === "string" && entry.includes(key)
-          ? "but the name in an event must not contain the key"
-          : this.#problemOfValue(key, value),
-      );
-    };
+      answer(output, {
+        key,
+        isKnown: this.#writesLeft > 0,
+        problemOfValue: (value) => this.#problemOfValue(key, value),
+        problemOfList: (value) => this.#problemOfList(key, value),
+      });
   }
 
   #expectSteps(steps: readonly Step[]): OutputCheck {
@@ -107,12 +75,6 @@ export class Outputs {
         return `but a transaction answers its ${steps.length} steps, with the value of each read filled in`;
       return firstProblem(steps, (step, at) => this.#problemOfStep(step, output[at]));
     };
-  }
-
-  /** The checker judges the form of the answer, because a user's own `poll` may have another one. */
-  #problemOfPoll(key: JsonValue, output: JsonValue): string | null {
-    const pairs = isList(output) ? output.filter(isList) : [];
-    return firstProblem(pairs, ([, value = null]) => this.#problemOfValue(key, value));
   }
 
   #problemOfStep(step: Step, answer: JsonValue | undefined): string | null {

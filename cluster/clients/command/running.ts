@@ -32,10 +32,11 @@ export function runningSystem(given: DescribedClient): { readonly system: System
   return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };
 }
 
-function clusterOf({ system, nodes, runId, directory, plan }: ClusterOptions): Cluster {
+function clusterOf({ system, nodes, runId, directory, plan, signatures }: ClusterOptions): Cluster {
   const listeners: ((event: ClusterEvent) => void)[] = [];
   const emit = (event: ClusterEvent): void => listeners.forEach((listener) => listener(event));
-  const clients = system.clientsAt?.({ system, plan, runId, directory, nodes, addresses: () => new Map(), emit });
+  const site = { system, plan, signatures, runId, directory, nodes, addresses: () => new Map(), emit };
+  const clients = system.clientsAt?.(site);
   const refuse = (): Promise<never> => Promise.reject(new ClusterError(untouchable));
   const unseen = { pid: null, incarnation: null, cpuTimeMs: null, exitCode: null, exitSignal: null };
   const nowhere = () => ({ host: "", port: 0 });

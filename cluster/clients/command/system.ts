@@ -1,38 +1,20 @@
 // Makes systems of a client's description.
-import { ClusterError, watchFunctions, type PlanDefaults, type System } from "../../index.js";
-import { transactionFunction } from "../../../history/index.js";
+import { ClusterError, type PlanDefaults, type System } from "../../index.js";
 import { CommandClients, usualRecoveryMs, usualTimeoutMs } from "./clients.js";
 import type { DescribedClient } from "./describe.js";
 
-/** The first workload whose functions a client has is its default. */
-const usualWorkloads: readonly (readonly [workload: string, functions: readonly string[]])[] = [
-  ["register", ["get", "put", "cas"]],
-  ["read-write", ["get", "put"]],
-  ["list-append", [transactionFunction]],
-  ["queue", ["enqueue", "dequeue", "is-empty"]],
-  ["log", ["send", "poll"]],
-  ["bank", ["transfer", "balances"]],
-  ["set", ["set-add", "set-get"]],
-  ["counter", ["counter-add", "counter-get"]],
-  ["mutex", ["lease-acquire", "fenced-write", "lease-release"]],
-  ["unique-ids", ["generate"]],
-  ["watch", watchFunctions],
-];
-
-const hasAll = ({ functions }: DescribedClient, wanted: readonly string[]): boolean =>
-  wanted.every((one) => functions.includes(one));
-
-/** What the client asks for, else `usual`, else what fits its functions. */
-function defaultsOf(described: DescribedClient, usual?: string): PlanDefaults {
-  const { isolation } = described;
-  const workload = described.workload ?? usual ?? usualWorkloads.find(([, needs]) => hasAll(described, needs))?.[0];
+/** The workload that the client asks for, else `fallback`. Without either, a plan takes one that fits its functions. */
+function defaultsOf(described: DescribedClient, fallback?: string): PlanDefaults {
+  const { isolation, workload = fallback } = described;
   return { ...(workload === undefined ? {} : { workload }), ...(isolation === undefined ? {} : { isolation }) };
 }
 
 /** The same system with the command as its client. It keeps its own status, and cannot be simulated. */
 export function withClient<Given extends System>(system: Given, described: DescribedClient): Given {
   const { functions, routes } = described;
-  const usual = hasAll(described, system.functions) ? system.defaults?.workload : undefined;
+  // A system without defaults has groups of three, and one with defaults has a single group.
+  const { workload, ...defaults }: PlanDefaults = system.defaults ?? { replication: 3 };
+  const hasAll = system.functions.every((name) => functions.includes(name));
   const lacking = system.membership?.functions?.find((name) => !functions.includes(name));
   const fixed = lacking === undefined ? null : `the client lacks the function ${lacking}`;
   const made: Given = {
@@ -42,8 +24,7 @@ export function withClient<Given extends System>(system: Given, described: Descr
     clientsRoute: routes,
     repeatsRequests: false,
     ...(fixed === null ? {} : { cannotTake: { ...system.cannotTake, "change-members": fixed, "spare-nodes": fixed } }),
-    // A system without defaults has groups of three, and one with defaults has a single group.
-    defaults: { ...(system.defaults ?? { replication: 3 }), ...defaultsOf(described, usual) },
+    defaults: { ...defaults, ...defaultsOf(described, hasAll ? workload : undefined) },
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false }),
   };
   delete made.deterministic;

@@ -6,7 +6,8 @@ import type { PlannedOperation } from "../../generator.js";
 import { testOptions } from "../../testing/options.js";
 import { simulate } from "../../testing/simulated-store.js";
 import type { WorkloadOptions } from "../../workload.js";
-import { orderedWatches, watch } from "../index.js";
+import { watch } from "../index.js";
+import { orderedWatches } from "../checker.js";
 
 export class Server {
   readonly log: { readonly key: JsonValue; readonly event: WatchEvent }[] = [];

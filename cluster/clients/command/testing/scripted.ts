@@ -10,6 +10,7 @@ import { inVirtualTime } from "../../../../test/testing/clock.js";
 import { CommandClients } from "../clients.js";
 import type { DescribedClient } from "../describe.js";
 import { systemOfClient } from "../system.js";
+import { builtInSignatures } from "../../../../workloads/index.js";
 
 export interface Seen {
   readonly id: number;
@@ -83,7 +84,11 @@ export function clientsOf(script: Script, more: Partial<DescribedClient> = {}, p
   const addresses = () => new Map(nodes.map((node, at) => [node, { host: `10.0.0.${at + 1}`, port: 80 * at }]));
   const site = { system: systemOfClient("tested", client), runId: "run", directory, nodes, addresses, start };
   const options = { givesStatus: true, ...(prefix === undefined ? {} : { prefix }) };
-  const clients = new CommandClients(client, { ...site, emit: (event) => events.push(event) }, options);
+  const clients = new CommandClients(
+    client,
+    { ...site, signatures: builtInSignatures, emit: (event) => events.push(event) },
+    options,
+  );
   onTestFinished(async () => {
     await inVirtualTime(clients.close());
     rmSync(directory, { recursive: true });

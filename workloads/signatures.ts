@@ -1,0 +1,37 @@
+// Declares the functions of workloads, and those of a register, which most of them share.
+import type { Signature } from "../cluster/index.js";
+import { fieldOf, type JsonValue } from "../history/index.js";
+
+/** The fields of a workload that follow from one row for each of its functions. */
+export function declareFunctions(rows: Readonly<Record<string, Signature>>) {
+  const functions = Object.keys(rows);
+  const reads = functions.filter((name) => rows[name]?.reads !== undefined);
+  return { functions, reads, signatures: new Map(Object.entries(rows)) };
+}
+
+/** For an answer that is one of the written values. */
+export const answersValue: NonNullable<Signature["answer"]> = (output, written) => written.problemOfValue(output);
+
+/** A function that stores its input, and answers nothing. */
+export const plainWrite = (name: string): Signature => ({
+  stores: (input) => [input],
+  answer: (output) => (typeof output === "object" && !Array.isArray(output) ? null : `but ${name} answers "ok":null`),
+});
+
+/** The rows of an answer that is a list of lists. The checker judges any other form. */
+export const rowsIn = (value: JsonValue | undefined): readonly (readonly JsonValue[])[] =>
+  Array.isArray(value) ? value.filter((row) => Array.isArray(row)) : [];
+
+const casStatuses: readonly JsonValue[] = ["ok", "mismatch", "not-found"];
+
+export const registerSignatures = declareFunctions({
+  get: { reads: true, answer: answersValue },
+  put: plainWrite("put"),
+  cas: {
+    stores: (input) => [fieldOf(input, "new") ?? null],
+    answer: (output, written) =>
+      casStatuses.includes(fieldOf(output, "status") ?? null)
+        ? written.problemOfValue(fieldOf(output, "observed") ?? null)
+        : 'but cas answers "ok":{"status":…} with "ok", "mismatch" or "not-found"',
+  },
+}).signatures;
