@@ -19,10 +19,10 @@ export async function loadEtcd(address: Address, options: LoadOptions): Promise<
           [put.value, value],
         ]);
   try {
-    return await load(options, async () => (key, value, done) => {
+    return await load(options, async () => (key, value, onAnswer) => {
       call(key, value).then(
-        () => done(true),
-        () => done(false),
+        () => onAnswer(true),
+        () => onAnswer(false),
       );
     });
   } finally {
