@@ -1,5 +1,5 @@
 // One run with its progress on the terminal: shared by `minos run` and `minos campaign`.
-import { isPaced } from "../nemesis/index.js";
+import { timingOf } from "../nemesis/index.js";
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
@@ -52,7 +52,7 @@ export function announce(plan: Plan, terminal: Terminal): void {
   const what = sourceOf(plan).describe(plan);
   const { faults } = plan.nemesis;
   terminal.err(
-    `${what} ${plan.time_limit_ms / 1000} s, ${isPaced(faults) ? "up to " : ""}${plural(faults.length, "fault")}, seed ${plan.seed}`,
+    `${what} ${plan.time_limit_ms / 1000} s, ${timingOf(plan.nemesis) === "paced" ? "up to " : ""}${plural(faults.length, "fault")}, seed ${plan.seed}`,
   );
 }
 

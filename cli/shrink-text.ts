@@ -9,7 +9,7 @@ import {
 } from "../campaign/index.js";
 import { plural } from "../history/index.js";
 import { grouped } from "../checker/index.js";
-import { isSwarm, wordsOf, type Fault } from "../nemesis/index.js";
+import { timingOf, wordsOf, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
 import { quoted } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
@@ -26,7 +26,7 @@ export const openingLines = ({ summary, signature, injected, plan }: PreparedShr
   ...folded("looks for", classesOfSignature(signature).join(", ")),
   labelled(
     "faults",
-    `${injected.length}${isSwarm(plan.nemesis) ? "" : ` of ${plan.nemesis.faults.length}`} began before the violation`,
+    `${injected.length}${timingOf(plan.nemesis) === "overlapping" ? "" : ` of ${plan.nemesis.faults.length}`} began before the violation`,
   ),
 ];
 

@@ -1,8 +1,8 @@
 // What a hunt of a program draws from a seed: size, pace, latency, load and faults.
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random } from "../history/index.js";
-import { drawRough, roundBeats, swarmName, usualBeatMs } from "../nemesis/index.js";
-import { isolationOf, noFloors, orRefusal, UsageError, type HuntWishes, type Plan } from "../run/index.js";
+import { generators, huntNemesisName, roundBeats, usualBeatMs } from "../nemesis/index.js";
+import { isolationOf, noFloors, orRefusal, planOfHunt, UsageError, type HuntWishes, type Plan } from "../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
 import { freezeAfter } from "./workloads/lin-kv.js";
@@ -76,33 +76,28 @@ export function huntPlan(seed: number, wishes: HuntWishes, { program, system, wo
   const ratePerS = wishes.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / beatMs);
   const frozen = { [freezeAfter.name]: random.fork("frozen").pick([0, 1, 3, 3, 6]) };
   const asked = roughKindsIn(wishes.nemesis ?? roughName, nodes, true);
-  const shape = { nodes, timeLimitMs, hopMs: hopMsOf(settings), endsInFault: workload.converges };
-  const drawn = drawRough(seed, { ...asked, ...shape, isPlain, beatsMs: [beatMs] });
-  return {
-    version: 1,
-    name: "hunt",
-    system: system.name,
-    program,
-    settings: text,
-    build: system.buildHash,
-    on: "simulation",
+  const shape = { hopMs: hopMsOf(settings), endsInFault: workload.converges, isPlain };
+  const limits = limitsOf(settings, workload.timeoutMs);
+  return planOfHunt({
+    system,
+    workload,
+    ...isolationOf(workload, system, wishes.isolation),
+    nemesis: generators.rough({ name: huntNemesisName, ...asked, ...shape, beatsMs: [beatMs] }),
+    seed,
     nodes,
     replication: nodes,
-    seed,
-    workload: {
-      name: workload.name,
+    load: {
+      timeLimitMs,
+      ratePerS,
+      concurrency,
+      keys: wishes.keys ?? random.fork("keys").pick([2, 2, 4]),
+      operationTimeoutMs: limits.operation_timeout_ms,
+      recoveryBoundMs: limits.recovery_bound_ms,
       options: workload.ownOptions.includes(freezeAfter) && wishes.keys === undefined ? frozen : {},
     },
-    ...isolationOf(workload, system, wishes.isolation),
-    nemesis: { name: swarmName, ...drawn },
-    time_limit_ms: timeLimitMs,
-    rate_per_s: ratePerS,
-    concurrency,
-    keys: wishes.keys ?? random.fork("keys").pick([2, 2, 4]),
-    ...limitsOf(settings, workload.timeoutMs),
     floors: { ...noFloors, completed_operations: leastCompleted({ ratePerS, timeLimitMs }) },
-    checker: { time_ms: 20_000, memory_mb: 512 },
-  };
+    labels: { program, settings: text },
+  });
 }
 
 /**

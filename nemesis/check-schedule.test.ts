@@ -1,8 +1,8 @@
 // The check refuses schedules that break a rule.
 import { describe, expect, test } from "vitest";
-import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
+import type { ScheduleLimits } from "./check-schedule.js";
 import type { Fault } from "./faults/index.js";
-import { limitsOf, unable } from "./testing/schedule-limits.js";
+import { limitsOf, problemsOf, unable } from "./testing/schedule-limits.js";
 
 describe("the check", () => {
   const limits = limitsOf();
@@ -17,7 +17,7 @@ describe("the check", () => {
     for_ms: 1_500,
   };
   const problems = (faults: readonly Fault[], more: Partial<ScheduleLimits> = {}) =>
-    checkSchedule(faults, { ...limits, ...more });
+    problemsOf(faults, { ...limits, ...more });
 
   test("accepts a fault of exactly three operation timeouts and a gap of exactly four election timeouts", () => {
     expect(problems([kill, { ...cut, at_ms: 4_500 }])).toEqual([]);
@@ -80,8 +80,8 @@ describe("the check", () => {
   test("refuses a shape in a group too small for it, and custom links of nodes that are not there", () => {
     const pair = { ...limitsOf(2, 2) };
     const bridge: Fault = { ...cut, shape: "bridge" };
-    expect(checkSchedule([bridge], pair)).toEqual(['faults[0] (partition): "bridge" needs 3 nodes, and there are 2']);
-    expect(checkSchedule([cut], pair)).toEqual([]);
+    expect(problemsOf([bridge], pair)).toEqual(['faults[0] (partition): "bridge" needs 3 nodes, and there are 2']);
+    expect(problemsOf([cut], pair)).toEqual([]);
     const timed = { at_ms: 1_000, for_ms: 1_500 };
     const custom = (links: readonly string[]): Fault => ({
       kind: "partition",
@@ -111,7 +111,7 @@ describe("the check", () => {
     expect(problems([at({ by: "name", nodes: ["n1", "n9"] })])).toEqual(["faults[0] (kill): there is no node n9"]);
     expect(problems([at({ by: "leader", group: 2 })])).toEqual(["faults[0] (kill): there is no group 2"]);
     expect(problems([at({ by: "random", count: 7 })])).toEqual(["faults[0] (kill): 7 of 6 nodes"]);
-    expect(checkSchedule([at({ by: "minority", group: 0 })], limitsOf(2, 2))).toEqual([
+    expect(problemsOf([at({ by: "minority", group: 0 })], limitsOf(2, 2))).toEqual([
       "faults[0] (kill): a group of fewer than three has no minority",
     ]);
   });

@@ -1,15 +1,20 @@
 // Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
-import type { Capabilities, GroupLayout, NodeName, Operations } from "../cluster/index.js";
+import type { Capabilities, GroupLayout, NodeName, Operations, System } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { groupsDisturbed } from "./faults/groups.js";
 import { partThatNeedsLeader } from "./faults/leaderless.js";
-import { isPaced } from "./executors/pace.js";
 import { isMember } from "./faults/roles.js";
+import type { Workload } from "../workloads/index.js";
+import type { Schedule } from "./schedule.js";
 
-/** What the rules for a schedule depend on. */
+/** What a nemesis knows of a test, and what the rules for a schedule depend on. */
 export interface ScheduleLimits {
+  readonly system: System;
+  readonly workload?: Workload | undefined;
+  /** The cluster runs in virtual time. */
+  readonly isVirtual?: boolean | undefined;
   /** The kinds of faults that are loaded. */
   readonly kinds: FaultKinds;
   readonly nodes: readonly NodeName[];
@@ -22,22 +27,8 @@ export interface ScheduleLimits {
   readonly capabilities: Capabilities;
   /** What the cluster offers. Default: none. */
   readonly operations?: Operations["offered"];
-  /** Clients keep watchers open. */
-  readonly hasWatchers?: boolean;
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
-  /** The system says that it has no leader. */
-  readonly isLeaderless?: boolean;
-  /** A swarm leaves no gaps, and its arena names a leader for any system. */
-  readonly isSwarm?: boolean;
-  /** As the system describes them. */
-  readonly leaseMs?: number | undefined;
-  readonly claimsDurability?: boolean | undefined;
-  readonly needsSurvivor?: boolean | undefined;
-  readonly servers?: readonly NodeName[] | undefined;
-  readonly namesDataFiles?: boolean;
-  /** Only the boot will show whether the clocks can be moved, so no preset draws such faults. */
-  readonly areClocksUntried?: boolean;
 }
 
 /** Time that drawn schedules reserve for confirming a fault's start and end. */
@@ -79,7 +70,7 @@ function checkGroup(group: number | "random", limits: ScheduleLimits): string[] 
   return known ? [] : [`there is no group ${group}`];
 }
 
-function checkFault(fault: Fault, limits: ScheduleLimits): readonly string[] {
+function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLimits): readonly string[] {
   const problems: string[] = [];
   const shortest = shortestFaultMs(limits);
   if (!(fault.at_ms >= 0)) problems.push(`starts at ${fault.at_ms} ms`);
@@ -94,7 +85,8 @@ function checkFault(fault: Fault, limits: ScheduleLimits): readonly string[] {
     const capability = limits.capabilities[name];
     if (!capability.able) problems.push(`the cluster cannot do "${name}": ${capability.reason}`);
   }
-  const part = limits.isLeaderless === true && limits.isSwarm !== true ? partThatNeedsLeader(fault) : null;
+  // The host of overlapping faults names a leader for any system.
+  const part = limits.system.electsLeaders === false && timing !== "overlapping" ? partThatNeedsLeader(fault) : null;
   if (part !== null) {
     const other = "scope" in fault ? 'a shape such as "isolate-one"' : "nodes that you name";
     problems.push(`the system has no leader, so replace "${part}" with ${other}`);
@@ -131,7 +123,6 @@ function smallest(group: number | "random", limits: ScheduleLimits): number {
  * Overlapping faults count as one disturbance.
  */
 function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
-  if (limits.isSwarm === true) return [];
   // A fault of all groups is found once per group; one sentence is enough.
   const problems = new Map<number, string>();
   const gap = shortestGapMs(limits);
@@ -159,9 +150,13 @@ function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly s
   return [...problems.values()];
 }
 
-function checkPace(faults: readonly Fault[]): readonly string[] {
-  const timed = faults.findIndex(({ paced }) => paced !== true);
-  return timed < 0 ? [] : [`faults[${timed}]: is not paced, and others are; give "paced: true" to all or to none`];
+/** A plan keeps the timing `paced` only in its faults, so they must agree with it. */
+function checkPace({ timing, faults }: Schedule): readonly string[] {
+  const odd = faults.findIndex(({ paced = false }) => paced !== (timing === "paced"));
+  if (odd < 0) return [];
+  return timing === "paced"
+    ? [`faults[${odd}]: is not paced, and others are; give "paced: true" to all or to none`]
+    : [`faults[${odd}]: is paced, but the timing of its schedule is "${timing}"`];
 }
 
 function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
@@ -174,14 +169,15 @@ function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): r
 }
 
 /** A damaged node may stay down. One more fault could then leave no majority, which such a system does not survive. */
-function checkSurvivors(faults: readonly Fault[], { needsSurvivor, kinds }: ScheduleLimits): readonly string[] {
-  if (needsSurvivor !== true || !faults.some(({ kind }) => kind === "damage-file")) return [];
+function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLimits): readonly string[] {
+  if (system.needsSurvivor !== true || !faults.some(({ kind }) => kind === "damage-file")) return [];
   const other = faults.findIndex((one) => one.kind !== "damage-file" && definitionOf(one, kinds).layer !== "clients");
   return other < 0 ? [] : [`faults[${other}]: this system needs survivors, so give damage-file a run of its own`];
 }
 
 /** A damaged node may refuse its clients. Without another server, a correct system would look unavailable. */
-function checkServers(faults: readonly Fault[], { nodes, servers = nodes, groups }: ScheduleLimits): readonly string[] {
+function checkServers(faults: readonly Fault[], { system, nodes, groups }: ScheduleLimits): readonly string[] {
+  const { servers = nodes } = system;
   const targets = faults.flatMap((one) => (one.kind === "damage-file" && "target" in one ? one.target : []));
   // A name that is no node is a role, which any member may get.
   const mayStrike = (target: Target, server: NodeName): boolean =>
@@ -199,15 +195,16 @@ function checkServers(faults: readonly Fault[], { nodes, servers = nodes, groups
 }
 
 /** Returns one sentence for each problem of a schedule. */
-export function checkSchedule(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
+export function checkSchedule({ timing, faults }: Schedule, limits: ScheduleLimits): readonly string[] {
   const single = faults.flatMap((fault, index) =>
-    checkFault(fault, limits).map((problem) => `faults[${index}] (${fault.kind}): ${problem}`),
+    checkFault(fault, timing, limits).map((problem) => `faults[${index}] (${fault.kind}): ${problem}`),
   );
   return [
     ...single,
     ...checkExclusions(faults, limits),
     ...checkSurvivors(faults, limits),
     ...checkServers(faults, limits),
-    ...(isPaced(faults) ? checkPace(faults) : checkGaps(faults, limits)),
+    ...checkPace({ timing, faults }),
+    ...(timing === "timetable" ? checkGaps(faults, limits) : []),
   ];
 }

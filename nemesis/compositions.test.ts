@@ -2,10 +2,9 @@
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
-import { checkSchedule } from "./check-schedule.js";
 import { compositions } from "./compositions.js";
 import type { Fault } from "./faults/index.js";
-import { limitsOf, parseBuiltIn } from "./testing/schedule-limits.js";
+import { limitsOf, parseBuiltIn, problemsOf } from "./testing/schedule-limits.js";
 
 const limits = limitsOf(3, 3, 30_000);
 const exampleOf = (name: string) => {
@@ -21,7 +20,7 @@ test.each(compositions)("the documented $composition is a schedule that may run"
   // A black hole is one fault. All others expand to several.
   const isOne = example["composition"] === "black-hole";
   expect(faults.length).toBeGreaterThanOrEqual(isOne ? 1 : 2);
-  expect(checkSchedule(faults, limits)).toEqual([]);
+  expect(problemsOf(faults, limits)).toEqual([]);
 });
 
 const schemaOf = (name: string): object =>

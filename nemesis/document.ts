@@ -5,8 +5,7 @@ import { groupTargets } from "./faults/fields.js";
 import { builtInKinds } from "./faults/index.js";
 import { partitionShapes, shapeNamed } from "./faults/partition-shapes.js";
 import { modes } from "./faults/partitions.js";
-import { pacedPresets } from "./generators/nemeses.js";
-import { presets } from "./generators/timetable/presets.js";
+import { presets } from "./generators/index.js";
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
@@ -39,9 +38,7 @@ faults:
 
 ## Presets
 
-${Object.entries({ ...presets, ...pacedPresets })
-  .map(([name, { description }]) => `- ${code(name)}: ${description}`)
-  .join("\n")}
+${presets.map(({ name, description }) => `- ${code(name)}: ${description}`).join("\n")}
 
 Each replication group gets faults of its own. Minos refuses kinds that the cluster does not support.
 

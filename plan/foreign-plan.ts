@@ -2,7 +2,7 @@
 // like a plan file, and runs code that it names only if the user allows it (docs/security.md).
 import * as v from "valibot";
 import { messageOf } from "../history/index.js";
-import { parseFaults, parseTriggers, parseScenes } from "../nemesis/index.js";
+import { parseFaults, readSchedule } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { listOption, parseOperations, planSchema, UsageError, withCurrentKeys, type Plan } from "../run/index.js";
@@ -49,8 +49,7 @@ export function checkedPlan(value: unknown, path: string): Plan {
   // A hunt makes shorter runs and larger seeds than a plan file may ask for.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
   try {
-    parseScenes(nemesis.options["scenes"]);
-    parseTriggers(nemesis.options["triggers"]);
+    readSchedule(nemesis);
     parseSettings(nemesis.options[settingsOption]);
     parseOperations(workload.options[listOption]);
     return { ...plan, nemesis: { ...nemesis, faults: parseFaults(nemesis.faults, null) } };

@@ -1,7 +1,7 @@
 // Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import type { System } from "../cluster/index.js";
 import { lying, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
-import { faults, isSwarm, parseTriggers, schedule, swarmName, type Nemesis } from "../nemesis/index.js";
+import { faults, readSchedule, schedule, huntNemesisName, timingOf, type Nemesis } from "../nemesis/index.js";
 import {
   parseOption,
   prepare,
@@ -108,12 +108,15 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
 function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
   const [{ file }, { nemesis: words }] = [request, givenOptions(request)];
   // A hunt may have shrunk all faults of a run away.
-  if (file?.faults?.length === 0 && words === swarmName) return faults("none");
+  if (file?.faults?.length === 0 && words === huntNemesisName) return faults("none");
   if (file?.faults != null) {
     const [name, options] = [words ?? system.defaults?.nemesis ?? "standard", file.nemesisOptions ?? {}];
     const listed = { ...schedule(file.faults), name };
-    if (system.parts?.nemesis === undefined || !isSwarm({ name, options })) return listed;
-    return { ...listed, drawSwarmOptions: () => ({ ...options, triggers: parseTriggers(options["triggers"]) }) };
+    if (system.parts?.nemesis === undefined || timingOf({ name, options, faults: [] }) !== "overlapping") return listed;
+    return {
+      ...listed,
+      draw: (seed, limits) => readSchedule({ name, options, faults: listed.draw(seed, limits).faults }),
+    };
   }
   return words === undefined ? undefined : (system.parts?.nemesis?.(words) ?? nemesisNamed(words, system));
 }

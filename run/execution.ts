@@ -3,7 +3,14 @@
 import type { NodeDecisions, Violation } from "../checker/index.js";
 import { DescriptionError, type Cluster, type Driver, type NodeName, type Runtime } from "../cluster/index.js";
 import { createRandom, messageOf, Recorder } from "../history/index.js";
-import { kindsWith, limitsOf, type Executor, type ExecutorRun, type HealReport } from "../nemesis/index.js";
+import {
+  kindsWith,
+  limitsOf,
+  readSchedule,
+  type Executor,
+  type ExecutorRun,
+  type HealReport,
+} from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
@@ -340,6 +347,7 @@ export class Execution {
       cluster: this.#freeze?.guarded(this.cluster) ?? this.cluster,
       nowMs,
       delay,
+      schedule: readSchedule(plan.nemesis),
       faults: plan.nemesis.faults,
       kinds: kindsWith(system.faults),
       random: createRandom(plan.seed, "nemesis"),
@@ -354,6 +362,6 @@ export class Execution {
       // A schedule without such floors keeps to its times: a script may count on them.
       ...(inFlight === undefined && leastCalled === 0 ? {} : { load }),
     };
-    return chooseExecutor(options, system);
+    return chooseExecutor(options, this.cluster, system);
   }
 }

@@ -34,8 +34,9 @@ function floorsOfPreset(run: PresetRun) {
     kind: run.cutsLinks && at >= run.deposingFaults ? "partition" : "kill",
     ...(at < run.deposingFaults ? { target: { by: "leader", group: 0 } } : { glitch: true }),
   }));
+  const schedule = { timing: "timetable", faults: drawn as unknown as Fault[] } as const;
   const options = { ...run, nodes: nodeNames(3) } as unknown as WorkloadOptions;
-  const { floors, floors_not_asked = {} } = floorsOf(test as unknown as Test, options, 3, drawn as unknown as Fault[]);
+  const { floors, floors_not_asked = {} } = floorsOf(test as unknown as Test, options, 3, schedule);
   const further = Object.entries(floors).filter(([name]) => !(name in noFloors) && name !== "leaders_deposed");
   return { asked: Object.fromEntries(further) as Partial<typeof floors>, notAsked: floors_not_asked };
 }

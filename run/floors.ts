@@ -2,7 +2,7 @@
 import { floorNames, floorTable, maxRunnerLagMs, nodeIsUnknown } from "../checker/index.js";
 import type { FloorName, Floors, PlannedTest } from "../checker/index.js";
 import { servingOf } from "../cluster/index.js";
-import { fitsFewElections, isPaced, kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
+import { fitsFewElections, kindsWith, unseatsLeader, type Schedule } from "../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import type { Test } from "./test.js";
@@ -24,13 +24,13 @@ const minRatePerS = 100;
  * The plan's floors, the reasons for those that are waived, and whether the load must come in bursts to meet them.
  * Throws UsageError for a floor that the test cannot measure.
  */
-export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, faults: readonly Fault[]) {
+export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, schedule: Schedule) {
   const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: minRatePerS } : asked;
   const { workload, nemesis } = test;
   const isPreset = nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && workload.floors === undefined;
   const forAll = whyNoPresetFloors(test, options);
   const hasPresetFloors = isPreset && forAll === false;
-  const planned = { ...plannedTestOf(test, options, replication, faults), hasPresetFloors };
+  const planned = { ...plannedTestOf(test, options, replication, schedule), hasPresetFloors };
   assertMeasurable(test, planned);
   const defaults: Partial<Record<FloorName, number>> = {};
   const waived: Record<string, string> = hasPresetFloors ? { ...workload.floorsBeyond, ...nemesis.floorsBeyond } : {};
@@ -54,10 +54,10 @@ function whyNoPresetFloors({ on }: Test, { timeLimitMs, ratePerS }: WorkloadOpti
 }
 
 function plannedTestOf(
-  { system, on, workload, nemesis }: Test,
+  { system, on, workload }: Test,
   options: WorkloadOptions,
   replication: number,
-  faults: readonly Fault[],
+  { timing, faults }: Schedule,
 ): Omit<PlannedTest, "hasPresetFloors"> {
   const { timeLimitMs, ratePerS } = options;
   const { electionTimeoutMs } = system.timing;
@@ -77,8 +77,8 @@ function plannedTestOf(
     faults: faults.map(({ kind }) => kind),
     // No node can replace the leader of a group of one.
     deposingFaults: replication === 1 ? 0 : faults.filter((fault) => unseatsLeader(fault, kinds)).length,
-    isPaced: isPaced(faults),
-    faultsOverlap: nemesis?.drawSwarmOptions !== undefined,
+    isPaced: timing === "paced",
+    faultsOverlap: timing === "overlapping",
     isVirtual: on.isVirtual === true,
     electsLeaders: system.electsLeaders === true,
     electionTimeoutMs,

@@ -49,6 +49,7 @@ export {
   isolationOf,
   serverCountOf,
   orRefusal,
+  planOfHunt,
   prepare,
   scheduleLimits,
   withKindsLoaded,

@@ -3,15 +3,17 @@ import { randomInt } from "node:crypto";
 import { defaultIsolation, demandChecker, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
 import {
   capabilitiesOf,
+  nodeNames,
   nodesOn,
   servingOf,
   sparesOf,
   upgradeStepsOf,
   type GroupLayout,
+  type Plan,
   type Serving,
   type System,
-  type Plan,
 } from "../cluster/index.js";
+import { simulation } from "../cluster/simulation/index.js";
 import { messageOf } from "../history/index.js";
 import {
   builtInKinds,
@@ -22,12 +24,14 @@ import {
   needsOf,
   parseFaults,
   schedule,
+  storedSchedule,
   whyNoFaults,
+  type HuntNemesis,
   type Nemesis,
   type Schedule,
   type ScheduleLimits,
 } from "../nemesis/index.js";
-import { formOf, hasTransactions, hasWatchers, type Workload, type WorkloadOptions } from "../workloads/index.js";
+import { formOf, hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
 import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
@@ -41,7 +45,7 @@ import { mostPlannedOperations } from "./within-room.js";
 export async function prepare(given: Test): Promise<PreparedTest> {
   checkTest(given);
   const test = { ...given, workload: formOf(given.workload, given.system, given.load?.options) };
-  const { on, workload, labels = {} } = test;
+  const { on, workload } = test;
   const system = withKindsOf(test);
   const numbers = numbersOf(test);
   const { nodes, replication, concurrency, seed } = numbers;
@@ -82,8 +86,29 @@ export async function prepare(given: Test): Promise<PreparedTest> {
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
   demandFaults(test, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
   const { needsBursts, ...floors } = floorsOf({ ...test, system, nemesis }, options, replication, drawn);
+  const burst = needsBursts ? { burst: 3 } : {};
+  const decided = { numbers, upgrade, options: { ...burst, ...options.own }, drawn, floors };
+  const plan = planOf({ ...test, system, nemesis }, decided);
+  return { system, on, workload, plan };
+}
+
+/** What is decided about a test before its plan is written. */
+interface Decided {
+  readonly numbers: ReturnType<typeof numbersOf>;
+  readonly upgrade?: Pick<Plan, "upgrade_to">;
+  /** The workload's own options. */
+  readonly options: Plan["workload"]["options"];
+  readonly drawn: Schedule;
+  readonly floors: Pick<Plan, "floors" | "floors_not_asked">;
+}
+
+function planOf(
+  test: Test & { readonly nemesis: Nemesis },
+  { numbers, upgrade, options, drawn, floors }: Decided,
+): Plan {
+  const { system, on, workload, nemesis, labels = {} } = test;
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
-  const plan: Plan = {
+  return {
     version: 1,
     name: test.name ?? workload.name,
     system: system.name,
@@ -94,24 +119,52 @@ export async function prepare(given: Test): Promise<PreparedTest> {
     ...(system.settings === undefined ? {} : { settings: system.settings }),
     ...(system.clientCommand === undefined ? {} : { client: system.clientCommand }),
     ...labels,
-    ...thresholdsOf({ ...test, nemesis }, seed),
+    ...thresholdsOf(test, numbers.seed),
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,
     ...numbers,
-    workload: { name: workload.name, options: { ...(needsBursts ? { burst: 3 } : {}), ...options.own } },
+    workload: { name: workload.name, options },
     ...isolationOf(workload, system, test.isolation),
-    nemesis: {
-      name: nemesis.name,
-      options: orRefusal(() => nemesis.drawSwarmOptions?.(seed, limits) ?? {}),
-      faults: drawn,
-    },
+    nemesis: storedSchedule(nemesis.name, drawn),
     ...floors,
     checker: {
       time_ms: test.budget?.timeMs ?? ranges.checker_time_ms.default,
       memory_mb: test.budget?.memoryMb ?? ranges.checker_memory_mb.default,
     },
   };
-  return { system, on, workload, plan };
+}
+
+/** A test that a hunt has drawn from a seed. */
+export interface HuntTest extends Omit<Test, "on"> {
+  readonly nemesis: HuntNemesis;
+  readonly floors: Plan["floors"];
+}
+
+/** The fields of a hunt's plan, in the order that replay files have. */
+// prettier-ignore
+const fieldsOfHunt = [
+  "version", "name", "system", "program", "settings", "build", "on", "nodes", "replication", "seed", "workload",
+  "isolation", "nemesis", "time_limit_ms", "rate_per_s", "concurrency", "keys", "operation_timeout_ms",
+  "recovery_bound_ms", "floors", "checker",
+] as const satisfies readonly (keyof Plan)[];
+
+/** Completes the plan of a hunt's seed. A hunt makes hundreds in a second, so this skips the checks of `prepare`. */
+export function planOfHunt(given: HuntTest): Plan {
+  const test = { ...given, name: "hunt", on: simulation(), budget: { timeMs: 20_000, memoryMb: 512 } };
+  const { system, nemesis, floors, labels, load } = test;
+  const numbers = numbersOf(test);
+  const drawn = nemesis.draw(numbers.seed, {
+    system,
+    nodes: nodeNames(numbers.nodes),
+    timeLimitMs: numbers.time_limit_ms,
+  });
+  // The seed has drawn the settings, whatever the system was loaded with.
+  const plan = {
+    ...planOf(test, { numbers, options: load?.options ?? {}, drawn, floors: { floors } }),
+    settings: labels?.settings,
+  };
+  const fields = fieldsOfHunt.filter((field) => plan[field] !== undefined);
+  return Object.fromEntries(fields.map((field) => [field, plan[field]])) as unknown as Plan;
 }
 
 /** Returns a test with a stored plan as it is. Throws UsageError if a kind of its faults is not loaded. */
@@ -139,7 +192,7 @@ export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
 }
 
 /** Throws UsageError, because the run would otherwise be valid under faults that never were. */
-function demandFaults(test: Test, nemesis: Nemesis, drawn: Schedule, whyNone: () => string): void {
+function demandFaults(test: Test, nemesis: Nemesis, { faults: drawn }: Schedule, whyNone: () => string): void {
   if (test.upgradeTo !== undefined && !hasUpgrade(drawn))
     throw new UsageError(
       `--upgrade-to: the faults (${nemesis.name}) upgrade no node`,
@@ -234,6 +287,9 @@ export async function scheduleLimits({
   const nodes = nodesOn(on, plan.nodes);
   const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });
   return {
+    system,
+    workload,
+    isVirtual: on.isVirtual,
     kinds: orRefusal(() => kindsWith(system.faults)),
     nodes,
     groups: expectedGroups(nodes, replication, sparesOf(system)),
@@ -242,15 +298,7 @@ export async function scheduleLimits({
     electionTimeoutMs: system.timing.electionTimeoutMs,
     capabilities: capabilitiesOf(cluster, system),
     operations: cluster.operations?.offered ?? [],
-    hasWatchers: workload !== undefined && hasWatchers(workload),
     upgradeTo: plan.upgrade_to?.split(","),
-    isLeaderless: system.electsLeaders === false,
-    leaseMs: system.timing.leaseMs,
-    claimsDurability: system.claimsDurability,
-    needsSurvivor: system.needsSurvivor,
-    servers: system.servers,
-    namesDataFiles: system.dataFiles !== undefined,
-    areClocksUntried: on.isVirtual !== true && system.reportsClock !== true,
   };
 }
 

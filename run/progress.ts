@@ -1,5 +1,5 @@
 // The progress of a run, as plain values for the command line and tests.
-import { isPaced, isSwarm, type ActiveFault } from "../nemesis/index.js";
+import { timingOf, type ActiveFault } from "../nemesis/index.js";
 import type { Plan } from "../cluster/index.js";
 
 export interface Progress {
@@ -34,7 +34,7 @@ export function noProgress(plan: Plan, phase: Progress["phase"]): Progress {
     info: 0,
     active: [],
     faultsConfirmed: 0,
-    faultsPlanned: isPaced(plan.nemesis.faults) || isSwarm(plan.nemesis) ? null : plan.nemesis.faults.length,
+    faultsPlanned: timingOf(plan.nemesis) === "timetable" ? plan.nemesis.faults.length : null,
   };
 }
 

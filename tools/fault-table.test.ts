@@ -1,9 +1,10 @@
 // The table of faults and clusters agrees with what `checkSchedule` accepts and refuses.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
-import { checkSchedule, builtInKinds, parseFaults } from "../nemesis/index.js";
+import { builtInKinds, parseFaults } from "../nemesis/index.js";
 import type { JsonValue } from "../history/index.js";
 import { capabilitiesByCluster, faultTable } from "./fault-table.js";
+import { problemsOf, systemWith } from "../nemesis/testing/schedule-limits.js";
 
 const nodes = nodeNames(3);
 /** What the parser demands of a kind beyond a target. */
@@ -41,7 +42,8 @@ describe.each(faultTable())("$kind", ({ kind, cells }) => {
     const entry = [...builtInKinds.values()].find((one) => one.kind === kind) ?? expect.fail(kind);
     const target = kind === "partition" ? {} : { target: { by: "leader", group: 0 } };
     const fault = { kind, at_ms: 0, for_ms: 1_500, ...target, ...parameters[entry.kind] };
-    const problems = checkSchedule(parseFaults([fault], builtInKinds), {
+    const problems = problemsOf(parseFaults([fault], builtInKinds), {
+      system: systemWith({}),
       kinds: builtInKinds,
       nodes,
       groups: [{ group: 0, members: nodes }],

@@ -43,7 +43,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   "cluster/local": { may: value("cluster", "cluster/toxiproxy") },
   "cluster/clients/command": { may: value("history", "cluster", "cluster/local") },
   workloads: { may: value("history", "checker", "cluster") },
-  nemesis: { may: value("history", "checker", "cluster", "cluster/simulation") },
+  nemesis: { may: value("history", "checker", "cluster", "cluster/simulation", "workloads") },
   system: { may: value("history", "cluster") },
   docker: { may: value("cluster", "cluster/toxiproxy") },
   "docker/compose": {

@@ -2,6 +2,7 @@
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../history/index.js";
 import type { Plan } from "../../run/index.js";
+import type { HuntShape } from "../../nemesis/index.js";
 
 interface ShapeInput {
   readonly system: System;
@@ -11,12 +12,8 @@ interface ShapeInput {
   readonly ratePerS: number;
 }
 
-export interface Shape {
+export interface Shape extends Omit<HuntShape, "groups"> {
   readonly settings: Readonly<Record<string, string>>;
-  /** How wrong a clock may be; null if the system trusts none. */
-  readonly boundMs: number | null;
-  /** A schedule that replaces the random one. It repeats a situation that chance seldom reaches. */
-  readonly directed: "absence" | "duels" | "late-answers" | "splits" | "flaky-links" | null;
   /** Without spare nodes. */
   readonly size: Size;
   readonly loadFactor: number;

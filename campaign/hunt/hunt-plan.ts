@@ -1,36 +1,11 @@
 // The plan of a seed: size, load, faults. The seed alone decides.
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import {
-  builtInKinds,
-  drawChanges,
-  drawChangeTriggers,
-  drawClocks,
-  drawDamage,
-  drawDuels,
-  drawFileTriggers,
-  drawLateAnswers,
-  drawRests,
-  drawScenes,
-  drawSlowLeaders,
-  drawSpares,
-  drawSplits,
-  drawSwarm,
-  drawTriggers,
-  flakyWorld,
-  isConnectivity,
-  leastFaultsOf,
-  longAbsence,
-  parseFaults,
-  putRests,
-  restMs,
-  swarmName,
-} from "../../nemesis/index.js";
-import { demandFunctions, isolationOf, noFloors, UsageError, type Plan } from "../../run/index.js";
+import { generators, outlineOfHunt } from "../../nemesis/index.js";
+import { demandFunctions, isolationOf, noFloors, planOfHunt, UsageError, type Plan } from "../../run/index.js";
 import { workloadNamed } from "../../plan/index.js";
-import { drawSettings } from "../../cluster/simulation/index.js";
 import { drawShape, pairsOf } from "./draw-shape.js";
-import { formOf } from "../../workloads/index.js";
+import { formOf, type Workload } from "../../workloads/index.js";
 
 /** What the clients of a hunt do. Both default to those of the system, as in a run. */
 export interface HuntLoad {
@@ -54,11 +29,11 @@ export interface HuntBase extends HuntLoad {
 
 export const usualLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
 
-function workloadOf({ system, workload: name, isolation }: HuntBase): Pick<Plan, "workload" | "isolation"> {
+function workloadOf({ system, workload: name }: HuntBase): Workload {
   const workload = formOf(workloadNamed(name ?? undefined, system), system);
   if (workload.ownFaults !== null) throw new UsageError(`a hunt draws its faults, and ${workload.name} has its own`);
   demandFunctions(workload, system);
-  return { workload: { name: workload.name, options: {} }, ...isolationOf(workload, system, isolation) };
+  return workload;
 }
 
 /** Adds the wanted spare nodes to the settings, unless their number is pinned or has no setting. */
@@ -73,79 +48,33 @@ function withSpares(settings: Readonly<Record<string, string>>, wanted: number |
 /** The plan of a seed: size, load, schedule and directed faults. Throws UsageError for the load. */
 export function huntPlan(seed: number, base: HuntBase): Plan {
   const { system, deterministic, timeLimitMs, ratePerS } = base;
-  const load = workloadOf(base);
+  const workload = workloadOf(base);
+  const { isolation } = isolationOf(workload, system, base.isolation);
   const random = createRandom(seed, "hunt");
-  const { settings, boundMs, directed, size, ...clients } = drawShape(seed, random, base);
-  const { nodes: members, replication } = size;
-  const isDirected = directed !== null;
-  const groups = members / replication;
-  const { electionTimeoutMs } = system.timing;
-  const scenes = isDirected ? [] : drawScenes(createRandom(seed, "scenes"), { groups, timeLimitMs, electionTimeoutMs });
-  // Other faults would ruin a scene's setup. So connectivity scenes and most others run alone.
-  const alone = isDirected || (scenes.length > 0 && (scenes.some(isConnectivity) || random.fork("alone").chance(0.7)));
-  const wanted = alone || system.membership === undefined ? null : drawSpares(seed);
-  const { spares, pairs } = withSpares(settings, wanted, base);
-  const nodes = members + spares;
-  const rests = alone ? [] : drawRests(createRandom(seed, "rests"), timeLimitMs);
-  const busyMs = timeLimitMs - restMs(rests);
-  const input = { seed, groups, timeLimitMs: busyMs, electionTimeoutMs, leastFaults: leastFaultsOf(timeLimitMs) };
-  // Connectivity scenes demand service, so the group needs all its members.
-  const isSpared = isDirected || scenes.some(isConnectivity);
-  const sparesFiles = alone || deterministic.storage === undefined;
-  const onFiles = sparesFiles ? [] : drawFileTriggers(createRandom(seed, "files"), timeLimitMs, electionTimeoutMs);
-  const hasFiles = deterministic.storage !== undefined && (onFiles.length > 0 || drawSettings(seed).usesFiles === 1);
-  const damaged = deterministic.survivesLostDisks === true && !isSpared ? drawDamage(input, hasFiles) : [];
-  const schedules = {
-    absence: () => longAbsence(input),
-    duels: () => drawDuels(input, boundMs ?? 0),
-    "late-answers": () => drawLateAnswers(input, deterministic.leaseOf?.(pairs.join(","))?.waitMs ?? 0),
-    splits: () => drawSplits(input),
-    "flaky-links": () => drawSlowLeaders(input),
-  };
-  const swarm = isDirected ? schedules[directed]() : alone ? [] : drawSwarm(input);
-  const clocks = alone && directed !== "duels" ? [] : drawClocks(input, swarm, boundMs);
-  const changes = wanted === null ? [] : drawChanges(input, spares);
-  const drawn = putRests([...swarm, ...damaged, ...clocks, ...changes], rests).toSorted(
-    (one, other) => one.at_ms - other.at_ms,
-  );
-  const faults = parseFaults(drawn, builtInKinds);
-  const names = deterministic.nameOf === undefined ? [] : (deterministic.messageNames ?? []);
-  const triggers = isSpared ? [] : drawTriggers(createRandom(seed, "triggers"), names, timeLimitMs, electionTimeoutMs);
+  const { settings: drawnSettings, boundMs, directed, size, ...clients } = drawShape(seed, random, base);
+  const shape = { groups: size.nodes / size.replication, directed, boundMs };
+  const { spares, pairs } = withSpares(drawnSettings, outlineOfHunt(seed, shape, base).wantedSpares, base);
+  const [nodes, settings] = [size.nodes + spares, pairs.join(",")];
   // Enough keys to reach every group, because the system assigns keys to groups. Most
   // anomalies of transactions need two keys.
-  const keys = groups === 1 ? random.integer(load.isolation === undefined ? 1 : 2, 4) : random.integer(6, 8);
-  return {
-    version: 1,
-    name: "hunt",
-    system: system.name,
-    ...(pairs.length === 0 ? {} : { settings: pairs.join(",") }),
-    build: system.buildHash,
-    on: "simulation",
-    nodes,
-    replication,
+  const keys = shape.groups === 1 ? random.integer(isolation === undefined ? 1 : 2, 4) : random.integer(6, 8);
+  return planOfHunt({
+    system,
+    workload,
+    isolation,
+    nemesis: generators.hunt({ ...shape, deterministic, settings, spares }),
     seed,
-    ...load,
-    nemesis: {
-      name: swarmName,
-      options: {
-        triggers: [
-          ...triggers,
-          ...onFiles,
-          ...drawChangeTriggers(input, faults, deterministic.changeMessageNames ?? []),
-        ],
-        ...(scenes.length === 0 ? {} : { scenes }),
-        ...(onFiles.length === 0 ? {} : { settings: { usesFiles: 1, keptAtCrashChance: 0.2, tornAtCrashChance: 0.6 } }),
-        ...(directed === "flaky-links" ? { settings: flakyWorld(input) } : {}),
-      },
-      faults,
+    nodes,
+    replication: size.replication,
+    load: {
+      timeLimitMs,
+      ratePerS: ratePerS * clients.loadFactor,
+      concurrency: nodes * clients.perNode,
+      keys: keys * clients.keyFactor,
+      operationTimeoutMs: 500,
+      recoveryBoundMs: 10_000,
     },
-    time_limit_ms: timeLimitMs,
-    rate_per_s: ratePerS * clients.loadFactor,
-    concurrency: nodes * clients.perNode,
-    keys: keys * clients.keyFactor,
-    operation_timeout_ms: 500,
-    recovery_bound_ms: 10_000,
     floors: noFloors,
-    checker: { time_ms: 20_000, memory_mb: 512 },
-  };
+    labels: settings === "" ? {} : { settings },
+  });
 }

@@ -63,7 +63,7 @@ export class ProgramArena implements Arena {
   readonly checker: Checker = {
     name: "rough-faults",
     check: ({ endedByViolation }) => {
-      const owed = endedByViolation === true ? [] : listOf(this.run.plan.nemesis.options[swarmOptions.owedKinds]);
+      const owed = endedByViolation === true ? [] : listOf(this.run.schedule.options[swarmOptions.owedKinds]);
       const doubts = owed
         .filter((kind) => !this.#struckKinds.has(kind))
         .map((kind) => ({
@@ -104,7 +104,7 @@ export class ProgramArena implements Arena {
   }
 
   #spares(): boolean {
-    if (this.run.plan.nemesis.options[swarmOptions.killsNeedFiles] !== true) return false;
+    if (this.run.schedule.options[swarmOptions.killsNeedFiles] !== true) return false;
     this.#stateFile ??= this.inside.stateFile();
     return this.#stateFile === undefined;
   }

@@ -5,6 +5,7 @@ import type { FaultEvent, HistoryEvent, Random } from "../../history/index.js";
 import type { ClientControl } from "../faults/client-control.js";
 import type { Fault, FaultKinds } from "../faults/index.js";
 import type { Pace } from "./pace.js";
+import type { Schedule } from "../schedule.js";
 
 /** A fault event without its time. The executor records it as soon as the stage is reached. */
 export type FaultRecord = Omit<FaultEvent, "time">;
@@ -86,9 +87,10 @@ export interface ExecutorOptions {
   readonly limits?: Partial<ExecutorLimits>;
 }
 
-/** What a run gives to a cluster that brings its own executor. */
+/** What a run gives to either executor, and to the host of overlapping faults. */
 export interface ExecutorRun extends ExecutorOptions {
   readonly plan: Plan;
+  readonly schedule: Required<Schedule>;
   readonly nowMs: Runtime["nowMs"];
   readonly delay: Runtime["delay"];
   /** Calls the listener with each later event of the history. */

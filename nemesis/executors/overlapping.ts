@@ -2,7 +2,7 @@
 //
 // It uses the actions of the confirming executor, but not its timetable or its watchers. Those keep
 // faults apart, and need a part of a second to see one. A swarm's faults may last a millisecond.
-import { ClusterError, type NodeName, type Plan } from "../../cluster/index.js";
+import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf, type FaultStage, type JsonValue } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { Planner } from "./planner.js";
@@ -21,14 +21,7 @@ import { whyNotHarmed } from "../faults/planning.js";
 import type { Sight } from "../faults/watcher.js";
 import { wordsOf } from "../faults/describe.js";
 import { isChangeOfMembers as isChange, type Arena, type BeginStrike, type Strike } from "./fault-host.js";
-import { parseTriggers, watchTriggers, type Trigger } from "../triggers.js";
-
-/** The name of a hunt's nemesis in a plan. */
-export const swarmName = "swarm";
-
-/** Whether the faults of a plan need this executor. */
-export const isSwarm = ({ name, options }: Pick<Plan["nemesis"], "name" | "options">): boolean =>
-  name === swarmName || "triggers" in options;
+import { watchTriggers, type Trigger } from "../triggers.js";
 
 interface OpenFault extends Strike {
   readonly fault: number;
@@ -76,8 +69,7 @@ export class SwarmExecutor implements Executor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { faults, plan } = this.options;
-    const triggers = parseTriggers(plan.nemesis.options["triggers"]);
+    const [{ plan }, { faults, triggers }] = [this.options, this.options.schedule];
     const unfit = triggers.findIndex((trigger) => !this.arena.takes(trigger));
     if (unfit >= 0)
       throw new ClusterError(`this cluster cannot carry out triggers[${unfit}]`, "remove it from the plan");

@@ -2,8 +2,6 @@
 import type { Fault } from "../faults/index.js";
 import type { TimetableOptions } from "./timetable.js";
 
-export const isPaced = (faults: readonly Pick<Fault, "paced">[]): boolean => faults.some(({ paced }) => paced === true);
-
 /** What a run tells a paced schedule. */
 export interface Pace {
   /** No droppable fault begins later than this after the start of the load. */

@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
-import { checkSchedule } from "../check-schedule.js";
 import type { ClientControl } from "./client-control.js";
 import { n2, never, setUp, timed } from "../testing/fake-executor.js";
-import { limitsOf, unable } from "../testing/schedule-limits.js";
+import { limitsOf, problemsOf, unable } from "../testing/schedule-limits.js";
 
 test.each([
   [1, true],
@@ -20,8 +19,6 @@ test.each([
 
 test("it is refused for two nodes, and for a system that needs survivors", () => {
   const fault = { kind: "left-behind", writes: 3, target: { by: "name", nodes: [n2] }, ...timed } as const;
-  expect(checkSchedule([fault], limitsOf(2, 2)).join()).toContain("three nodes");
-  expect(checkSchedule([fault], { ...limitsOf(), capabilities: unable("lose-majority") }).join()).toContain(
-    "cannot do",
-  );
+  expect(problemsOf([fault], limitsOf(2, 2)).join()).toContain("three nodes");
+  expect(problemsOf([fault], { ...limitsOf(), capabilities: unable("lose-majority") }).join()).toContain("cannot do");
 });

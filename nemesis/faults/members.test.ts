@@ -2,10 +2,9 @@
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName, type Members, type RemovedNode } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { checkSchedule } from "../check-schedule.js";
 import { MemberChanges, seeChange } from "./member-changes.js";
 import { whyNotHarmed, withClaims } from "./planning.js";
-import { limitsOf } from "../testing/schedule-limits.js";
+import { limitsOf, problemsOf } from "../testing/schedule-limits.js";
 import type { Changing, ClusterView } from "./view.js";
 import { planMembers } from "./members.js";
 
@@ -136,6 +135,6 @@ test("a removal that is only planned already protects the disks of the other mem
 
 test("a removal from two members is refused, and so is the length of a strike without a strike", () => {
   const fault = { kind: "member-remove", target: { by: "leader", group: 0 }, at_ms: 0, for_ms: 2_000 } as const;
-  expect(checkSchedule([fault], limitsOf(2, 2)).join()).toContain("three nodes");
-  expect(checkSchedule([{ ...fault, amid_ms: 500 }], limitsOf()).join()).toContain("amid: kill");
+  expect(problemsOf([fault], limitsOf(2, 2)).join()).toContain("three nodes");
+  expect(problemsOf([{ ...fault, amid_ms: 500 }], limitsOf()).join()).toContain("amid: kill");
 });

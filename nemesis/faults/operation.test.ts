@@ -1,8 +1,7 @@
 // Schedules hold only operations that the system offers, and a failed one is not confirmed.
 import { expect, test } from "vitest";
-import { checkSchedule } from "../check-schedule.js";
 import { fourStages, never, nothingSeen, setUp, timed } from "../testing/fake-executor.js";
-import { drawn, limitsOf } from "../testing/schedule-limits.js";
+import { drawn, limitsOf, problemsOf } from "../testing/schedule-limits.js";
 
 const limits = {
   ...limitsOf(3, 3, 90_000),
@@ -17,14 +16,14 @@ const atFollower = (name: string) =>
 test("a seed draws each operation, at a node that takes it", () => {
   const faults = drawn({ ...limits, nemesis: "operation", seed: 1 });
   expect(new Set(faults.map((fault) => "name" in fault && fault.name))).toEqual(new Set(["compact", "move"]));
-  expect(checkSchedule(faults, limits)).toEqual([]);
+  expect(problemsOf(faults, limits)).toEqual([]);
 });
 
 test.each([
   ["compcat", 'there is no operation "compcat": choose one of compact, move'],
   ["move", 'only the leader takes "move": aim at it by "leader"'],
 ])("%s at a follower is refused", (name, sentence) => {
-  expect(checkSchedule(atFollower(name), limits)).toEqual([`faults[0] (operation): ${sentence}`]);
+  expect(problemsOf(atFollower(name), limits)).toEqual([`faults[0] (operation): ${sentence}`]);
 });
 
 test.each([

@@ -17,8 +17,8 @@ import {
 import { createRandom } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
-import { parseBuiltIn } from "./schedule-limits.js";
-import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
+import { parseBuiltIn, problemsOf, systemWith } from "./schedule-limits.js";
+import type { ScheduleLimits } from "../check-schedule.js";
 import type { Fault } from "../faults/index.js";
 import { builtInKinds, definitionOf, needsOf } from "../faults/index.js";
 import type { FaultRecord } from "../executors/contract.js";
@@ -104,6 +104,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
         return;
       }
       const limits: ScheduleLimits = {
+        system: systemWith({}),
         kinds: builtInKinds,
         nodes,
         groups,
@@ -114,7 +115,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       };
       const refused = capabilities()[name];
       const problem = `the cluster cannot do "${name}": ${refused.able ? "" : refused.reason}`;
-      expect(checkSchedule([fault], limits).join()).toContain(problem);
+      expect(problemsOf([fault], limits).join()).toContain(problem);
     });
 
     test("a CPU quota that was not set is not confirmed", async () => {

@@ -1,12 +1,27 @@
 // Cluster limits and capabilities for the tests of schedules.
-import { nodeNames, type Capabilities } from "../../cluster/index.js";
-import type { ScheduleLimits } from "../check-schedule.js";
+import { nodeNames, type Capabilities, type System } from "../../cluster/index.js";
+import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import { builtInKinds, definitionOf, type BuiltInFault, type Fault } from "../faults/index.js";
-import { faults } from "../generators/nemeses.js";
+import { faults } from "../generators/index.js";
 import { parseFaults } from "../parse.js";
 import type { ClusterView } from "../faults/view.js";
 import { allCapabilities } from "./fake-cluster.js";
+import { timingOf } from "../schedule.js";
+import { tinySystem } from "../../test/tiny-system/description.js";
+
+/** A system with a leader, which any fault may disturb unless `fields` say otherwise. */
+export const systemWith = (fields: Partial<System>): System => ({
+  ...tinySystem(),
+  electsLeaders: true,
+  reportsClock: true,
+  dataFiles: undefined,
+  ...fields,
+});
+
+/** The problems of a list of faults. */
+export const problemsOf = (list: readonly Fault[], limits: ScheduleLimits): readonly string[] =>
+  checkSchedule({ timing: timingOf({ faults: list }), faults: list }, limits);
 
 export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): ScheduleLimits {
   const nodes = nodeNames(nodeCount);
@@ -15,6 +30,7 @@ export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): 
     members: nodes.slice(group * replication, (group + 1) * replication),
   }));
   return {
+    system: systemWith({}),
     kinds: builtInKinds,
     nodes,
     groups,
@@ -40,7 +56,7 @@ export interface Asked extends ScheduleLimits {
 
 /** Draws without the check, which is what the tests are about. */
 export const drawn = ({ nemesis, seed, ...limits }: Asked): readonly BuiltInFault[] =>
-  faults(...nemesis.split(",")).draw(seed, limits) as readonly BuiltInFault[];
+  faults(...nemesis.split(",")).draw(seed, limits).faults as readonly BuiltInFault[];
 
 export const parseBuiltIn = (list: JsonValue): readonly BuiltInFault[] =>
   parseFaults(list, builtInKinds) as readonly BuiltInFault[];

@@ -1,7 +1,7 @@
 // Joins a paced schedule and the load of a run.
 import type { ClientRequest, Runtime } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
-import { isPaced, type Pace } from "../../nemesis/index.js";
+import { timingOf, type Pace } from "../../nemesis/index.js";
 import { getsOf, type WorkloadRun } from "../../workloads/index.js";
 import { withLoad } from "../listed-load.js";
 import { servingIn, workloadOptionsOf } from "../prepare.js";
@@ -29,7 +29,7 @@ export function pacing(
   { leaders, runtime, recorder, recording, isViolated }: Surroundings,
 ): { readonly run: WorkloadRun; readonly pace?: Pace } {
   const { plan, workload } = test;
-  if (!isPaced(plan.nemesis.faults)) return { run };
+  if (timingOf(plan.nemesis) !== "paced") return { run };
   const groups = leaders.groups();
   const options = workloadOptionsOf(test, groups);
   const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);

@@ -1,7 +1,7 @@
 // A swarm begins and ends faults through their definitions, so it carries out a user's fault too.
 import { expect, test } from "vitest";
 import { huntPlan, usualLoad } from "../../campaign/hunt/hunt-plan.js";
-import { defineFault, swarmName, type Active, type Fault } from "../../nemesis/index.js";
+import { defineFault, huntNemesisName, type Active, type Fault } from "../../nemesis/index.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 
@@ -27,7 +27,7 @@ async function runWith(faults: readonly Fault[], lie: Partial<Active> = {}) {
     },
   });
   const size = { nodes: 3, replication: 3, settings: "spares=0", concurrency: 3, keys: 1 };
-  const load = { time_limit_ms: 1_500, rate_per_s: 30, nemesis: { name: swarmName, options: {}, faults } };
+  const load = { time_limit_ms: 1_500, rate_per_s: 30, nemesis: { name: huntNemesisName, options: {}, faults } };
   const plan = { ...huntPlan(4, base), ...size, ...load };
   const { run, verdict } = await simulateAndJudge(plan, { ...system, faults: [nap] }, base.deterministic);
   const events = run.events.flatMap((event) => (event.type === "fault" ? event : []));

@@ -104,10 +104,10 @@ export function drawCuts(system: System, capabilities: Capabilities, options: Po
   const { cuts, control = false, seed = 1 } = options;
   const times = { timeLimitMs: (cuts + 3) * 10_000, operationTimeoutMs: 700, electionTimeoutMs: 0 };
   const group = groupOf(system);
-  const layout = { nodes: group.members, groups: [group], isLeaderless: system.electsLeaders === false };
+  const layout = { nodes: group.members, groups: [group] };
   return faultsOf("power-cut")
-    .draw(seed, { kinds: builtInKinds, capabilities, ...layout, ...times })
-    .flatMap((fault) => (system.needsSurvivor === true ? ofOneNode(fault) : [fault]))
+    .draw(seed, { system, kinds: builtInKinds, capabilities, ...layout, ...times })
+    .faults.flatMap((fault) => (system.needsSurvivor === true ? ofOneNode(fault) : [fault]))
     .slice(0, 2 * cuts)
     .map((fault) => ({ ...fault, at_ms: 0, flush: control }));
 }

@@ -1,7 +1,7 @@
 // Varies a recorded run: redraws what its seed decided, and keeps what the user specified.
 import { isDeepStrictEqual } from "node:util";
 import { huntPlan, loadOf, usualLoad } from "../../hunt/hunt-plan.js";
-import { swarmName } from "../../../nemesis/index.js";
+import { huntNemesisName } from "../../../nemesis/index.js";
 import { noFloors, scheduleLimits, type Plan } from "../../../run/index.js";
 import type { System } from "../../../cluster/index.js";
 import { backendNamed, deterministicOf, isSimulated, nemesisNamed, withKnownBad } from "../../../plan/index.js";
@@ -19,7 +19,7 @@ export async function plansLike(plan: Plan, system: System): Promise<(seed: numb
   const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
   const same = { ...rest, system: system.name, build: system.buildHash, floors: lenientFloors };
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
-  if (deterministic !== null && plan.nemesis.name === swarmName && plan.rate_per_s !== "max") {
+  if (deterministic !== null && plan.nemesis.name === huntNemesisName && plan.rate_per_s !== "max") {
     // A replay file was shrunk, so other seeds use full hunt plans again.
     const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
     const base = { system, deterministic, timeLimitMs, ratePerS: plan.rate_per_s, ...loadOf(plan) };
@@ -31,8 +31,8 @@ export async function plansLike(plan: Plan, system: System): Promise<(seed: numb
   const faultsOf = (seed: number): typeof faults => {
     try {
       const nemesis = nemesisNamed(name, system);
-      return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits)), plain(faults))
-        ? nemesis.draw(seed, limits)
+      return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits).faults), plain(faults))
+        ? nemesis.draw(seed, limits).faults
         : faults;
     } catch {
       // The name draws nothing here, so the schedule was written.

@@ -1,7 +1,7 @@
 // The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
 import { simulateAndJudge, workloadNamed } from "../../../plan/index.js";
 import { canaryOf, lieKinds, lieNames, lying, whyNotApplicable, type LieName } from "../../../run/canary/index.js";
-import { swarmName } from "../../../nemesis/index.js";
+import { huntNemesisName } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
 import { huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
 import type { Outcome, Check } from "./check.js";
@@ -33,7 +33,7 @@ export function canaryChecks(base: HuntBase): readonly Check[] {
 /** A plan without faults, so that only the lie can cause a violation. */
 function planOf(base: HuntBase, seed: number): Plan {
   const drawn = huntPlan(seed, { ...base, timeLimitMs: loadMs, ratePerS });
-  return { ...drawn, nemesis: { name: swarmName, options: {}, faults: [] } };
+  return { ...drawn, nemesis: { name: huntNemesisName, options: {}, faults: [] } };
 }
 
 async function injectLie(base: HuntBase, lie: LieName): Promise<Outcome> {

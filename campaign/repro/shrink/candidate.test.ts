@@ -1,6 +1,6 @@
 // Tests which faults a shorter plan has, and that Minos accepts it.
 import { expect, test } from "vitest";
-import { builtInKinds, checkSchedule, type Fault } from "../../../nemesis/index.js";
+import { builtInKinds, checkSchedule, readSchedule, type Fault } from "../../../nemesis/index.js";
 import { planFileOf, prepareRun } from "../../../plan/index.js";
 import { scheduleLimits, type Plan } from "../../../run/index.js";
 import { injectedFaults } from "../injected-faults.js";
@@ -61,7 +61,7 @@ test("each end of a drawn schedule is a plan that runs, with floors of its own",
   const injected = injectedOf(prepared.plan.nemesis.faults);
   const fileFrom = (from: number) => planFileFor(prepared.plan, early(limits)(injected.slice(from)));
   for (const { nemesis, time_limit_ms: timeLimitMs } of injected.map(({ index }) => fileFrom(index)))
-    expect(checkSchedule(nemesis.faults, { ...limits, timeLimitMs })).toEqual([]);
+    expect(checkSchedule(readSchedule(nemesis), { ...limits, timeLimitMs })).toEqual([]);
   for (const count of [0, 1]) {
     const { plan } = await prepareRun({ flags: {}, file: planFileOf(fileFrom(injected.length - count), "plan.json") });
     expect(plan).toMatchObject({ seed: 1, floors: { confirmed_faults: count } });

@@ -4,10 +4,10 @@ import {
   confirmationMs,
   endOf,
   hasUpgrade,
-  isPaced,
-  isSwarm,
   shortestGapMs,
+  timingOf,
   type Fault,
+  type Schedule,
   type ScheduleLimits,
 } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
@@ -30,26 +30,28 @@ const tailMs = 3_000;
 /** Sorts faults by their planned starts. */
 export const inOrder = (injected: readonly InjectedFault[]): readonly InjectedFault[] =>
   injected.toSorted(
-    (one, other) => (one.fault.paced ? 0 : one.fault.at_ms - other.fault.at_ms) || one.index - other.index,
+    (one, other) =>
+      (timingOfAll([one]) === "paced" ? 0 : one.fault.at_ms - other.fault.at_ms) || one.index - other.index,
   );
 
 const startMsOf = ({ startNs }: InjectedFault): number => Math.floor(startNs / 1e6);
 const lengthMsOf = (one: InjectedFault): number => Math.ceil(one.endNs / 1e6) - startMsOf(one);
 const faultsOf = (injected: readonly InjectedFault[]): readonly Fault[] => injected.map(({ fault }) => fault);
+const timingOfAll = (injected: readonly InjectedFault[]) => timingOf({ faults: faultsOf(injected) });
 
 function movedTo(atMs: number, one: InjectedFault, { kinds, timeLimitMs }: ScheduleLimits): InjectedFault {
   // A paced plan keeps its time limit, so its faults must fit into that.
-  const latestMs = one.fault.paced ? timeLimitMs - endOf({ ...one.fault, at_ms: 0 }, kinds) : Infinity;
+  const latestMs = timingOfAll([one]) === "paced" ? timeLimitMs - endOf({ ...one.fault, at_ms: 0 }, kinds) : Infinity;
   return { ...one, fault: { ...one.fault, at_ms: Math.max(0, Math.min(atMs, latestMs)) } };
 }
 
 /** Closes the holes that dropped faults leave. Faults that overlap, and those of a series, keep their distances. */
 export const early =
-  (limits: ScheduleLimits): Timing =>
+  (limits: ScheduleLimits, timing: Schedule["timing"] = "timetable"): Timing =>
   (chosen) => {
     const all = inOrder(chosen);
     const gapMs = shortestGapMs(limits);
-    if (isPaced(faultsOf(all)))
+    if (timingOfAll(all) === "paced")
       return {
         injected: all.map((one, at) => movedTo(at === 0 ? warmUpMs : 0, one, limits)),
         loadMs: all.reduce((sum, one) => sum + lengthMsOf(one) + gapMs, warmUpMs + tailMs),
@@ -66,7 +68,7 @@ export const early =
       if (series !== undefined) tiedUntil = Math.max(tiedUntil, lastOfSeries.get(series) ?? at);
       // A dropped fault may have bridged a gap that is too short by itself.
       const soFar = faultsOf([...injected, movedTo(atMs - shiftMs, one, limits)]);
-      if (checkSchedule(soFar, { ...limits, timeLimitMs: Infinity }).length > 0) shiftMs -= gapMs;
+      if (checkSchedule({ timing, faults: soFar }, { ...limits, timeLimitMs: Infinity }).length > 0) shiftMs -= gapMs;
       const moved = movedTo(atMs - shiftMs, one, limits);
       injected.push(moved);
       endMs = Math.max(endMs, endOf(moved.fault, limits.kinds));
@@ -78,7 +80,9 @@ export const early =
 export const asRecorded =
   (limits: ScheduleLimits, untilMs: number): Timing =>
   (chosen) => {
-    const injected = inOrder(chosen).map((one) => (one.fault.paced ? movedTo(startMsOf(one), one, limits) : one));
+    const injected = inOrder(chosen).map((one) =>
+      timingOfAll([one]) === "paced" ? movedTo(startMsOf(one), one, limits) : one,
+    );
     const endMs = Math.max(untilMs, ...injected.map(({ fault }) => endOf(fault, limits.kinds)));
     return { injected, loadMs: Math.min(limits.timeLimitMs, Math.ceil(endMs) + tailMs) };
   };
@@ -96,12 +100,12 @@ export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
     ...rest,
     ...(hasUpgrade(faultsOf(injected)) ? { upgrade_to } : {}),
     // The load ends by itself after the last paced fault.
-    time_limit_ms: isPaced(faultsOf(injected)) ? plan.time_limit_ms : loadMs,
+    time_limit_ms: timingOfAll(injected) === "paced" ? plan.time_limit_ms : loadMs,
     nemesis: {
       ...nemesis,
       name: injected.length === 0 ? "none" : nemesis.name,
       // The injections of triggers are among the faults now.
-      ...(isSwarm(nemesis) ? { options: { triggers: [] } } : {}),
+      ...(timingOf(nemesis) === "overlapping" ? { options: { triggers: [] } } : {}),
       // Each fault that is left may be needed, so the time limit must not drop it.
       faults: injected.map(({ fault: { droppable: _droppable, ...fault } }): Fault => fault),
     },

@@ -2,13 +2,12 @@
 import { nodeNames } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import {
-  parseTriggers,
-  type Fault,
-  type Trigger,
   isConnectivity,
-  parseScenes,
+  readSchedule,
+  type Fault,
   type HandOverStep,
   type Scene,
+  type Trigger,
 } from "../../../nemesis/index.js";
 import { listOption, parseOperations, type ListedOperation, type Plan } from "../../../run/index.js";
 
@@ -23,7 +22,7 @@ export const faultsIn: ListIn<Fault> = {
 };
 
 export const scenesIn: ListIn<Scene> = {
-  of: (plan) => parseScenes(plan.nemesis.options["scenes"]),
+  of: (plan) => readSchedule(plan.nemesis).scenes,
   put: (plan, scenes) => withNemesis(plan, { scenes }),
 };
 
@@ -41,7 +40,7 @@ export const stepsIn = (place: number): ListIn<HandOverStep> => ({
 });
 
 export const triggersIn: ListIn<Trigger> = {
-  of: (plan) => parseTriggers(plan.nemesis.options["triggers"]),
+  of: (plan) => readSchedule(plan.nemesis).triggers,
   put: (plan, triggers) => withNemesis(plan, { triggers }),
 };
 

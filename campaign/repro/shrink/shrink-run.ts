@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { messageOf, type FaultEvent } from "../../../history/index.js";
-import { isSwarm, type FaultKinds } from "../../../nemesis/index.js";
+import { timingOf, type FaultKinds } from "../../../nemesis/index.js";
 import { isVirtualBackend, planFileOf, prepareRun, refuseCode, type ClusterSettings } from "../../../plan/index.js";
 import {
   DamagedFile,
@@ -44,7 +44,7 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
     throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
   const signature = signatureOf(violations, classes);
   const prepared = await prepareRun({ flags: {}, file }, cluster);
-  const limits = { ...(await scheduleLimits(prepared)), isSwarm: isSwarm(plan.nemesis) };
+  const limits = await scheduleLimits(prepared);
   const untilMs = firstSeenMs(violations.filter((one) => matches(signature, one)));
   const injected = inOrder(faultsOfRun(directory, limits.kinds)).filter(
     ({ startNs }) => Math.floor(startNs / 1e6) <= untilMs,
@@ -52,7 +52,7 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
   // A workload that brings its own faults expects them at their times.
   const timings =
     prepared.workload.ownFaults == null
-      ? { early: early(limits), asRecorded: asRecorded(limits, untilMs) }
+      ? { early: early(limits, timingOf(plan.nemesis)), asRecorded: asRecorded(limits, untilMs) }
       : { early: asRecorded(limits, Infinity), asRecorded: asRecorded(limits, Infinity) };
   return { directory, plan, summary, signature, injected, kinds: limits.kinds, cluster, ...timings };
 }

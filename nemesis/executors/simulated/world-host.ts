@@ -2,7 +2,6 @@
 import { diskFaults, linkName, type NodeName, type System } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { ScenePlayer, ServingWatch } from "./play-scenes.js";
-import { parseScenes } from "../../scenes.js";
 import { strikeNode } from "./injections.js";
 import { linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
 import type { World } from "../../../cluster/simulation/index.js";
@@ -50,8 +49,8 @@ export class WorldArena implements Arena {
   }
 
   async play(begin: BeginStrike, signal: AbortSignal): Promise<number> {
-    const { plan, random, groups, subscribe } = this.options;
-    const scenes = parseScenes(plan.nemesis.options["scenes"]);
+    const { plan, schedule, random, groups, subscribe } = this.options;
+    const { scenes } = schedule;
     const serving = new ServingWatch((key) => this.system.groupOfKey(key, groups()));
     if (scenes.length > 0) subscribe((event) => serving.feed(event));
     const stage = { world: this.world, originNs: this.nowNs(), endMs: plan.time_limit_ms, groups, serving };

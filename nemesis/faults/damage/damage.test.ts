@@ -2,11 +2,10 @@
 import { expect, test } from "vitest";
 import { nodeName, type Disks } from "../../../cluster/index.js";
 import { createRandom } from "../../../history/index.js";
-import { checkSchedule } from "../../check-schedule.js";
 import { damageWays } from "../damage-file.js";
 import type { Fault } from "../index.js";
 import { n1, n2, never, setUp, timed } from "../../testing/fake-executor.js";
-import { drawn, limitsOf, parseBuiltIn } from "../../testing/schedule-limits.js";
+import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith } from "../../testing/schedule-limits.js";
 import { Damager, namesFile } from "./damager.js";
 import { damagePiece } from "./pieces.js";
 
@@ -56,8 +55,8 @@ test("the preset damages the same minority of each group throughout", () => {
 });
 
 test("a system that needs survivors gets no other fault beside damage", () => {
-  const frail = { ...limits, needsSurvivor: true };
-  expect(checkSchedule(faults, frail).join()).toContain("needs survivors");
+  const frail = { ...limits, system: systemWith({ needsSurvivor: true }) };
+  expect(problemsOf(faults, frail).join()).toContain("needs survivors");
   expect(drawn({ ...frail, seed: 1, nemesis: "damage" }).every(({ kind }) => kind === "damage-file")).toBe(true);
 });
 
@@ -71,10 +70,10 @@ test("two damages that are due at once do not take a majority", async () => {
 });
 
 test("one node that gets clients keeps its files", () => {
-  const narrow = { ...limitsOf(3, 3), servers: [n2] };
-  expect(checkSchedule([flipOn(n2)], narrow).join()).toContain("all nodes that get clients");
+  const narrow = { ...limitsOf(3, 3), system: systemWith({ servers: [n2] }) };
+  expect(problemsOf([flipOn(n2)], narrow).join()).toContain("all nodes that get clients");
   for (let seed = 1; seed <= 10; seed += 1)
-    expect(checkSchedule(drawn({ ...narrow, seed, nemesis: "damage" }), narrow)).toEqual([]);
+    expect(problemsOf(drawn({ ...narrow, seed, nemesis: "damage" }), narrow)).toEqual([]);
 });
 
 test.each(["/var/lib/db/*", "../n2/*", "./wal/*", "wal/"])(

@@ -1,11 +1,8 @@
 // What the presets without a timetable share. `pace.ts` carries out their faults.
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { needsOf, type Fault } from "../../faults/index.js";
-import type { Nemesis } from "../nemeses.js";
 import { maxFaults } from "../../parse.js";
 import { keepsLeaders } from "../timetable/presets.js";
-
-export type PacedPreset = Nemesis & { readonly description: string };
 
 /** The timing of a fault that begins when the system has served. */
 export const pacedFor = (forMs: number) => ({ at_ms: 0, for_ms: forMs, glitch: true, paced: true }) as const;

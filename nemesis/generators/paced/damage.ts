@@ -4,8 +4,9 @@ import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { damageWays } from "../../faults/damage-file.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
-import { countToOutlast, droppableAfter, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+import { countToOutlast, droppableAfter, floorsBeyondPace, pacedFor } from "./common.js";
 import { majoritySize } from "../../faults/view.js";
+import type { Nemesis } from "../nemesis.js";
 
 /** The system serves for this long before each fault, so that the files have new data. */
 const calmMs = 1_000;
@@ -17,9 +18,9 @@ export const damage = {
     "Flips, zeroes, truncates and swaps pieces of the files of one minority. Restarts of the others then let a damaged node lead. See [damaged files](durability.md#damaged-files).",
   timeLimitMs: 120_000,
   drawsThresholds: true,
-  draw: (seed, limits) => drawRounds(limits, createRandom(seed, "nemesis")),
+  draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
   floorsBeyond: { ...floorsBeyondPace, node_share: "a damaged node may refuse to serve" },
-} as const satisfies PacedPreset;
+} as const satisfies Nemesis;
 
 /** Draws more faults than the time limit has room for. Throws an Error if the cluster cannot take them. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
@@ -47,7 +48,7 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
 /** One node that gets clients stays healthy. */
 function minorityOf(
   { members }: GroupLayout,
-  { servers = members }: ScheduleLimits,
+  { system: { servers = members } }: ScheduleLimits,
   random: Random,
 ): readonly NodeName[] {
   const order = random.shuffle(members);
@@ -55,7 +56,7 @@ function minorityOf(
   return order.filter((node) => node !== spared).slice(majoritySize(members.length) - members.length);
 }
 
-function damageOf(node: NodeName, { namesDataFiles, capabilities }: ScheduleLimits, random: Random): BuiltInFault {
+function damageOf(node: NodeName, { system, capabilities }: ScheduleLimits, random: Random): BuiltInFault {
   return {
     kind: "damage-file",
     ...paced,
@@ -65,7 +66,7 @@ function damageOf(node: NodeName, { namesDataFiles, capabilities }: ScheduleLimi
     // Many systems write a snapshot when they stop, and trust their files more afterwards.
     stop: random.pick(["kill", "terminate"] as const),
     undo: true,
-    ...(namesDataFiles !== true && capabilities["crash-points"].able ? { point: "* *" } : {}),
+    ...(system.dataFiles === undefined && capabilities["crash-points"].able ? { point: "* *" } : {}),
   };
 }
 
@@ -73,16 +74,16 @@ function damageOf(node: NodeName, { namesDataFiles, capabilities }: ScheduleLimi
 function restartsOf(
   { group, members, minority }: GroupLayout & { readonly minority: readonly NodeName[] },
   round: number,
-  { needsSurvivor, isLeaderless, electionTimeoutMs, timeLimitMs }: ScheduleLimits,
+  { system, electionTimeoutMs, timeLimitMs }: ScheduleLimits,
 ): readonly BuiltInFault[] {
-  if (needsSurvivor === true) return [];
+  if (system.needsSurvivor === true) return [];
   // Some systems tidy up a while after a start, so every third round first leaves the damaged nodes alone.
   const restMs = round % 3 === 1 ? Math.min(8 * electionTimeoutMs, timeLimitMs / 3) : 0;
   const away = { ...paced, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };
   const leader = { kind: "terminate", ...away, target: { by: "leader", group } } as const;
   const healthy = { by: "name", nodes: members.filter((node) => !minority.includes(node)) } as const;
   const rested = { calm_ms: Math.max(calmMs, restMs) };
-  return round % 2 === 0 && isLeaderless !== true
+  return round % 2 === 0 && system.electsLeaders !== false
     ? [{ ...leader, ...rested }, leader]
     : [{ kind: "kill", ...away, ...rested, target: healthy }];
 }

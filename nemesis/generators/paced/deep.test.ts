@@ -1,15 +1,16 @@
 import { expect, test } from "vitest";
-import { checkSchedule, type ScheduleLimits } from "../../check-schedule.js";
-import { drawn, limitsOf, parseBuiltIn, unable } from "../../testing/schedule-limits.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith, unable } from "../../testing/schedule-limits.js";
+import { workloads } from "../../../workloads/index.js";
 
 const limits = limitsOf(3, 3, 30_000);
 const deep = (more: Partial<ScheduleLimits> = {}) => drawn({ ...limits, ...more, seed: 1, nemesis: "deep" });
 
 test("deep cuts power only if the system claims durability and the machine can", () => {
   const cuts = (more: Partial<ScheduleLimits>): boolean => deep(more).some((fault) => "power_cut" in fault);
-  expect(cuts({ claimsDurability: true })).toBe(true);
+  expect(cuts({ system: systemWith({ claimsDurability: true }) })).toBe(true);
   expect(cuts({})).toBe(false);
-  expect(cuts({ claimsDurability: true, capabilities: unable("power-cut") })).toBe(false);
+  expect(cuts({ system: systemWith({ claimsDurability: true }), capabilities: unable("power-cut") })).toBe(false);
 });
 
 test("deep is refused without crash points, with the cluster's reason", () => {
@@ -18,12 +19,16 @@ test("deep is refused without crash points, with the cluster's reason", () => {
 
 test("a group that needs a survivor is never down as a whole", () => {
   expect(JSON.stringify(deep())).toMatch(/kill-again.*behind_ms/);
-  expect(JSON.stringify(deep({ needsSurvivor: true, claimsDurability: true }))).not.toMatch(/kill-again|behind_ms/);
-  expect(() => deep({ ...limitsOf(1, 1), needsSurvivor: true })).toThrow("needs survivors");
+  expect(JSON.stringify(deep({ system: systemWith({ needsSurvivor: true, claimsDurability: true }) }))).not.toMatch(
+    /kill-again|behind_ms/,
+  );
+  expect(() => deep({ ...limitsOf(1, 1), system: systemWith({ needsSurvivor: true }) })).toThrow("needs survivors");
 });
 
 test("a pause and a partition outlast the lease", () => {
-  const long = deep({ leaseMs: 9_000 }).filter(({ for_ms }) => for_ms > 9_000);
+  const long = deep({ system: systemWith({ timing: { ...limits.system.timing, leaseMs: 9_000 } }) }).filter(
+    ({ for_ms }) => for_ms > 9_000,
+  );
   expect(new Set(long.map(({ kind }) => kind))).toEqual(new Set(["pause", "partition"]));
 });
 
@@ -35,25 +40,25 @@ test("a strike is aimed into each operation of the system", () => {
 
 test.for([
   ["one node", limitsOf(1, 1)],
-  ["a system without a leader", { ...limits, isLeaderless: true }],
+  ["a system without a leader", { ...limits, system: systemWith({ electsLeaders: false }) }],
 ] as const)("for %s, no fault waits for a leader or a follower", ([, other]) => {
   expect(JSON.stringify(deep(other))).not.toMatch(/leader|follower/);
-  expect(checkSchedule(parseBuiltIn(deep(other)), other)).toEqual([]);
+  expect(problemsOf(parseBuiltIn(deep(other)), other)).toEqual([]);
 });
 
 test("a plan with paced and timed faults is refused", () => {
   const timed = parseBuiltIn([{ kind: "kill", at_ms: 0, for_ms: 2_000, target: { by: "all" } }]);
-  expect(checkSchedule([...timed, ...deep()], limits)).toEqual([expect.stringContaining("faults[0]: is not paced")]);
+  expect(problemsOf([...timed, ...deep()], limits)).toEqual([expect.stringContaining("faults[0]: is not paced")]);
 });
 
 test("only a load with watchers gets a snapshot and then compactions before its rounds", () => {
   const operations = [{ name: "compact", on: "any" }] as const;
   expect(JSON.stringify(deep({ operations }))).not.toMatch(/left-behind|kill-after/);
-  expect(deep({ operations, hasWatchers: true }).slice(0, 2)).toMatchObject([
+  expect(deep({ operations, workload: workloads.get("watch") }).slice(0, 2)).toMatchObject([
     { kind: "left-behind" },
     { kind: "kill-after" },
   ]);
   expect(
-    JSON.stringify(deep({ operations: [], hasWatchers: true, capabilities: unable("lose-majority") })),
+    JSON.stringify(deep({ operations: [], workload: workloads.get("watch"), capabilities: unable("lose-majority") })),
   ).not.toMatch(/left-behind|kill-after/);
 });

@@ -5,7 +5,9 @@ import type { ScheduleLimits } from "../../check-schedule.js";
 import { needsOf, type BuiltInFault, type Fault, type Target } from "../../faults/index.js";
 import { mostUpMs } from "../../faults/kill-again.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { countToOutlast, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+import { countToOutlast, floorsBeyondPace, pacedFor } from "./common.js";
+import { hasWatchers } from "../../../workloads/index.js";
+import type { Nemesis } from "../nemesis.js";
 
 type CrashPoint = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 
@@ -21,9 +23,9 @@ export const deep = {
     "Strikes at crash points, into the system's own operations and during recovery, with small thresholds, late and lost answers. Each fault begins as soon as the system has served again. See [deep](deep.md).",
   timeLimitMs: 180_000,
   drawsThresholds: true,
-  draw: (seed, limits) => drawRounds(limits, createRandom(seed, "nemesis")),
+  draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
   floorsBeyond: floorsBeyondPace,
-} as const satisfies PacedPreset;
+} as const satisfies Nemesis;
 
 /** Draws more faults than the time limit has room for. Throws without interceptors, or if a plan cannot hold them. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
@@ -31,12 +33,12 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   if (!interceptors.able) throw new Error(`--nemesis deep needs crash points: ${interceptors.reason}`);
   const count = countToOutlast("deep", limits, leastMeanMs);
   const isAble = (name: CapabilityName): boolean =>
-    limits.capabilities[name].able && (name !== "power-cut" || limits.claimsDurability === true);
-  if (limits.needsSurvivor === true && limits.groups.some(({ members }) => members.length < 3))
+    limits.capabilities[name].able && (name !== "power-cut" || limits.system.claimsDurability === true);
+  if (limits.system.needsSurvivor === true && limits.groups.some(({ members }) => members.length < 3))
     throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
   const isAllowed = (one: Fault): boolean =>
     one.for_ms <= limits.timeLimitMs &&
-    !(limits.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
+    !(limits.system.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
   const faults: Fault[] = [];
   for (let number = 0; faults.length < count; number += 1) {
     const [place, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
@@ -44,7 +46,9 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
     if (group === undefined) break;
     const round = new Round(limits, group, lap, random.fork(`round ${number}`)).draw();
     const able = round.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
-    faults.push(...(limits.isLeaderless === true ? able.flatMap((one) => withoutLeader([one], group, random)) : able));
+    faults.push(
+      ...(limits.system.electsLeaders === false ? able.flatMap((one) => withoutLeader([one], group, random)) : able),
+    );
   }
   return faults.slice(0, count);
 }
@@ -74,7 +78,7 @@ class Round {
     const [recovery, absence] = [[this.#killAll(), ...this.#inCatchUp()], this.#pastLease()];
     // Where safety rests on a lease, that is the first thing to try.
     const slow = [
-      ...(this.limits.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
+      ...(this.limits.system.timing.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
       ...this.#inTurn(),
     ];
     return [...this.#atWatchers(), ...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
@@ -82,8 +86,8 @@ class Round {
 
   /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */
   #atWatchers(): readonly Fault[] {
-    const { hasWatchers = false, operations = [] } = this.limits;
-    if (!hasWatchers) return [];
+    const { workload, operations = [] } = this.limits;
+    if (workload === undefined || !hasWatchers(workload)) return [];
     const target = this.#follower;
     const snapshot: readonly Fault[] = this.#hasMinority
       ? [{ kind: "left-behind", ...atOnce, target, writes: 300 }]
@@ -95,7 +99,7 @@ class Round {
 
   /** A system with a lease may serve before it has named a successor. Its leader cannot be replaced until then. */
   #withSuccessor() {
-    const { leaseMs } = this.limits;
+    const { leaseMs } = this.limits.system.timing;
     return leaseMs === undefined ? atOnce : { ...atOnce, calm_ms: 1.5 * leaseMs };
   }
 
@@ -153,7 +157,7 @@ class Round {
   /** The leader is away until another one has written. If it holds a lease, it gets both kinds of absence. */
   #pastLease(): readonly Fault[] {
     if (!this.#hasMinority) return [];
-    const { leaseMs, electionTimeoutMs } = this.limits;
+    const [{ leaseMs }, { electionTimeoutMs }] = [this.limits.system.timing, this.limits];
     const long = { ...this.#withSuccessor(), for_ms: 2 * Math.max(leaseMs ?? 0, electionTimeoutMs) };
     const mode = this.random.pick(["stall", "drop"] as const);
     const both: readonly Fault[] = [
@@ -166,7 +170,7 @@ class Round {
   /** Two slow faults share one place. */
   #inTurn(): readonly Fault[] {
     if (this.number % 2 === 1)
-      return this.#hasMinority && this.limits.isLeaderless !== true
+      return this.#hasMinority && this.limits.system.electsLeaders !== false
         ? [{ kind: "late-answers", ...this.#withSuccessor(), for_ms: 100, target: this.#leader }]
         : [];
     const around = this.#hasMinority ? { behind_ms: 300 } : {};

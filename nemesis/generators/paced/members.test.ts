@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import { members } from "./members.js";
-import { limitsOf, unable } from "../../testing/schedule-limits.js";
+import { limitsOf, systemWith, unable } from "../../testing/schedule-limits.js";
 
 const limits = limitsOf(3, 3);
 
 test("even the shortest run replaces the leader, leaves one member, and strikes amid a change", () => {
-  expect(members.draw(1, { ...limits, timeLimitMs: 100 }).filter(({ droppable }) => droppable !== true)).toMatchObject([
+  expect(
+    members.draw(1, { ...limits, timeLimitMs: 100 }).faults.filter(({ droppable }) => droppable !== true),
+  ).toMatchObject([
     { kind: "member-replace", target: { by: "leader" } },
     { kind: "member-shrink" },
     { amid: expect.any(String) },
@@ -13,7 +15,11 @@ test("even the shortest run replaces the leader, leaves one member, and strikes 
 });
 
 test("a system gets nothing that it cannot take", () => {
-  const drawn = members.draw(1, { ...limits, capabilities: unable("lone-member"), needsSurvivor: true });
+  const drawn = members.draw(1, {
+    ...limits,
+    capabilities: unable("lone-member"),
+    system: systemWith({ needsSurvivor: true }),
+  }).faults;
   expect(JSON.stringify(drawn)).not.toMatch(/member-shrink|"by":"name"/);
   expect(() => members.draw(1, { ...limits, capabilities: unable("change-members") })).toThrow("cannot do it");
 });

@@ -5,8 +5,9 @@ import type { ScheduleLimits } from "../../check-schedule.js";
 import { mostAmidMs } from "../../faults/amid.js";
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { canDo, countToOutlast, droppableAfter, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+import { canDo, countToOutlast, droppableAfter, floorsBeyondPace, pacedFor } from "./common.js";
 import { keepsLeaders } from "../timetable/presets.js";
+import type { Nemesis } from "../nemesis.js";
 
 /** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
 const leastMeanMs = 300;
@@ -20,13 +21,13 @@ export const members = {
   description:
     "Members are removed, replaced and added: also the leader, and down to one. Kills and partitions come between and during the changes. See [changes of members](#changes-of-members).",
   timeLimitMs: 120_000,
-  draw: (seed, limits) => drawRounds(limits, createRandom(seed, "nemesis")),
+  draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
   floorsBeyond: {
     ...floorsBeyondPace,
     ...keepsLeaders("a removed leader may hand over, and stops"),
     cut_links_proved: "the time limit may drop each partition between the changes",
   },
-} as const satisfies PacedPreset;
+} as const satisfies Nemesis;
 
 /** Throws an Error if the members cannot change. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
@@ -43,7 +44,7 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
       .filter((one) => canDo(one, limits))
       .map((one) => ({ ...one, for_ms: Math.min(one.for_ms, timeLimitMs) }));
     faults.push(
-      ...(limits.isLeaderless === true ? round.flatMap((one) => withoutLeader([one], group, random)) : round),
+      ...(limits.system.electsLeaders === false ? round.flatMap((one) => withoutLeader([one], group, random)) : round),
     );
   }
   return droppableAfter(owedFaults, faults.slice(0, count));
@@ -69,7 +70,7 @@ function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random):
     {
       kind: "kill",
       ...pacedFor(200),
-      target: limits.needsSurvivor === true ? anyone() : { by: "name", nodes: layout.members },
+      target: limits.system.needsSurvivor === true ? anyone() : { by: "name", nodes: layout.members },
     },
     {
       kind: "partition",

@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
 import { RealVersions, type ClusterEvent, type NodeName, type Plan, type System } from "../../../cluster/index.js";
 import { tinySystem } from "../../../test/tiny-system/description.js";
-import { checkSchedule } from "../../check-schedule.js";
 import type { Fault } from "../../faults/index.js";
 import { n1, n2, never, setUp } from "../../testing/fake-executor.js";
-import { drawn, limitsOf, parseBuiltIn } from "../../testing/schedule-limits.js";
+import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith } from "../../testing/schedule-limits.js";
 
 const limits = { ...limitsOf(3, 3, 1_000), upgradeTo: ["2", "3"], seed: 1, nemesis: "upgrade" };
 
@@ -15,12 +14,12 @@ test("even in a short run, each node takes each step, and a fault strikes each m
   expect(drawn({ ...limits, timeLimitMs: 60_000 }).length).toBeGreaterThan(faults.length);
 });
 
-test.for([limitsOf(1, 1), limitsOf(2, 2), { ...limitsOf(), isLeaderless: true }])(
+test.for([limitsOf(1, 1), limitsOf(2, 2), { ...limitsOf(), system: systemWith({ electsLeaders: false }) }])(
   "a group that cannot replace a leader gets no fault of one (%#)",
   (other) => {
     const faults = drawn({ ...limits, ...other });
     expect(JSON.stringify(faults)).not.toContain("leader");
-    expect(checkSchedule(parseBuiltIn(faults), other)).toEqual([]);
+    expect(problemsOf(parseBuiltIn(faults), other)).toEqual([]);
   },
 );
 

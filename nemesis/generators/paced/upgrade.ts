@@ -4,7 +4,8 @@ import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { Fault, Target } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { canDo, floorsBeyondPace, pacedFor, type PacedPreset } from "./common.js";
+import { canDo, floorsBeyondPace, pacedFor } from "./common.js";
+import type { Nemesis } from "../nemesis.js";
 
 export const upgrade = {
   name: "upgrade",
@@ -12,9 +13,9 @@ export const upgrade = {
     "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions strike while the versions are mixed. See [upgrades](upgrades.md).",
   // Snapshots then pass between the versions.
   drawsThresholds: true,
-  draw: (seed, limits) => drawUpgrade(limits, createRandom(seed, "nemesis")),
+  draw: (seed, limits) => ({ timing: "paced", faults: drawUpgrade(limits, createRandom(seed, "nemesis")) }),
   floorsBeyond: floorsBeyondPace,
-} as const satisfies PacedPreset;
+} as const satisfies Nemesis;
 
 /** Each mix of versions serves for a moment. The time limit drops none of these faults. */
 const paced = { ...pacedFor(500), calm_ms: 500 } as const;
@@ -22,11 +23,11 @@ const paced = { ...pacedFor(500), calm_ms: 500 } as const;
 const named = (...nodes: readonly NodeName[]): Target => ({ by: "name", nodes });
 
 function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
-  const { upgradeTo: steps = [], nodes, groups, capabilities, timeLimitMs, needsSurvivor = false } = limits;
+  const { upgradeTo: steps = [], nodes, groups, capabilities, timeLimitMs, system } = limits;
   if (steps.length === 0) throw new Error("--nemesis upgrade needs a version: add --upgrade-to VERSION");
   if (!capabilities.upgrade.able)
     throw new UnsupportedFault(`--upgrade-to: the cluster cannot do it: ${capabilities.upgrade.reason}`);
-  if (needsSurvivor && groups.some(({ members }) => members.length < 3))
+  if (system.needsSurvivor === true && groups.some(({ members }) => members.length < 3))
     throw new Error("an upgrade stops nodes, and this system needs survivors: give each group three or more");
   const mixes = steps.length * (nodes.length - 1);
   // A fault and its recovery take about twice its length and a second. So does the upgrade of a node.
@@ -43,8 +44,8 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
 }
 
 /** A leader that is away for this long is replaced. */
-const absenceMs = ({ leaseMs = 0, electionTimeoutMs, timeLimitMs }: ScheduleLimits): number =>
-  Math.min(timeLimitMs, 2 * Math.max(leaseMs, electionTimeoutMs));
+const absenceMs = ({ system, electionTimeoutMs, timeLimitMs }: ScheduleLimits): number =>
+  Math.min(timeLimitMs, 2 * Math.max(system.timing.leaseMs ?? 0, electionTimeoutMs));
 
 /** Makes the versions elect each other, and catch up from each other. The first fault strikes a leader. */
 function disturbances(
@@ -73,5 +74,5 @@ function disturbances(
   ];
   const able = ofLeader.filter((one) => canDo(one, limits));
   const inTurn = [...random.shuffle(able).flatMap((one) => [one, ...kills.splice(0, 1)]), ...kills];
-  return limits.isLeaderless === true ? withoutLeader(inTurn, layout, random) : inTurn;
+  return limits.system.electsLeaders === false ? withoutLeader(inTurn, layout, random) : inTurn;
 }

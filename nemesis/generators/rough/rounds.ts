@@ -1,10 +1,11 @@
 // Fills a load with rounds of rough faults. After each round the nodes get calm, to show what it has done to them.
-import type { Plan } from "../../../cluster/index.js";
 import { createRandom } from "../../../history/index.js";
 import { anyFault, exile, patterns, type Round } from "./patterns.js";
 import { triggersMax } from "../../triggers.js";
+import type { HuntNemesis } from "../nemesis.js";
+import type { Schedule } from "../../schedule.js";
 
-/** Options of a plan's nemesis. */
+/** The `options` of a schedule that a cluster of programs reads. */
 export const swarmOptions = {
   /** If true, a kill becomes a pause until some node keeps state in a file. */
   killsNeedFiles: "kills_need_files",
@@ -12,8 +13,9 @@ export const swarmOptions = {
   owedKinds: "owed_kinds",
 } as const;
 
-export interface RoughInput extends Pick<Round, "nodes" | "kinds" | "hopMs"> {
-  readonly timeLimitMs: number;
+export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
+  /** Its label in the plan. */
+  readonly name: string;
   /** Each round takes one of these that is short enough, or else the first. */
   readonly beatsMs: readonly [number, ...number[]];
   /** The kinds that the user has named. Each is drawn at least once. */
@@ -32,10 +34,17 @@ const calmShare = 0.25;
 /** In a very long run the beats get longer, because a plan holds only so many faults. */
 const beatsAtMost = 4_000;
 
-/** The same seed and input give the same faults and triggers. */
-export function drawRough(seed: number, input: RoughInput): Omit<Plan["nemesis"], "name"> {
+export const rough = (options: RoughOptions): HuntNemesis => ({
+  name: options.name,
+  draw: (seed, { nodes, timeLimitMs }) => drawRough(seed, { ...options, nodes: nodes.length, timeLimitMs }),
+});
+
+function drawRough(
+  seed: number,
+  input: RoughOptions & { readonly nodes: number; readonly timeLimitMs: number },
+): Schedule {
   const { timeLimitMs, beatsMs, kinds, named, endsInFault } = input;
-  if (kinds.length === 0) return { faults: [], options: {} };
+  if (kinds.length === 0) return { timing: "timetable", faults: [] };
   const random = createRandom(seed, "rough faults");
   const rounds: Round[] = [];
   for (let fromMs = Math.round(Math.min(2 * beatsMs[0], timeLimitMs / 5)); fromMs < timeLimitMs;) {
@@ -56,10 +65,9 @@ export function drawRough(seed: number, input: RoughInput): Omit<Plan["nemesis"]
     faults.push(anyFault(round, kind, round.fromMs - 1, Math.ceil(round.beatMs)));
   }
   return {
+    timing: "overlapping",
     faults: faults.toSorted((one, other) => one.at_ms - other.at_ms),
-    options: {
-      triggers: drawn.flatMap((one) => one.triggers),
-      [swarmOptions.killsNeedFiles]: kinds.includes("kill") && !named.includes("kill"),
-    },
+    triggers: drawn.flatMap((one) => one.triggers),
+    options: { [swarmOptions.killsNeedFiles]: kinds.includes("kill") && !named.includes("kill") },
   };
 }

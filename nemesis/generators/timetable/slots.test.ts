@@ -1,12 +1,19 @@
 // Drawn schedules obey the rules, depend only on the seed, and contain the faults that find bugs.
 import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
-import { checkSchedule } from "../../check-schedule.js";
 import { builtInKinds, type BuiltInFault, type Fault } from "../../faults/index.js";
 import { groupsDisturbed } from "../../faults/groups.js";
-import { presetNames } from "../nemeses.js";
+import { presetNames } from "../index.js";
 import { unseatsLeader } from "../../faults/unseats-leader.js";
-import { drawn, limitsOf, parseBuiltIn, unable, type Asked } from "../../testing/schedule-limits.js";
+import {
+  drawn,
+  limitsOf,
+  parseBuiltIn,
+  problemsOf,
+  systemWith,
+  unable,
+  type Asked,
+} from "../../testing/schedule-limits.js";
 import { cases } from "../../../test/testing/cases.js";
 
 const seeds = Array.from({ length: cases(800) }, (_, seed) => seed);
@@ -26,7 +33,7 @@ describe("a drawn schedule", () => {
         for (const seed of seeds.slice(0, cases(40))) {
           const limits = limitsOf(nodes, replication, timeLimitMs);
           const faults = drawn({ ...limits, seed, nemesis: "standard" });
-          expect(checkSchedule(faults, limits)).toEqual([]);
+          expect(problemsOf(faults, limits)).toEqual([]);
           expect(faults.map(({ at_ms }) => at_ms)).toEqual(faults.map(({ at_ms }) => at_ms).sort((a, b) => a - b));
         }
   });
@@ -51,7 +58,7 @@ describe("a drawn schedule", () => {
       for (const seed of seeds.slice(0, cases(60))) {
         const limits = limitsOf(nodes, replication);
         const faults = drawn({ ...limits, seed, nemesis: preset });
-        expect(checkSchedule(faults, limits), `seed ${seed}`).toEqual([]);
+        expect(problemsOf(faults, limits), `seed ${seed}`).toEqual([]);
         expect(faults.map(({ at_ms }) => at_ms)).toEqual(faults.map(({ at_ms }) => at_ms).sort((a, b) => a - b));
         expect(faults.length > 0).toBe(preset !== "none");
       }
@@ -65,7 +72,7 @@ describe("a drawn schedule", () => {
     ] as const)
       for (const seed of seeds.slice(0, cases(40))) {
         const limits = { ...limitsOf(3, 3, 600_000), operationTimeoutMs, electionTimeoutMs };
-        expect(checkSchedule(drawn({ ...limits, seed, nemesis: preset }), limits), `seed ${seed}`).toEqual([]);
+        expect(problemsOf(drawn({ ...limits, seed, nemesis: preset }), limits), `seed ${seed}`).toEqual([]);
       }
   });
 
@@ -252,16 +259,16 @@ describe("a drawn schedule", () => {
     expect(drawn({ ...single, seed: 1, nemesis: "standard" })).toEqual([]);
     const killed = drawn({ ...single, seed: 1, nemesis: "kill" });
     expect(killed.length).toBeGreaterThan(0);
-    expect(checkSchedule(killed, single)).toEqual([]);
+    expect(problemsOf(killed, single)).toEqual([]);
   });
 
   test.each([
     [1, ["kill", "pause"]],
     [2, ["kill", "partition", "pause"]],
   ])("of the standard preset strikes %i nodes without a leader with %j", (nodes, kinds) => {
-    const limits = { ...limitsOf(nodes, nodes), isLeaderless: true };
+    const limits = { ...limitsOf(nodes, nodes), system: systemWith({ electsLeaders: false }) };
     const schedules = seeds.slice(0, 5).map((seed) => drawn({ ...limits, seed, nemesis: "standard" }));
-    expect(schedules.flatMap((faults) => checkSchedule(faults, limits))).toEqual([]);
+    expect(schedules.flatMap((faults) => problemsOf(faults, limits))).toEqual([]);
     expect(new Set(schedules.flat().map(({ kind }) => kind))).toEqual(new Set(kinds));
   });
 
@@ -276,7 +283,7 @@ describe("a drawn schedule", () => {
         expect(ask).toThrow(`${kind}: this kind is never drawn; list it under faults in a plan file`);
         continue;
       }
-      expect(checkSchedule(ask(), limits)).toEqual([]);
+      expect(problemsOf(ask(), limits)).toEqual([]);
       expect(new Set(ask().map((fault) => fault.kind))).toEqual(new Set([kind]));
     }
     expect(() => draw(1, { nemesis: "kill,pause", capabilities: unable("pause") })).toThrow(

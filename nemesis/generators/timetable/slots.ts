@@ -107,7 +107,7 @@ export function dealSchedule(deck: readonly Card[], input: ScheduleLimits, rando
     if (card === undefined || place === undefined || !fits(card, place)) return [];
     const drawn = card.play({ ...place, random: random.fork(`draw ${index}`), series: `series ${index}` });
     const able = drawn.filter(({ kind }) => kind !== "member-add" || place.spares !== undefined);
-    return input.isLeaderless === true ? withoutLeader(able, place, random.fork(`stand-in ${index}`)) : able;
+    return input.system.electsLeaders === false ? withoutLeader(able, place, random.fork(`stand-in ${index}`)) : able;
   });
   return faults.sort((one, other) => one.at_ms - other.at_ms);
 }

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { nodeNames, type Capabilities } from "../../../cluster/index.js";
 import { createRandom } from "../../../history/index.js";
 import { builtInKinds, type Fault } from "../../faults/index.js";
-import { drawn } from "../../testing/schedule-limits.js";
+import { drawn, systemWith } from "../../testing/schedule-limits.js";
 import { allCapabilities } from "../../testing/fake-cluster.js";
 import { drawEnabled, isVaried, variedCards } from "./varied.js";
 
@@ -14,6 +14,7 @@ const members = nodeNames(3);
 const seeds = Array.from({ length: 400 }, (_, seed) => seed);
 const draw = (seed: number, capabilities: Capabilities = allCapabilities): readonly Fault[] =>
   drawn({
+    system: systemWith({}),
     kinds: builtInKinds,
     seed,
     nemesis: "varied",

@@ -1,0 +1,131 @@
+// The nemeses that fill a timetable from fault templates: most presets, and kinds that are asked for by name.
+import { createRandom, type Random } from "../../../history/index.js";
+import { UnsupportedFault } from "../../../cluster/index.js";
+import { kindsOn, type Card } from "./templates.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { builtInKinds, definitionOf, type Fault } from "../../faults/index.js";
+import { unseatsLeader } from "../../faults/unseats-leader.js";
+import { deckOfKinds, hasCard, keepsLeaders, presets, type Preset } from "./presets.js";
+import { dealSchedule, fitsFewElections } from "./slots.js";
+import { amplyMs, type Nemesis } from "../nemesis.js";
+
+type Faults = readonly Fault[];
+
+/** Draws faults of these kinds. */
+export function ofKinds(names: readonly string[]): Nemesis {
+  return {
+    name: names.join(","),
+    floorsBeyond: {
+      ...keepsLeaders(`only faults of kind ${names.join(", ")} were asked for`),
+      ...(names.includes("partition") ? {} : { cut_links_proved: "no fault that cuts links was asked for" }),
+    },
+    draw(seed, limits) {
+      demand(names, limits);
+      // A run without the fault that its author is trying out must not pass for one with it.
+      const own = names.filter((kind) => !builtInKinds.has(kind));
+      const hasOwn = (drawn: Faults): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
+      const deck = playable(deckOfKinds(names, limits.groups), limits);
+      const isGood = (drawn: Faults): boolean => drawn.length > 0 && hasOwn(drawn);
+      const drawn = drawUntil(isGood, seed, (random) => dealSchedule(deck, limits, random));
+      // The other kinds must not cover for one that no seed and no time limit would give this cluster.
+      const unfit =
+        drawn.length === 0
+          ? []
+          : names.filter((kind) => !drawn.some((one) => one.kind === kind) && !canDraw(kind, limits));
+      if (unfit.length > 0)
+        throw new Error(
+          `--nemesis: ${unfit.join(", ")} cannot strike groups of this size: use more nodes, or leave it out`,
+        );
+      if (hasOwn(drawn)) return { timing: "timetable", faults: drawn };
+      throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${own.join(", ")}: raise the time limit`);
+    },
+  };
+}
+
+function canDraw(kind: string, limits: ScheduleLimits): boolean {
+  const [deck, ample] = [
+    playable(deckOfKinds([kind], limits.groups), limits),
+    { ...limits, timeLimitMs: amplyMs(limits) },
+  ];
+  return (
+    drawUntil(
+      (drawn) => drawn.length > 0,
+      0,
+      (random) => dealSchedule(deck, ample, random),
+    ).length > 0
+  );
+}
+
+const mostDraws = 200;
+
+/** The first schedule of a seed that is good, or else its first one. */
+function drawUntil(isGood: (drawn: Faults) => boolean, seed: number, draw: (random: Random) => Faults): Faults {
+  for (let attempt = 0; attempt < mostDraws; attempt += 1) {
+    const drawn = draw(createRandom(seed, attempt === 0 ? "nemesis" : `nemesis ${attempt}`));
+    if (isGood(drawn)) return drawn;
+  }
+  return draw(createRandom(seed, "nemesis"));
+}
+
+const ofPreset = (
+  name: string,
+  { description, deck, marks = [], deposes = false, suitsFew, floorsBeyond }: Preset,
+): Nemesis => ({
+  name,
+  description,
+  floorsBeyond,
+  draw(seed, limits) {
+    demand(marks, limits);
+    // Otherwise only the boot shows whether the clocks can be moved, and that is too late for a preset.
+    const canMoveClocks = limits.isVirtual === true || limits.system.reportsClock === true;
+    const able = [...limits.kinds.values()].filter(
+      ({ kind, layer }) => whyUnable(kind, limits) === null && (layer !== "clocks" || canMoveClocks),
+    );
+    // A smaller group cannot lose a member, so it gets only faults that are asked for by name.
+    const large = limits.groups.filter(({ members }) => members.length >= 3);
+    // A system without a leader may have no majority to keep, such as an application and its database.
+    const isFew = suitsFew === true && limits.system.electsLeaders === false && large.length === 0;
+    const groups = isFew ? limits.groups : large;
+    const fits = (card: Card): boolean => !isFew || (card.essential === true && kindsOn(card).length === 1);
+    // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
+    const isStrong = (drawn: Faults): boolean =>
+      deposes && fitsFewElections(limits)
+        ? drawn.some((fault) => unseatsLeader(fault, limits.kinds))
+        : drawn.length > 0 || name === "none";
+    const faults = drawUntil(isStrong, seed, (random) => {
+      const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
+      return dealSchedule(playable(cards.filter(fits), limits), { ...limits, groups }, random);
+    });
+    return { timing: "timetable", faults };
+  },
+});
+
+export const timetablePresets = Object.entries(presets).map(([name, preset]) => ofPreset(name, preset));
+
+/** Why the cluster cannot run some mode of the kind; null if it can run all. */
+export function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {
+  const reasons = definitionOf({ kind }, kinds).needs.flatMap((name) => {
+    const capability = capabilities[name];
+    return capability.able ? [] : [capability.reason];
+  });
+  return reasons.length === 0 ? null : [...new Set(reasons)].join("; ");
+}
+
+const playable = (deck: readonly Card[], limits: ScheduleLimits): readonly Card[] =>
+  deck.filter(
+    (card) =>
+      kindsOn(card).every((kind) => whyUnable(kind, limits) === null) &&
+      (card.needs ?? []).every((name) => limits.capabilities[name].able),
+  );
+
+/** Throws an Error with one sentence for each of the kinds that no schedule would contain. */
+function demand(kinds: readonly string[], limits: ScheduleLimits): void {
+  const missing = kinds.flatMap((kind) => {
+    const isDrawn = hasCard(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
+    const unable = whyUnable(kind, limits);
+    if (unable !== null) return `${kind}: the cluster cannot do it: ${unable}`;
+    return isDrawn ? [] : `${kind}: this kind is never drawn; list it under faults in a plan file`;
+  });
+  const isUnsupported = kinds.some((kind) => whyUnable(kind, limits) !== null);
+  if (missing.length > 0) throw new (isUnsupported ? UnsupportedFault : Error)(`--nemesis: ${missing.join("; ")}`);
+}
