@@ -13,7 +13,7 @@ const defaultFreezeMs = 300_000;
 export function addFreezeOptions(command: Command): Command {
   return command.option(
     "--freeze-for <duration>",
-    "with --on-violation freeze: how long nodes stay frozen (default: 5m on a terminal, else only while their data is copied)",
+    "with --on-violation freeze: how long the nodes stay frozen (default: 5m on a terminal, else only while their data is copied)",
   );
 }
 

@@ -80,4 +80,7 @@ export const largestSeed = 2 ** 32 - 1;
 
 /** For commands that repeat a replay file or a stored plan. */
 export const allowCodeOption = (): Option =>
-  new Option("--allow-code", "run the module or patch that a replay file or a plan.json names (docs/security.md)");
+  new Option(
+    "--allow-code",
+    "allow a replay file or a stored plan.json to run the module, command or patch that it names (docs/security.md)",
+  );

@@ -12,7 +12,7 @@ test.each([
   ["run --freeze-for 5m", "goes with --on-violation freeze"],
   ["run --on simulation --nemesis power-cut", "already loses what was not synced"],
   ["run --on simulation --nemesis all", "already loses what was not synced"],
-  ["serve", "there is no store store"],
+  ["serve", "there is no results folder store"],
   ["serve --port http", "from 0 to 65535"],
   ["replay missing.json", "missing.json cannot be read"],
 ])("minos %s is refused with the words %j", async (line, reason) => {

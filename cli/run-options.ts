@@ -1,7 +1,8 @@
-// Command-line options made from the table of options, and the options' values read back from them.
+// Makes flags from the table of options, and reads their values back.
 import { basename } from "node:path";
 import { Option, type Command } from "commander";
 import {
+  backendNames,
   givenOptions,
   readPlanFile,
   refuseCode,
@@ -10,19 +11,29 @@ import {
   type PlanRequest,
 } from "../plan/index.js";
 import {
+  optionGroups,
+  optionNamed,
   parseOption,
   runOptions,
   UsageError,
   type OptionName,
   type OptionValues,
-  type RunOption,
 } from "../run/index.js";
 import { resultsOption } from "./options.js";
 import { jsonHelp } from "./terminal.js";
 
-function describe({ help, type, usual }: RunOption): string {
-  const choices = type.placeholder === "choice" ? ` [${type.allowed}]` : "";
-  return `${help}${choices}${usual === null ? "" : ` (default: ${type.wordOf(usual)})`}`;
+/** The flag of an option of a run. */
+export function flagOf(name: OptionName): Option {
+  const { flag, help, type, default: byDefault } = optionNamed(name);
+  const choices = name === "on" ? `: ${backendNames.join(", ")}` : "";
+  const description = [
+    help.replace(/(?=;)|$/, choices),
+    type.placeholder === "choice" ? ` [${type.allowed}]` : "",
+    byDefault === undefined ? "" : ` (default: ${type.format(byDefault)})`,
+  ].join("");
+  if (type.bare !== undefined) return new Option(`--${flag} [${type.placeholder}]`, description).preset(type.bare);
+  const option = new Option(`--${flag} <${type.placeholder}>`, description);
+  return name === "settings" ? option.argParser(withEarlier) : option;
 }
 
 export const withEarlier = (value: string, earlier?: string): string =>
@@ -41,15 +52,11 @@ export interface RunWords {
 
 /** Adds an option for each option not in `except`, and the options that are not part of a plan. */
 export function addRunOptions(command: Command, except: readonly OptionName[] = []): Command {
-  for (const option of runOptions) {
-    if (except.includes(option.name)) continue;
-    const { placeholder, bare } = option.type;
-    const flags = `--${option.flag} ${bare === undefined ? `<${placeholder}>` : `[${placeholder}]`}`;
-    if (option.name === "settings") command.option(flags, describe(option), withEarlier);
-    else command.addOption(new Option(flags, describe(option)).preset(bare));
-  }
+  for (const heading of optionGroups)
+    for (const { name, group } of runOptions)
+      if (group === heading && !except.includes(name)) command.addOption(flagOf(name).helpGroup(`${heading}:`));
   command
-    .option("--require-system", "refuse to run if no option or plan names a system, instead of testing the store")
+    .option("--require-system", "fail if no option or plan names a system, instead of testing the included store")
     .addOption(resultsOption())
     .option("--explain", "for a single run: also print how each key was judged, and the test strength");
   return addClusterOptions(command).option("--json", jsonHelp);
@@ -60,11 +67,11 @@ export function addClusterOptions(command: Command): Command {
   return command
     .option(
       "--toxiproxy <path>",
-      "use this toxiproxy-server (PATH: the one on PATH): on local instead of the built-in proxy, on docker to build the image",
+      "the toxiproxy-server to use, or PATH to search for it; on local it replaces the built-in proxy, and on docker it goes into the image",
     )
     .option(
       "--base-image <image>",
-      "docker: base image of the nodes (default: an image made from this machine's Node.js)",
+      "with --on docker: the base image of the nodes (default: an image made from this machine's Node.js)",
     );
 }
 

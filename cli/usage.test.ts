@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { ModuleError, reportModuleError } from "../run/index.js";
+import { ModuleError, reportModuleError, runOptions } from "../run/index.js";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith, perform } from "./testing/perform.js";
 
@@ -81,11 +81,20 @@ describe("help", () => {
     expect(out).not.toMatch(/^Commands:|^ {3}|^.{81}/m);
   });
 
-  test("minos run --help begins with ten options, and then shows the others", async () => {
-    const [, , first = "", ...others] = (await perform(["run", "--help"])).out.split("\n\n");
-    expect(first).toMatch(/^Main options:\n {2}--system /);
-    expect(first.match(/^ {2}--/gm)).toHaveLength(10);
-    expect(others.at(-1)).toContain("--mutant");
+  test.each(["run", "campaign", "hunt", "check-system"])("minos %s --help fits one screen", async (command) => {
+    const { out, code } = await perform([command, "--help"]);
+    expect(out.trimEnd().split("\n").length).toBeLessThanOrEqual(24);
+    expect(out).not.toMatch(/^ {3}|^.{81}/m);
+    expect(out).toContain("--help-all");
+    expect(code).toBe(0);
+  });
+
+  test("minos run --help-all shows every option of a run under its heading", async () => {
+    const { out, code } = await perform(["run", "--help-all"]);
+    const sections = out.split("\n\n");
+    for (const { flag, group } of runOptions)
+      expect(sections.find((one) => one.startsWith(`${group}:`))).toContain(`\n  --${flag} `);
+    expect(code).toBe(0);
   });
 
   test("minos alone shows the help and fails", async () => {

@@ -1,7 +1,7 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
 import { implies, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
-import { exitCodes, quoted, ranges, UsageError, type CommandHost } from "../run/index.js";
+import { exitCodes, optionTable, quoted, UsageError, type CommandHost } from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { commandText } from "./cluster/command.js";
 import { latencyDistributions } from "./cluster/settings.js";
@@ -9,7 +9,7 @@ import { topologies } from "./cluster/topologies.js";
 import { kindsIn, needsLinks } from "./nemesis.js";
 import { programWorkloads } from "./workloads/registry.js";
 
-const largestSeed = ranges.seed.maximum;
+const largestSeed = optionTable.seed.type.max;
 
 type Texts =
   | "workload"
@@ -47,9 +47,9 @@ export function register(minos: Command, { numberOption, run }: CommandHost): vo
     .command("maelstrom")
     .summary("test a node that was written for Maelstrom")
     .description("test a program that was written for Maelstrom, with the options of `maelstrom test`")
-    .argument("[words...]", "the workload, unless -w names it; then arguments for the program")
+    .argument("[arguments...]", "the workload, unless -w names it; then arguments for the program")
     .addOption(new Option("-w, --workload <name>", "what the clients do").choices([...programWorkloads.keys()]))
-    .option("--program <file>", 'the node: a program, a script, or words such as "python3 node.py"')
+    .option("--program <file>", 'the node: a program, a script, or a command such as "python3 node.py"')
     .option("--bin <file>", "the same as --program")
     .option("--on <cluster>", "stdio: real processes (default); simulation: JavaScript or TypeScript in virtual time")
     .option("--node-count <n>", "number of nodes, which are called n0, n1, … (default: 5)")

@@ -5,18 +5,30 @@ import { messageOf } from "../history/index.js";
 import { parseFaults, readSchedule } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
-import { listOption, parseOperations, planSchema, UsageError, withCurrentKeys, type Plan } from "../run/index.js";
+import {
+  listOption,
+  parseOperations,
+  planSchema,
+  runOptions,
+  UsageError,
+  withCurrentKeys,
+  type OptionName,
+  type Plan,
+  type RunOption,
+} from "../run/index.js";
 import { planFileOf } from "./plan-file.js";
 import { sourceOf } from "./sources/index.js";
 import { isPath, type SystemChoice } from "./sources/source.js";
 
-type NamesCode = SystemChoice & Partial<Readonly<Record<"mutant" | "upgrade_to", unknown>>>;
+type NamesCode = SystemChoice & Partial<Readonly<Record<OptionName, unknown>>>;
 
 function codeOf(plan: NamesCode): readonly string[] {
   const { commands, paths } = sourceOf(plan);
+  const valuesOf = (when: RunOption["namesCode"]): readonly string[] =>
+    runOptions.flatMap(({ name, namesCode }) => (namesCode === when && plan[name] != null ? [String(plan[name])] : []));
   // A flag may choose another system than the file, so a patch counts whatever the system is.
-  const patches = [plan.mutant, plan.upgrade_to, bugOf(String(plan.settings))].map(String).filter(isPath);
-  return [...commands, ...Object.values(paths), ...patches];
+  const patches = [...valuesOf("if-path"), String(bugOf(String(plan.settings)))].filter(isPath);
+  return [...commands, ...Object.values(paths), ...valuesOf("always"), ...patches];
 }
 
 /** Throws UsageError if the plan from the file at `path` names a module, a patch, a command, an image or a compose file. */

@@ -3,6 +3,7 @@ import type { System } from "../cluster/index.js";
 import { lying, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
 import { faults, readSchedule, schedule, huntNemesisName, timingOf, type Nemesis } from "../nemesis/index.js";
 import {
+  copiedOptions,
   parseOption,
   prepare,
   serverCountOf,
@@ -56,9 +57,8 @@ function workloadOf(request: PlanRequest, system: SystemWithParts) {
 /** The values that a request names. `prepare` fills in all defaults. Throws UsageError. */
 export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}): Promise<Test> {
   const given = givenOptions(request);
-  const { settings, canary, concurrency, nodes } = given;
+  const { canary, concurrency, nodes } = given;
   const source = sourceOf(given);
-  const labels = { ...source.options, settings, canary };
   source.assertNemesis?.(given.nemesis);
   const system = await source.load();
   const { workload, options } = workloadOf(request, system);
@@ -94,14 +94,14 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     floors: request.file?.floors,
     onViolation: canary === undefined ? onViolation : onViolationOf(canary, onViolation),
     budget: { timeMs: given.checker_time_ms, memoryMb: given.checker_memory_mb },
-    labels: Object.fromEntries(Object.entries(labels).filter(([, one]) => one !== undefined)),
+    labels: copiedOptions(given),
   };
   if (given.synced_copies !== "on") return test;
   if (test.on.name !== "local")
     throw new UsageError(`--synced-copies cannot trace nodes on ${test.on.name}`, "use --system with --on local");
   if ((request.file?.faults?.length ?? 0) > 0)
     throw new UsageError("--synced-copies needs a run without faults", "remove the faults from the plan");
-  return withSyncedCopies({ ...test, labels: { ...test.labels, synced_copies: "on" } });
+  return withSyncedCopies(test);
 }
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */

@@ -28,9 +28,9 @@ export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTes
   const { faults = null, floors = {}, workloadOptions = {}, options: ofFile = {} } = request.file ?? {};
   const [values, given] = [optionValuesOf(plan), givenOptions(request)];
   const ofSystem: Partial<Record<OptionName, OptionValue>> = { ...system.defaults };
-  const ofOptions = runOptions.map(({ name, usual }) => {
-    const value = values[name] ?? given[name] ?? usual;
-    let from: Origin = value === usual ? "default" : "derived";
+  const ofOptions = runOptions.map(({ name, default: byDefault = null }) => {
+    const value = values[name] ?? given[name] ?? byDefault;
+    let from: Origin = value === byDefault ? "default" : "derived";
     if (value === ofSystem[name]) from = "system";
     if (name in given) from = name in ofFile && !(name in request.flags) ? "plan" : "flag";
     return [name, { value, from }] as const;
@@ -59,7 +59,7 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
     if (value == null || implied.includes(name)) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];
-    const word = type.wordOf(value);
+    const word = type.format(value);
     return [`--${flag} ${quoted(name === "system" && isPath(word) ? shortPath(word) : word)}`];
   });
   return ["minos run", ...words].join(" ");

@@ -30,6 +30,7 @@ export {
 } from "./module-errors.js";
 export { withCurrentKeys } from "./options/former-keys.js";
 export {
+  copiedOptions,
   optionNamed,
   parseOption,
   runOptions,
@@ -37,8 +38,10 @@ export {
   type OptionName,
   type OptionValue,
   type OptionValues,
+  type PlanOptions,
   type RunOption,
-} from "./options/table.js";
+} from "./options/options.js";
+export { optionGroups, optionTable } from "./options/table.js";
 export { packageInfo } from "../cluster/index.js";
 export type { Floors } from "../checker/index.js";
 export type { Plan } from "../cluster/index.js";
@@ -88,7 +91,7 @@ export {
   writeText,
   type RunDirectory,
 } from "./stored-runs/store.js";
-export { ranges, type Load, type PreparedTest, type Test } from "./test.js";
+export type { Load, PreparedTest, Test } from "./test.js";
 export { spotsOfStatuses } from "./unseen.js";
 export { verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";

@@ -34,7 +34,8 @@ import {
 import { formOf, hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
-import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
+import { optionTable } from "./options/table.js";
+import { checkTest, type PreparedTest, type Test } from "./test.js";
 import { thresholdsOf } from "./thresholds/draw.js";
 import { mostPlannedOperations } from "./within-room.js";
 
@@ -128,8 +129,8 @@ function planOf(
     nemesis: storedSchedule(nemesis.name, drawn),
     ...floors,
     checker: {
-      time_ms: test.budget?.timeMs ?? ranges.checker_time_ms.default,
-      memory_mb: test.budget?.memoryMb ?? ranges.checker_memory_mb.default,
+      time_ms: test.budget?.timeMs ?? optionTable.checker_time_ms.default,
+      memory_mb: test.budget?.memoryMb ?? optionTable.checker_memory_mb.default,
     },
   };
 }
@@ -238,7 +239,7 @@ export function orRefusal<T>(read: () => T, page = "faults", place = ""): T {
 
 /** The number of a test's nodes. */
 const nodeCountOf = ({ system, workload, nodes }: Pick<Test, "system" | "workload" | "nodes">): number =>
-  nodes ?? workload.prefers?.nodes ?? system.defaults?.nodes ?? ranges.nodes.default;
+  nodes ?? workload.prefers?.nodes ?? system.defaults?.nodes ?? optionTable.nodes.default;
 
 /** How many of a test's nodes and other servers get clients. */
 export const serverCountOf = (test: Pick<Test, "system" | "workload" | "nodes">): number =>
@@ -251,16 +252,16 @@ export const servingIn = ({ system, on, plan }: SizedTest): Serving => servingOf
 function numbersOf(test: Test) {
   const [{ defaults }, { prefers }, load = {}] = [test.system, test.workload, test.load];
   const usual = (
-    name: Exclude<keyof typeof ranges & keyof NonNullable<typeof defaults>, "concurrency" | "rate_per_s">,
-  ): number => defaults?.[name] ?? ranges[name].default;
+    name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms" | "recovery_bound_ms",
+  ): number => defaults?.[name] ?? optionTable[name].default;
   const nodes = nodeCountOf(test);
   const replication = defaults === undefined ? usual("replication") : (defaults.replication ?? nodes);
   return {
     nodes,
     replication: test.replication ?? (nodes === 1 ? 1 : replication),
-    seed: test.seed ?? randomInt(ranges.seed.maximum),
+    seed: test.seed ?? randomInt(optionTable.seed.type.max),
     time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? usual("time_limit_ms"),
-    rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? ranges.rate_per_s.default,
+    rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? optionTable.rate_per_s.default,
     concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * serverCountOf(test),
     keys: load.keys ?? prefers?.keys ?? usual("keys"),
     operation_timeout_ms: load.operationTimeoutMs ?? usual("operation_timeout_ms"),

@@ -6,7 +6,9 @@ import type { Nemesis } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
 import type { ReportSubject } from "../reports/index.js";
 import { UsageError } from "./exit-code.js";
-import { refuseIncomplete, refuseMisspelt } from "./misspelt.js";
+import { assertFields, assertSpelling } from "./fields.js";
+import type { CopiedOptions } from "./options/options.js";
+import { optionTable } from "./options/table.js";
 
 /** What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
 export interface Test {
@@ -40,22 +42,8 @@ export interface Test {
   readonly onViolation?: "end" | "continue" | "freeze";
   /** The checker's limits, beyond which the verdict is unknown. Default: `timeMs` 60,000 and `memoryMb` 2,048. */
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
-  /** The words that chose the system, so that the stored plan can choose it again. */
-  readonly labels?: Partial<
-    Pick<
-      Plan,
-      | "program"
-      | "client"
-      | "compose"
-      | "targets"
-      | "serve"
-      | "exclude"
-      | "allow"
-      | "settings"
-      | "canary"
-      | "synced_copies"
-    >
-  >;
+  /** Options that the plan keeps as they are, such as those that chose the system (docs/plans.md). */
+  readonly labels?: CopiedOptions;
 }
 
 /** The `load` of a test. docs/plans.md has the range of each number. */
@@ -83,32 +71,16 @@ export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
   readonly subject?: ReportSubject;
 }
 
-const hourMs = 3_600_000;
-
-/** The range and the default of each number of a plan. Null: it follows from other fields. */
-export const ranges = {
-  nodes: { minimum: 1, maximum: 30, default: 6 },
-  replication: { minimum: 1, maximum: 30, default: 3 },
-  time_limit_ms: { minimum: 1000, maximum: 24 * hourMs, default: 30_000 },
-  rate_per_s: { minimum: 0.1, maximum: 100_000, default: 200 },
-  concurrency: { minimum: 1, maximum: 1000, default: null },
-  keys: { minimum: 1, maximum: 10_000, default: 8 },
-  operation_timeout_ms: { minimum: 50, maximum: 60_000, default: 500 },
-  recovery_bound_ms: { minimum: 500, maximum: 600_000, default: 10_000 },
-  seed: { minimum: 0, maximum: 2 ** 32 - 1, default: null },
-  checker_time_ms: { minimum: 100, maximum: hourMs, default: 60_000 },
-  checker_memory_mb: { minimum: 16, maximum: 1_000_000, default: 2048 },
-} as const;
-
-function within(name: keyof typeof ranges, isWhole = true, word?: string) {
-  const { minimum, maximum } = ranges[name];
+function within(
+  { type: { min, max } }: { readonly type: { readonly min: number; readonly max: number } },
+  isWhole = true,
+  word?: string,
+) {
   const fits = (value: unknown): boolean =>
     value === word ||
-    (typeof value === "number" && value >= minimum && value <= maximum && (!isWhole || Number.isInteger(value)));
+    (typeof value === "number" && value >= min && value <= max && (!isWhole || Number.isInteger(value)));
   const orWord = word === undefined ? "" : `, or "${word}"`;
-  return v.optional(
-    v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${minimum} to ${maximum}${orWord}`),
-  );
+  return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${min} to ${max}${orWord}`));
 }
 
 /** A part of a test. One method tells it from a name, a promise, or a function that was not called. */
@@ -129,18 +101,18 @@ const testSchema = fields({
   workload: part("create", "a workload, such as workloads.register"),
   nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),
   upgradeTo: v.optional(v.pipe(v.string(), v.regex(versionsPattern, "expected VERSION, or VERSION,VERSION"))),
-  seed: within("seed"),
+  seed: within(optionTable.seed),
   name: v.optional(v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,63}$/, "expected lower-case letters, digits and -"))),
-  nodes: within("nodes"),
-  replication: within("replication"),
+  nodes: within(optionTable.nodes),
+  replication: within(optionTable.replication),
   load: v.optional(
     fields({
-      timeLimitMs: within("time_limit_ms", false),
-      ratePerS: within("rate_per_s", false, "max"),
-      concurrency: within("concurrency"),
-      keys: within("keys"),
-      operationTimeoutMs: within("operation_timeout_ms", false),
-      recoveryBoundMs: within("recovery_bound_ms", false),
+      timeLimitMs: within(optionTable.time_limit_ms, false),
+      ratePerS: within(optionTable.rate_per_s, false, "max"),
+      concurrency: within(optionTable.concurrency),
+      keys: within(optionTable.keys),
+      operationTimeoutMs: within(optionTable.operation_timeout_ms, false),
+      recoveryBoundMs: within(optionTable.recovery_bound_ms, false),
       options: v.optional(v.looseObject({})),
     }),
   ),
@@ -148,15 +120,17 @@ const testSchema = fields({
   isolation: v.optional(v.picklist(isolationLevels)),
   floors: v.optional(fields(v.entriesFromList(floorNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
   onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
-  budget: v.optional(fields({ timeMs: within("checker_time_ms", false), memoryMb: within("checker_memory_mb") })),
+  budget: v.optional(
+    fields({ timeMs: within(optionTable.checker_time_ms, false), memoryMb: within(optionTable.checker_memory_mb) }),
+  ),
   labels: v.optional(v.looseObject({})),
 });
 
 /** Checks what the types promise, because a caller in JavaScript has none. Throws UsageError. */
 export function checkTest(test: Test): void {
-  refuseIncomplete(Reflect.get(Object(test), "system"));
+  assertFields(test);
   const [issue] = v.safeParse(testSchema, test, { abortEarly: true }).issues ?? [];
-  if (issue === undefined) return refuseMisspelt(test);
+  if (issue === undefined) return assertSpelling(test);
   throw new UsageError(
     `${["test", v.getDotPath(issue) ?? []].flat().join(".")}: ${issue.message}`,
     "see docs/library.md",
@@ -171,7 +145,7 @@ export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
   );
   if (idle !== undefined) throw new UsageError(`test.${idle}: a test with a plan runs as that plan says`);
   const { plan, workload } = test as PreparedTest;
-  refuseMisspelt(test);
+  assertSpelling(test);
   if (plan.workload.name === workload.name) return true;
   throw new UsageError(`test.workload: the plan is one of ${plan.workload.name}, not of ${workload.name}`);
 }

@@ -98,7 +98,7 @@ test.each(["\n", "\r\n"])("words after the line break %j reach the command", (en
   expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --results store$/gm)).toHaveLength(2);
 });
 
-test.each(["store", "regressions", "budget"])(
+test.each(["results", "regressions", "budget"])(
   "a second line in the input %s is refused and written nowhere",
   (name) => {
     const cwd = temporaryFolder();
@@ -136,7 +136,7 @@ test("the action and the example workflows use only existing flags", async () =>
     }
   expect(given.length).toBeGreaterThanOrEqual(5);
   for (const [word, flags] of given) {
-    const help = (await perform([word, "--help"])).out;
+    const help = (await perform([word, word === "ci" ? "--help" : "--help-all"])).out;
     const named = flags.match(/(?<=^|\s)--[a-z-]+/g) ?? [];
     expect(named.length, word).toBeGreaterThan(0);
     for (const flag of named) expect(help, `${word} ${flag}`).toContain(flag);

@@ -85,3 +85,10 @@ test("each option of a plan is in it, with its help", () => {
   const { $defs } = schemaOf("campaign") as { $defs: { plan: { properties: Readonly<Record<string, unknown>> } } };
   expect(Object.keys($defs.plan.properties)).toEqual(expect.arrayContaining(runOptions.map(({ name }) => name)));
 });
+
+test("the schema of a stored plan has every option that a plan file has, except those inside other fields", () => {
+  const { $defs } = schemaOf("campaign") as { $defs: { plan: { properties: object } } };
+  const { properties } = schemaOf("plan") as { properties: object };
+  const missing = Object.keys($defs.plan.properties).filter((name) => !(name in properties));
+  expect(missing).toEqual(["mutant", "checker_time_ms", "checker_memory_mb", "faults"]);
+});

@@ -96,7 +96,10 @@ function campaignSchema(): Schema {
         plan,
         matrix: { anyOf: [{ $ref: "#/$defs/matrix" }, { ...list({ $ref: "#/$defs/matrix" }), minItems: 1 }] },
         exclude: { ...list(excluded), description: "Skips runs that match all given fields." },
-        canary: { type: "boolean", description: "Let clients lie, too: docs/test-strength.md." },
+        canary: {
+          type: "boolean",
+          description: "Add runs with falsified answers, which the checker must detect: docs/test-strength.md.",
+        },
         parallel: {
           type: "integer",
           minimum: 1,
@@ -116,10 +119,7 @@ export function campaignSchemaText(): string {
 
 /** The schema of a stored plan.json, with the help of each option. */
 export function planSchemaText(): string {
-  const { properties = {}, ...schema } = toJsonSchema(planSchema, {
-    target: "draft-2020-12",
-    ignoreActions: ["safe_integer"],
-  });
+  const { properties = {}, ...schema } = toJsonSchema(planSchema, { target: "draft-2020-12" });
   const described = Object.entries(properties).map(([name, one]) => [
     name,
     { description: runOptions.find((option) => option.name === name)?.help, ...(one as Schema) },

@@ -49,7 +49,7 @@ function optionRows(command: Command): readonly (readonly string[])[] {
   const help = command.createHelp();
   return help
     .visibleOptions(command)
-    .filter((option) => option.long !== "--help" && option.description !== jsonHelp)
+    .filter((option) => !option.name().startsWith("help") && option.description !== jsonHelp)
     .map((option) => [`\`${option.flags}\``, help.optionDescription(option)]);
 }
 
@@ -86,7 +86,8 @@ export function commandsDocument(): string {
   });
   return `# Commands
 
-Look up what a command does and which options it takes. \`--help\` prints the same:
+Look up what a command does and which options it takes. \`--help\` prints the most common options, and
+\`--help-all\` the rest where a command has many:
 
 \`\`\`sh
 npx minos run --help

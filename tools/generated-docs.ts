@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { causes, floorNames, floorTable, measureIds } from "../checker/index.js";
-import { runOptions, type RunOption } from "../run/index.js";
+import { runOptions } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
 import { catalogue } from "../system/index.js";
@@ -21,15 +21,13 @@ import { readmeOf, systemsPage } from "./systems/pages.js";
 import { readmeWithFinds, yardstickPage } from "./yardstick/page.js";
 import { table } from "./table.js";
 
-const defaultOf = ({ usual, type }: RunOption): string => (usual === null ? "" : type.wordOf(usual));
-
 function plansDocument(): string {
   const rows = runOptions.map((option) => [
     `\`${option.name}\``,
     `\`--${option.flag}\``,
     option.help,
     option.type.allowed,
-    defaultOf(option),
+    option.default === undefined ? "" : option.type.format(option.default),
   ]);
   return filled("docs/plans.md", { fields: table(["field", "option", "meaning", "allowed", "default"], rows) });
 }

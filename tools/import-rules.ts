@@ -37,7 +37,7 @@ const belowPlan = [
 export const rooms: Readonly<Record<string, Room>> = {
   history: { may: {} },
   checker: { may: value("history") },
-  cluster: { may: { ...value("history"), ...type("checker", "nemesis") } },
+  cluster: { may: { ...value("history"), ...type("checker", "nemesis", "run") } },
   "cluster/toxiproxy": { may: value("cluster") },
   "cluster/simulation": { may: value("history", "checker", "cluster") },
   "cluster/local": { may: value("cluster", "cluster/toxiproxy") },

@@ -4,7 +4,7 @@ import { faults, presetNames } from "../../nemesis/index.js";
 import { parseDuration } from "../../cluster/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
 import { isVirtualBackend } from "../../plan/index.js";
-import { optionNamed } from "../../run/index.js";
+import { optionTable } from "../../run/index.js";
 import type { Campaign } from "./campaign-file.js";
 import type { Cell } from "../record/header.js";
 
@@ -22,7 +22,7 @@ export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, words: Word
   const plan = plans[cell.entry ?? 0] ?? {};
   const preset = presetNames.find((name) => name === (cell.nemesis ?? words["nemesis"] ?? plan["nemesis"]));
   const ofPreset = preset === undefined ? undefined : faults(preset).timeLimitMs;
-  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? ofPreset ?? optionNamed("time_limit_ms").usual;
+  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? ofPreset ?? optionTable.time_limit_ms.default;
   const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
   const on = cell.on ?? words["on"] ?? plan["on"];
   const { fixedMs, perMs } = typeof on === "string" && isVirtualBackend(on) ? costs.virtual : costs.real;

@@ -62,6 +62,7 @@ import { allowCodeOption, jobOption } from "../options.js";
 import { performBatch, type BatchSession } from "../perform-batch.js";
 import { runAndPrint } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
+import { addShortHelp } from "../short-help.js";
 import type { Terminal } from "../terminal.js";
 
 interface CampaignWords extends RunWords, FreezeWords {
@@ -86,25 +87,28 @@ export function registerCampaign(program: Command, session: Session): void {
     .description(
       "run a campaign file, or every combination of the options, with one summary; without either, run the default plan once",
     )
-    .argument("[file]", "a campaign file: YAML, JSON, or a module with defineCampaign (docs/campaigns.md)")
+    .argument("[file]", "a campaign file; YAML, JSON, or a module with defineCampaign (docs/campaigns.md)")
     .option("--plan <file>", "a plan file that every run starts from")
     .addOption(allowCodeOption())
-    .option("--seeds <list>", 'seeds, e.g. "1..100" or "3,7"')
-    .option("--workloads <list>", "workloads, separated by commas")
-    .option("--nemeses <list>", "fault presets or kinds, separated by commas")
-    .option("--mutants <list>", "planted bugs, separated by commas")
+    .option("--seeds <list>", 'the seeds, such as "1..100" or "3,7"')
+    .option("--workloads <list>", "the workloads, separated by commas")
+    .option("--nemeses <list>", "presets or kinds of faults, separated by commas")
+    .option("--mutants <list>", "mutants of the included store, separated by commas")
     .option(
       "--parallel <n>",
-      "number of runs at a time (default: auto, as many as cores, memory and the runs' lag allow)",
+      "the number of runs at a time; auto starts as many as the machine can take (default: auto)",
     )
-    .option("--budget <duration>", "start no new run after this much time, all sessions together, e.g. 2h")
+    .option(
+      "--budget <duration>",
+      "start no new run after this time, such as 2h; the time before a --resume counts too",
+    )
     .option("--shard <i/n>", "run only part i of n; `minos merge` joins the parts")
     .addOption(jobOption())
-    .option("--resume <folder>", "resume an interrupted campaign: its folder, or latest")
+    .option("--resume <folder>", "resume an interrupted campaign; give its folder, or latest")
     .option("--events <file>", "append each event to this file, one JSON object per line; - is standard output")
     .addOption(new Option("--dry-run", "only check and list the runs").conflicts(["junit", "sarif"]));
   addResultOptions(command, session.terminal);
-  command.option("--canary", "add seven runs whose clients each tell one kind of lie; every lie must be found");
+  command.option("--canary", "add seven runs in which Minos falsifies some answers; the checker must detect each kind");
   addFreezeOptions(addRunOptions(command, ["canary"])).action(
     async (file: string | undefined, words: CampaignWords) => {
       let read: Campaign | null = null;
@@ -118,6 +122,11 @@ export function registerCampaign(program: Command, session: Session): void {
       }
     },
   );
+  addShortHelp(
+    command,
+    "system compose client plan seeds workloads nemeses time-limit parallel budget resume dry-run",
+    ["minos campaign --system etcd --seeds 1..20 --nemeses kill,partition", "minos campaign nightly.yaml --budget 2h"],
+  );
 }
 
 async function performWords(read: Campaign | null, words: CampaignWords, terminal: Terminal): Promise<ExitCode> {
@@ -129,7 +138,7 @@ async function performWords(read: Campaign | null, words: CampaignWords, termina
       "see docs/campaigns.md#use-many-machines",
     );
   if (folder !== undefined) return performMany(() => resume(words, folder, terminal), terminal);
-  // For a single run, this word would name a lie.
+  // For a single run, this option would name one canary.
   const { canary, ...rest } = words;
   if (read !== null) {
     const asked = overridden(canary === true ? { ...read, canary } : read, words);

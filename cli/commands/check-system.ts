@@ -6,34 +6,24 @@ import type { Finding } from "../check-system/findings.js";
 import { exitCodeOf, UsageError } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { requestFrom, settingsFrom, type RunWords } from "../run-options.js";
+import { flagOf, requestFrom, settingsFrom, type RunWords } from "../run-options.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { resultsOption } from "../options.js";
+import { addShortHelp } from "../short-help.js";
 
 export function registerCheckSystem(program: Command, session: Session): void {
-  program
+  const command = program
     .command("check-system")
     .summary("test your client, compose file or description")
     .description(
       "test your client, compose file or description on the running system, without faults and with one fault of each kind",
     )
-    .argument(
-      "[system]",
-      "the module that describes the system (docs/system-module.md), or a name from `minos systems`",
-    )
-    .option("--compose <file>", "the compose file that starts the system (docs/own-system.md)")
-    .option("--client <command>", "the command of your client (docs/clients.md)")
-    .option("--targets <services>", "the services that get faults")
-    .option("--serve <services>", "the services that get clients")
-    .option("--exclude <services>", "the services that are left alone")
-    .option("--allow <words>", "how the compose file may reach beyond the run (docs/compose.md)")
-    .option("--on <cluster>", "without --compose: local or docker (default: local)")
-    .option("--system-version <version>", "the version of a system from `minos systems`")
-    .option("--set <settings>", "its settings, as NAME=VALUE,NAME=VALUE")
-    .option("--nodes <n>", "number of nodes (default: 3, if the system allows that)")
-    .option("--replication <n>", "nodes in one group (default: all)")
-    .option("--workload <name>", "what clients do (default: the first workload that the system's functions allow)")
+    .argument("[system]", "a name from `minos systems`, or a module's path; see docs/system-module.md")
+    .option("--on <backend>", "without --compose: local or docker (default: local)")
+    .option("--nodes <n>", "the number of nodes (default: 3, if the system allows that)")
+    .option("--replication <n>", "the number of nodes in one replication group (default: all)")
+    .option("--workload <name>", "what the clients do (default: the first workload that the system's functions allow)")
     .addOption(resultsOption())
     .action(
       async (
@@ -66,6 +56,21 @@ export function registerCheckSystem(program: Command, session: Session): void {
         session.exitCode = exitCodeOf({ ...result.verdict, valid });
       },
     );
+  for (const name of [
+    "compose",
+    "client",
+    "targets",
+    "serve",
+    "exclude",
+    "allow",
+    "system_version",
+    "settings",
+  ] as const)
+    command.addOption(flagOf(name));
+  addShortHelp(command, "compose client targets serve exclude set on nodes workload", [
+    'minos check-system --compose compose.yaml --client "python client.py"',
+    "minos check-system ./system.mjs",
+  ]);
 }
 
 function printFinding({ kind, sentence, advice }: Finding, { out, colors }: Terminal): void {

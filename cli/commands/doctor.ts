@@ -37,7 +37,7 @@ export function registerDoctor(program: Command, session: Session): void {
     .command("doctor")
     .summary("say what works here, and what is missing")
     .description(
-      "report what works on this machine, what is refused and why, and whether the checker finds a planted lie",
+      "report what works on this machine, what is refused and why, and whether the checker detects a falsified answer",
     )
     .action(async () => {
       const { terminal } = session;

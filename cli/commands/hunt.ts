@@ -26,6 +26,7 @@ import { optionsFrom, withEarlier } from "../run-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, parallelOption, resultsOption } from "../options.js";
 import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
+import { addShortHelp } from "../short-help.js";
 import type { Terminal } from "../terminal.js";
 import { keepCase } from "./hunt-case.js";
 
@@ -68,37 +69,40 @@ export function registerHunt(program: Command, session: Session): void {
     )
     .option(
       "--time-limit <duration>",
-      "how long clients load the system in each run (default: 10s; drawn for a program)",
+      "how long the clients send requests in each run (default: 10s; random for a program)",
     )
     .addOption(
       numberOption(
         "--rate <n>",
-        "mean number of operations per simulated second (default: 50; drawn for a program)",
+        "the mean number of operations per simulated second (default: 50; random for a program)",
         [1, 100_000],
       ),
     )
-    .addOption(parallelOption("number of threads"))
-    .option("--system <name>", "the system under test: store, or the path of a module that describes yours", "store")
+    .addOption(parallelOption("the number of runs at a time"))
+    .option("--system <name>", "store, or the path of your system's module", "store")
     .addOption(
       new Option(
         "--program <file>",
-        "hunt in this JavaScript or TypeScript node for Maelstrom (docs/maelstrom.md)",
+        "test a Maelstrom node; it must be JavaScript or TypeScript (docs/maelstrom.md)",
       ).conflicts(["system", "mutant"]),
     )
-    .option("--node-count <n>", "of a program: number of nodes (default: drawn)")
-    .option("--concurrency <n>", "of a program: number of clients; 2n means two per node (default: drawn)")
-    .option("--key-count <n>", "of a program: number of keys in use at a time (default: drawn)")
-    .option("--nemesis <faults>", "of a program: the kinds of faults, separated by commas (default: all but power-cut)")
+    .option("--node-count <n>", "with --program: the number of nodes (default: random)")
+    .option("--concurrency <n>", "with --program: the number of clients; 2n means two per node (default: random)")
+    .option("--key-count <n>", "with --program: the number of keys in use at a time (default: random)")
+    .option(
+      "--nemesis <faults>",
+      "with --program: the kinds of faults, separated by commas (default: all but power-cut)",
+    )
     // Only so that the refusal can say what to use.
     .addOption(new Option("--compose <file>").hideHelp())
     .addOption(new Option("--client <command>").hideHelp())
-    .option("--set <text>", "pin a setting of the system, as NAME=VALUE; each seed draws the others", withEarlier)
+    .option("--set <name=value>", "fix a setting of the system; each seed chooses the others at random", withEarlier)
     .option(
       "-w, --workload <name>",
-      "what the clients do (default: that of the system or the planted bug, else register; lin-kv for a program)",
+      "what the clients do (default: that of the system or the mutant, else register; lin-kv for a program)",
     )
     .option("--isolation <level>", "the level that transactions must satisfy, as for minos run")
-    .option("--mutant <id>", "plant this bug in the system (see docs/mutants.md)")
+    .option("--mutant <id>", "test a store with a known bug (docs/mutants.md)")
     .addOption(durationOption("--shrink-time <duration>", "how long to shrink a failing run", "30s"))
     .option("--keep-going", "continue after a violation, and shrink nothing")
     .option(
@@ -109,7 +113,7 @@ export function registerHunt(program: Command, session: Session): void {
     .addOption(
       new Option(
         "--resume <folder>",
-        "go on with a hunt: its folder, or latest; --search-time gives it more time",
+        "resume a hunt; give its folder, or latest, and more time with --search-time",
       ).conflicts(
         "seed runs timeLimit rate system program nodeCount concurrency keyCount nemesis set workload isolation mutant keepGoing shard job".split(
           " ",
@@ -125,6 +129,11 @@ export function registerHunt(program: Command, session: Session): void {
       );
     });
   addResultOptions(command, session.terminal);
+  addShortHelp(
+    command,
+    "system program mutant workload set seed runs search-time time-limit parallel keep-going resume",
+    ["minos hunt --mutant M14", "minos hunt --program node.js --workload lin-kv"],
+  );
 }
 
 async function performHunt(words: HuntWords, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {

@@ -30,7 +30,7 @@ export function registerJobs(program: Command, { terminal }: Session): void {
     .description("print a manifest, script or workflow that runs a campaign or a hunt on many machines")
     .addArgument(new Argument("<engine>", "what starts the workers").choices(engineNames))
     .argument("<file>", "a campaign file, or the word hunt")
-    .argument("[words...]", "after --: options for every worker; a hunt needs --seed and --runs")
+    .argument("[arguments...]", "after --: options for every worker; a hunt needs --seed and --runs")
     .addOption(numberOption("--workers <n>", "number of workers at a time", [1, 5000], 4))
     .addOption(numberOption("--shards <n>", "number of parts (default: up to 10 per worker; on github 3)", [1, 50_000]))
     .addOption(
@@ -44,7 +44,7 @@ export function registerJobs(program: Command, { terminal }: Session): void {
     .addOption(numberOption("--memory <gigabytes>", "memory of a worker (default: 2 per processor)", [1, 4096]))
     .option(
       "--volume <name>",
-      "the shared store; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
+      "the shared results folder; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
     )
     .action(async (engine: EngineName, file: string, words: string[], { deadline, memory, ...own }: JobsWords) => {
       const { refuse, ...work } = await workOf(program, file, words);
@@ -92,7 +92,7 @@ async function workOf(
   const { operands, unknown } = command.parseOptions(words);
   const [wrong] = [...unknown, ...operands];
   if (wrong !== undefined)
-    throw new UsageError(`"${wrong}" is no option of a ${name}`, `minos ${name} --help lists them`);
+    throw new UsageError(`"${wrong}" is no option of a ${name}`, `minos ${name} --help-all lists them`);
   if (name === "campaign") {
     const campaign = overridden(await readCampaign(file), command.opts());
     const refuse = async (): Promise<void> => {

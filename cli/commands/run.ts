@@ -5,21 +5,29 @@ import type { CommandHost } from "../../run/index.js";
 import type { Register, Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, optionsFrom, requestFrom, settingsFrom, type RunWords } from "../run-options.js";
-import { groupRunOptions } from "../option-groups.js";
 import { allowCodeOption, numberOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
+import { addShortHelp } from "../short-help.js";
 
 export function registerRun(program: Command, session: Session): void {
   const command = program
     .command("run")
     .summary("test a system under faults, and judge what clients saw")
-    .description("run one plan: start the system, inject faults, judge what clients saw, write a report")
-    .option("--plan <file>", "a plan file (YAML or JSON; a stored plan.json repeats that run); flags override it")
+    .description("start a system, inject faults, check what its clients saw, and write a report");
+  addRunOptions(command)
+    .option(
+      "--plan <file>",
+      "read the options from a YAML or JSON file; flags override it, and a stored plan.json repeats that run",
+    )
     .addOption(allowCodeOption());
-  groupRunOptions(command);
   addResultOptions(command, session.terminal);
-  addFreezeOptions(addRunOptions(command)).action(async (words: RunWords & FreezeWords) => {
+  addFreezeOptions(command);
+  addShortHelp(command, "system compose client targets set workload isolation nemesis on nodes time-limit seed plan", [
+    "minos run --system etcd --nemesis kill,partition",
+    'minos run --compose compose.yaml --client "python client.py"',
+  ]);
+  command.action(async (words: RunWords & FreezeWords) => {
     const { terminal } = session;
     const prepared = await prepareRun(requestFrom(words), settingsFrom(words));
     const { plan } = prepared;

@@ -1,4 +1,4 @@
-// minos serve: the store in a browser.
+// minos serve: the results folder in a browser.
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
@@ -19,7 +19,7 @@ export function registerServe(program: Command, session: Session): void {
     .action(async (words: { readonly results: string; readonly port: number }) => {
       if (!existsSync(words.results))
         throw new UsageError(
-          `there is no store ${words.results}`,
+          `there is no results folder ${words.results}`,
           "minos run makes one; --results names another folder",
         );
       refuseFileAsStore(words.results);

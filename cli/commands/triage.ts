@@ -16,7 +16,7 @@ export function registerTriage(program: Command, session: Session): void {
     .description("group all stored violations by fingerprint: new, ongoing, rare or resolved")
     .addOption(resultsOption())
     .action(async (words: { readonly results: string }) => {
-      if (!existsSync(words.results)) throw new UsageError(`there is no store ${words.results}`);
+      if (!existsSync(words.results)) throw new UsageError(`there is no results folder ${words.results}`);
       refuseFileAsStore(words.results);
       const { terminal } = session;
       const { runs, leftOut } = await new StoreIndex(words.results).forTriage();

@@ -5,47 +5,20 @@ import * as v from "valibot";
 import { measureWords, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
 import { syncToDisk, writeWhole } from "../../history/index.js";
 import { withCurrentKeys } from "../options/former-keys.js";
+import { storedOptionSchemas } from "../options/options.js";
 import type { Plan } from "../../cluster/index.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
 import type { RunDirectory } from "./store.js";
 
 const text = v.string();
 const number = v.number();
-/** Far more than any plan allows. Readers loop over the nodes. */
-const nodesAtMost = 1_000;
-
-const positive = v.pipe(number, v.gtValue(0));
 const named = { name: text, options: v.looseObject({}) };
 
 /** A complete plan, in a run's folder or in a replay file. docs/schemas/plan.schema.json comes from it. */
 export const planSchema = v.object({
   version: v.literal(1),
-  ...v.entriesFromList(["name", "system", "on"], text),
-  ...v.entriesFromList(
-    [
-      "program",
-      "client",
-      "compose",
-      "targets",
-      "serve",
-      "exclude",
-      "allow",
-      "system_version",
-      "upgrade_to",
-      "settings",
-      "canary",
-      "synced_copies",
-      "isolation",
-      "on_violation",
-    ],
-    v.optional(text),
-  ),
+  ...storedOptionSchemas,
   build: v.nullable(text),
-  nodes: v.pipe(number, v.integer(), v.minValue(1), v.maxValue(nodesAtMost)),
-  ...v.entriesFromList(["replication", "concurrency", "keys"], positive),
-  rate_per_s: v.union([positive, v.literal("max")]),
-  ...v.entriesFromList(["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"], positive),
-  seed: v.pipe(number, v.safeInteger()),
   workload: v.object(named),
   nemesis: v.object({ ...named, faults: v.array(v.object({})) }),
   floors: v.record(text, number),
