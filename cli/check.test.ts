@@ -264,7 +264,7 @@ test("--explain shows the operations, engines and test strength", async () => {
   expect(bad.out).toContain("strongest weaker model known to hold");
   const good = await minos("check", "good.edn", "--explain");
   expect(good.out).toMatch(/the object: valid, 2 operations, no-search, [\d.]+ ms/);
-  expect(good.out).toMatch(/share of corruptions caught: 1 \(damaged in one place and judged again/);
+  expect(good.out).toMatch(/share of corruptions caught: 1 \(the history is altered in one place and checked again/);
 });
 
 test("a budget that runs out is unknown and says which", async () => {

@@ -263,7 +263,7 @@ describe("corruptions", () => {
     const { exposing, caught } = measured(history, { seed: 11, count: 200 });
     expect([exposing?.value, caught === undefined ? "" : measureWords(caught).meaning]).toEqual([
       0.025,
-      "damaged in one place and judged again: stale 33 of 67, dropped 67 of 67, swapped 15 of 66; 200 of 200 judged, drawn with seed 11",
+      "the history is altered in one place and checked again: stale 33 of 67, dropped 67 of 67, swapped 15 of 66; 200 of 200 judged, drawn with seed 11",
     ]);
     const long = measured(alternating(3000, false), { seed: 11, count: 1 });
     expect(long.exposing?.sample).toMatchObject({ judged: 1200, of: 3000 });
