@@ -1,6 +1,6 @@
 // Everything that consists of many runs.
 export { batch } from "./batch/batch.js";
-export { demandEnd, withGuard, type TryRun } from "./batch/guard.js";
+export { demandEnd, needsGuard, withGuard, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
 export { classesOf, withLastWords, wordOf, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
@@ -67,7 +67,7 @@ export {
   type RegressionFile,
 } from "./repro/regressions/regressions.js";
 export {
-  withProgram,
+  withSource,
   readReplayFile,
   replayOf,
   rerunOfReplay,

@@ -39,6 +39,7 @@ export function programSource(choice: SystemChoice): SystemSource | null {
         return `test it in real time: minos maelstrom -w ${plan.workload.name} --program ${quoted(program)} ${options}`;
       },
     },
+    shrinkPasses: "black-box",
     drawsLoad: true,
     isEditedInPlace: true,
   };

@@ -37,7 +37,14 @@ export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { moduleAdvice, type SetupAdvice } from "./sources/advice.js";
 export { assertSimulable, sourceOf } from "./sources/index.js";
-export { isModule, isPath, type Extension, type SystemChoice, type SystemSource } from "./sources/source.js";
+export {
+  isModule,
+  isPath,
+  type Extension,
+  type SourceOptions,
+  type SystemChoice,
+  type SystemSource,
+} from "./sources/source.js";
 export {
   buildOf,
   deterministicOf,

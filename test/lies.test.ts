@@ -135,12 +135,12 @@ describe("lies of the judge", () => {
 describe("lies of the command", () => {
   async function resultOf(script: string): Promise<RunSummary> {
     const folder = mkdtempSync(join(tmpdir(), "minos-lies-"));
-    const program = join(folder, "minos.mjs");
-    writeFileSync(program, script);
-    chmodSync(program, 0o755);
+    const executable = join(folder, "minos.mjs");
+    writeFileSync(executable, script);
+    chmodSync(executable, 0o755);
     let result: RunSummary | undefined;
     const { signal } = new AbortController();
-    for await (const [, run] of batch([{ words: [] }], { workers: 1, program, signal })) result = run;
+    for await (const [, run] of batch([{ words: [] }], { workers: 1, executable, signal })) result = run;
     rmSync(folder, { recursive: true });
     if (result === undefined) throw new Error("no result");
     return result;

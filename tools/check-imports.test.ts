@@ -97,6 +97,26 @@ test.each([
   expect(checkTree(tree({ "run/a.ts": code }), names).problems).toEqual([]);
 });
 
+test.each([
+  ["plan.program !== undefined", "program"],
+  ["outcome.good?.run.compose", "compose"],
+  ['file.hunt["program"]', "program"],
+  ['"program" in payload.plan', "program"],
+  ["plan?.client", "client"],
+  ["const { system, client: command } = givenOptions(request)", "client"],
+  ["const isOwn = ({ client }: Plan) => client !== undefined", "client"],
+  ["kinds.some(({ compose }) => compose)", "compose"],
+])("only a source may say %s", (code, name) => {
+  const sources = { "plan/sources/a.ts": code, "maelstrom/source.ts": code };
+  const root = tree({ ...sources, "cli/a.ts": `\n${code}`, "cli/a.test.ts": code });
+  expect(checkTree(root, names).problems).toEqual([`cli/a.ts:2: only a source may read "${name}": ask sourceOf(plan)`]);
+});
+
+test.each(["lane.client", "const { client } = ports", "run({ program, compose })", "steps[program]"])(
+  "%s reads no option of a source",
+  (code) => expect(checkTree(tree({ "cli/a.ts": code }), names).problems).toEqual([]),
+);
+
 test("only one line outside of a removable folder may import it", () => {
   const root = tree({
     "plan/a.ts": values("../maelstrom/index.js"),

@@ -2,13 +2,15 @@
 // index.ts of the rooms in its row, and some only as types. A pure folder imports only itself.
 // No files import values from each other in a circle, only some folders compare names,
 // and no file decides by the wording of a message of Minos.
+// Only a source reads the options that name a program, a compose file or a client.
 //   npx tsx tools/check-imports.ts [ROOT]
 // Exits with 1 and one line per violation, or with 2 if it found no files to check.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync, type ParseResult } from "oxc-parser";
-import { comparedNames, type Names } from "./compared-names.js";
+import { comparedNames, sourceOptionsRead, type Names } from "./compared-names.js";
 import {
+  asksSource,
   isTest,
   knowsNames,
   pureFolders,
@@ -126,6 +128,8 @@ export function checkTree(
     }
     for (const start of readsOtherPrograms(path) ? [] : matchedMessages(parsed.program, source))
       problems.push(`${path}:${lineAt(source, start)}: decide by a value, and not by the wording of a message`);
+    for (const { start, name } of asksSource(path) ? sourceOptionsRead(parsed.program, source) : [])
+      problems.push(`${path}:${lineAt(source, start)}: only a source may read "${name}": ask sourceOf(plan)`);
     if (knowsNames(path)) continue;
     for (const { start, name } of comparedNames(parsed.program, source, names))
       problems.push(`${path}:${lineAt(source, start)}: only plan/ and cli/ may compare the name "${name}"`);

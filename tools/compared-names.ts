@@ -1,5 +1,6 @@
 // Finds the places where a file branches on the name of a backend, a workload or a system.
 // Such a file must change for each new one. It should ask the value for what it needs to know.
+// The same holds for a file that reads the options of a source, such as `plan.program`.
 import { Visitor, type Expression, type Node, type Program } from "oxc-parser";
 
 /** The names in the tables of plan/. */
@@ -71,4 +72,29 @@ export function comparedNames(program: Program, source: string, names: Names): r
     const name = textsOf(other, constants).find((text) => isName(words, text, names));
     return name === undefined ? [] : [{ start: other.start, name }];
   });
+}
+
+/** Such a value or type holds options. It matters only for `client`, which many other values have too. */
+const holdsOptions = /plan|given|options\b|flags|words|values|choice|load|hunt|header/i;
+
+/** Finds where `program`, `compose` or `client` is read: as a member, by destructuring, or with `in`. */
+export function sourceOptionsRead(program: Program, source: string): readonly ComparedName[] {
+  const found: ComparedName[] = [];
+  const look = (key: Node, isComputed: boolean, holder: Node | null | undefined): void => {
+    const [name] = key.type === "Identifier" && !isComputed ? [key.name] : textsOf(key, new Map());
+    const isOfOptions = holder != null && holdsOptions.test(source.slice(holder.start, holder.end));
+    if (name === "program" || name === "compose" || (name === "client" && isOfOptions))
+      found.push({ start: key.start, name });
+  };
+  const values = new Map<Node, Node | null>();
+  new Visitor({
+    MemberExpression: ({ object, property, computed }) => look(property, computed, object),
+    BinaryExpression: ({ operator, left, right }) => void (operator === "in" && look(left, true, right)),
+    VariableDeclarator: ({ id, init }) => void values.set(id, init),
+    ObjectPattern(pattern) {
+      for (const one of pattern.properties)
+        if (one.type === "Property") look(one.key, one.computed, values.get(pattern) ?? pattern.typeAnnotation);
+    },
+  }).visit(program);
+  return found;
 }

@@ -82,6 +82,13 @@ export function isTest(path: string): boolean {
 /** The implementations of `SystemSource`. */
 const isSource = (path: string): boolean => path.startsWith("plan/sources/") || path === "maelstrom/source.ts";
 
+/** `minos init` writes files for a compose file, and `minos doctor` looks for Docker Compose. Neither has a system. */
+const hasNoSystem = (path: string): boolean => /^cli\/commands\/(?:init|doctor)/.test(path);
+
+/** These files must ask `sourceOf`, and may not read which program, compose file or client a plan names. */
+export const asksSource = (path: string): boolean =>
+  /^(?:campaign|cli|plan|run|reports|library)\//.test(path) && !isSource(path) && !hasNoSystem(path);
+
 /** These folders turn a user's words into values. bench/ is not part of the product. */
 export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path) || isSource(path);
 

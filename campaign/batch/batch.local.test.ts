@@ -47,12 +47,12 @@ test("a thread that does not answer is a crash, and the signal drops a simulated
 test("only a process whose exit code and document agree has a verdict", async () => {
   const folder = mkdtempSync(join(tmpdir(), "minos-batch-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const program = join(folder, "minos.cjs");
-  writeFileSync(program, "console.log(process.argv[3]); process.exitCode = Number(process.argv[4]);");
+  const executable = join(folder, "minos.cjs");
+  writeFileSync(executable, "console.log(process.argv[3]); process.exitCode = Number(process.argv[4]);");
   const answers = ['{"valid":true} 0', '{"valid":false} 1', '{"valid":true} 1', "{} 0", "torn 0", "{} 254"];
   const orders = answers.map((answer) => ({ words: answer.split(" ") }));
-  const runs = await all(orders, { program });
+  const runs = await all(orders, { executable });
   expect(runs.map((run) => run.exit_code)).toEqual([0, 1, 255, 255, 255, 254]);
   expect(runs.map((run) => run.valid).slice(2)).not.toContain(true);
-  expect(await all(orders, { program, budgetMs: 0 })).toEqual([]);
+  expect(await all(orders, { executable, budgetMs: 0 })).toEqual([]);
 });

@@ -21,7 +21,7 @@ export interface BatchOptions<O> {
   /** A run in a thread that takes longer ends as a crash with the error code `hung`. */
   readonly hangMs?: number;
   /** The file of the `minos` program. Default: the built one. */
-  readonly program?: ProcessOptions["program"];
+  readonly executable?: ProcessOptions["executable"];
   /** `pid` is that of the run's process; null for a thread. */
   onStart?(order: O, pid: number | null): void;
   /** Receives a run's lines about frozen nodes at once, while the user can inspect them. */
@@ -42,7 +42,7 @@ export async function* batch<O extends Order>(
   orders: Iterable<O>,
   options: BatchOptions<O>,
 ): AsyncGenerator<readonly [order: O, run: RunSummary]> {
-  const { workers, budgetMs = Infinity, hangMs = Infinity, program, onStart, onFrozen } = options;
+  const { workers, budgetMs = Infinity, hangMs = Infinity, executable, onStart, onFrozen } = options;
   const parallel = typeof workers === "number" ? fixedParallel(workers) : workers;
   const untilMs = performance.now() + budgetMs;
   const leaving = new AbortController();
@@ -58,7 +58,7 @@ export async function* batch<O extends Order>(
       onStart: (pid: number) => onStart?.(order, pid),
       onFrozen: (line: string) => onFrozen?.(order, line),
     };
-    return runInProcess(order, { program, signal, ...hooks });
+    return runInProcess(order, { executable, signal, ...hooks });
   };
 
   const rest = orders[Symbol.iterator]();

@@ -14,7 +14,7 @@ export interface ProcessOrder {
 
 export interface ProcessOptions {
   /** The file of the `minos` program. It gets the flags of this Node.js, such as a loader. */
-  readonly program?: string | undefined;
+  readonly executable?: string | undefined;
   readonly signal?: AbortSignal;
   onStart?(pid: number): void;
   onFrozen?(line: string): void;
@@ -36,12 +36,12 @@ const fromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP
 
 /** Performs a command of `minos` with `--json`. The signal ends it as Ctrl-C does. */
 export function askMinos(words: readonly string[], options: ProcessOptions, cwd?: string): Promise<Answer> {
-  const { program, signal, onStart, onFrozen } = options;
+  const { executable, signal, onStart, onFrozen } = options;
   // The debugger's port is already in use.
   const node =
-    program === undefined
+    executable === undefined
       ? [join(packageInfo().root, "dist", "cli", "main.js")]
-      : [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), program];
+      : [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), executable];
   return new Promise((resolve) => {
     // In a separate process group, the child gets Ctrl-C only once, from us.
     // If we die, its channel closes, and it ends as after Ctrl-C.

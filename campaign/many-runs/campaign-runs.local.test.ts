@@ -50,8 +50,8 @@ function campaignWith(runs: number, canary = false): Campaign {
     },
     async perform(isLate = false) {
       const notes: string[] = [];
-      const runner = campaignRunner(work, { record, program: file, note: (text) => void notes.push(text) });
-      const session = { record, runner, program: file, workers: 1, untilMs: isLate ? 0 : Infinity };
+      const runner = campaignRunner(work, { record, executable: file, note: (text) => void notes.push(text) });
+      const session = { record, runner, executable: file, workers: 1, untilMs: isLate ? 0 : Infinity };
       const stopped = await performSession(session, { signal: new AbortController().signal });
       expect(stopped).toBe(isLate ? "the time is up" : null);
       return notes;

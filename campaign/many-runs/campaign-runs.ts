@@ -17,7 +17,7 @@ import { cellFlags } from "./matrix.js";
 interface Surroundings {
   readonly record: BatchRecord;
   /** The `minos` program's file. */
-  readonly program: string;
+  readonly executable: string;
   note(text: string): void;
 }
 
@@ -88,20 +88,20 @@ function isData(path: string): boolean {
 }
 
 /** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
-async function settle({ record, program, note }: Surroundings): Promise<void> {
+async function settle({ record, executable, note }: Surroundings): Promise<void> {
   const { header, folder, tally } = record;
   const begun = [...runsOf(header, record.shard)]
     .map((run) => ({ ...tally.state(run), run, name: runNameOf(header, run) }))
     .filter(({ attempts, name }) => attempts > 0 || existsSync(join(folder.directory, name)));
   if (begun.length === 0) return;
   for (const { openPid, name } of begun) if (openPid !== null) await endProcess(openPid, folder.directory, name);
-  const cleaned = await askMinos(["clean"], { program });
+  const cleaned = await askMinos(["clean"], { executable });
   for (const thing of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${thing}`);
   for (const { run, name, attempts, openPid, final, last } of begun) {
     const crashed = last?.exit_code === exitCodes.crash || ["machine", "killed"].includes(last?.error?.code ?? "");
     // The violation of a lie says nothing about the system.
     if (final || isLie(header, run) || (openPid === null && !crashed && attempts > 0)) continue;
-    const left = await violationLeft(join(folder.directory, name), program);
+    const left = await violationLeft(join(folder.directory, name), executable);
     const what =
       openPid !== null
         ? "was under way"
@@ -117,7 +117,7 @@ async function settle({ record, program, note }: Surroundings): Promise<void> {
 }
 
 /** The violation of an orphaned run, from its verdict or its history; null if there is none. */
-async function violationLeft(folder: string, program: string): Promise<Partial<RunSummary> | null> {
+async function violationLeft(folder: string, executable: string): Promise<Partial<RunSummary> | null> {
   const stamps = existsSync(folder) ? readdirSync(folder).filter((name) => timeOfStamp(name) !== null) : [];
   const latest = stamps.toSorted().at(-1);
   if (latest === undefined) return null;
@@ -126,7 +126,7 @@ async function violationLeft(folder: string, program: string): Promise<Partial<R
   if (!(stored instanceof DamagedFile) && stored.valid !== undefined)
     return stored.valid === false ? { ...stored, directory } : null;
   if (!existsSync(join(directory, "history.jsonl"))) return null;
-  const { document, code } = await askMinos(["check", directory], { program });
+  const { document, code } = await askMinos(["check", directory], { executable });
   if (code !== exitCodes.violation) return null;
   const [first] = (document?.["results"] ?? []) as readonly Partial<RunSummary>[];
   return { ...first, valid: false, directory };

@@ -126,7 +126,7 @@ test.each(["{}\n", '{"elapsed_ms":0,"processor_ms":0,"started":[],"valid":[],"en
 );
 
 test("a resume repairs the plans of its runs", () => {
-  const around = { record: newRecord(newStore(), work), program: "", note: () => undefined };
+  const around = { record: newRecord(newStore(), work), executable: "", note: () => undefined };
   campaignRunner(work, around);
   const file = join(around.record.folder.directory, "plans", "0.json");
   writeFileSync(file, '{"nodes":1}');

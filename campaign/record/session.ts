@@ -20,7 +20,7 @@ export interface Runner {
   settle?(): Promise<void>;
 }
 
-export interface Session extends Pick<BatchOptions<unknown>, "workers" | "program"> {
+export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
   readonly record: BatchRecord;
   readonly runner: Runner;
   /** No run starts after this value of `performance.now()`, and a hunt ends then. The canary has no limit. */

@@ -1,6 +1,7 @@
 // A replay file holds the plan and the result of one simulated run.
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
 import { makeFolder, quoted, readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
@@ -11,8 +12,10 @@ import {
   isVirtualBackend,
   parseContent,
   patchFileOf,
+  sourceOf,
   withKnownBad,
   type JudgedSimulation,
+  type SourceOptions,
 } from "../../plan/index.js";
 import { loadSchema, type HuntWork } from "../record/header.js";
 
@@ -60,7 +63,8 @@ export function readReplayFile(path: string): ReplayFile {
   const rest = parseContent(besidePlan, file, path);
   if (rest.patch !== undefined && patchFileOf(plan) === null)
     throw new UsageError(`${path} is damaged: it contains a patch that its plan does not name`);
-  if (rest.hunt !== undefined && (plan.program === undefined || rest.hunt.program !== plan.program))
+  const { isEditedInPlace, options } = sourceOf(plan);
+  if (rest.hunt !== undefined && !(isEditedInPlace && isDeepStrictEqual(sourceOf(rest.hunt).options, options)))
     throw new UsageError(`${path} is damaged: its hunt and its plan must name the same program`);
   return { format: file.format, version: file.version, plan, ...rest };
 }
@@ -94,15 +98,15 @@ export function replayOf({ plan, run, verdict }: JudgedSimulation): ReplayFile {
     classes: [...new Set(verdict.violations.map((violation) => violation.class))],
     fingerprints: [...new Set(verdict.violations.map(({ fingerprint }) => fingerprint))],
     history_sha256: historyHash(run.events),
-    ...(plan.program === undefined ? {} : { node: process.version }),
+    ...(sourceOf(plan).isEditedInPlace ? { node: process.version } : {}),
   };
 }
 
-/** The same case for another program. */
-export const withProgram = (file: ReplayFile, program: string): ReplayFile => ({
+/** The same case with other options of its source, such as another program. */
+export const withSource = (file: ReplayFile, options: SourceOptions): ReplayFile => ({
   ...file,
-  plan: { ...file.plan, program },
-  ...(file.hunt === undefined ? {} : { hunt: { ...file.hunt, program } }),
+  plan: { ...file.plan, ...options },
+  ...(file.hunt === undefined ? {} : { hunt: { ...file.hunt, ...options } }),
 });
 
 export const rerunOfReplay = (path: string, plan: Plan): string => allowingCode(`minos replay ${quoted(path)}`, plan);

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import type { Validity, Violation } from "../../checker/index.js";
-import { checkedPlan, parseContent } from "../../plan/index.js";
+import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { readJson, readStoredVerdict, runDirectoryAt, UsageError, type Plan } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { readReplayFile, type ReplayFile } from "./replay-file.js";
@@ -75,7 +75,7 @@ export function assertViolation({ path, valid, summary }: StoredRepro): void {
 /** Throws UsageError unless the recorded run had a violation that another build of its system could fix. */
 export function assertBugOfBuild(repro: StoredRepro): void {
   const { path, plan } = repro;
-  if (plan.program !== undefined)
+  if (sourceOf(plan).isEditedInPlace)
     throw new UsageError(
       `${path} is the plan of a program, which has no builds to compare`,
       "repeat a run with minos run --plan; minos ci add takes the replay file of minos hunt --program",

@@ -72,7 +72,7 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
         atCommit: commitRunners({
           plan,
           threads: words.parallel,
-          program: process.argv[1] ?? "",
+          executable: process.argv[1] ?? "",
           repository,
           system,
           prepare: words.prepare ?? null,

@@ -338,11 +338,11 @@ async function sessionOf(
   const fixed = words.parallel === undefined ? record.header.parallel : parallelFrom(words.parallel);
   const simulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   const realRoom = prepared.plan.rate_per_s === "max" ? roomAtMaxRate : roomOfCluster;
-  const program = process.argv[1] ?? "";
+  const executable = process.argv[1] ?? "";
   return {
     record,
-    program,
-    runner: campaignRunner(work, { record, program, note }),
+    executable,
+    runner: campaignRunner(work, { record, executable, note }),
     workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : realRoom),
     eventsTo: words.events,
     file: sourceOf(prepared.plan).file ?? null,

@@ -74,7 +74,7 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
       ...words,
       root: words.regressions,
       from: path,
-      program: process.argv[1] ?? "",
+      executable: process.argv[1] ?? "",
       storeRoot: words.results,
       signal,
       onProgress: terminal.live ? terminal.status : terminal.err,

@@ -79,7 +79,7 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
   const notice = "ending what runs (once more to leave at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
-    const surroundings = { program: process.argv[1] ?? "", storeRoot: words.results, signal, onProgress };
+    const surroundings = { executable: process.argv[1] ?? "", storeRoot: words.results, signal, onProgress };
     const performed = await performChecks({
       checks: await checksOf({ regressions, parts, commit: await commitHere() }, surroundings),
       budgetMs,

@@ -2,6 +2,7 @@
 import { basename, join, resolve } from "node:path";
 import {
   measureVariations,
+  needsGuard,
   notRepeatable,
   replayOf,
   rerunOfReplay,
@@ -10,7 +11,7 @@ import {
   type ShrinkOptions,
   type TryRun,
 } from "../../campaign/index.js";
-import { allowingCode, knownBadOf, simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
+import { allowingCode, knownBadOf, simulateAndJudge, sourceOf, type JudgedSimulation } from "../../plan/index.js";
 import { makeStoreFolder, quoted, silentObserver, writeJson } from "../../run/index.js";
 import { caseLines } from "../case-text.js";
 import { fromHere, runReplay } from "../perform-run.js";
@@ -28,9 +29,9 @@ const sizeOf = ({ run, verdict }: JudgedSimulation) => ({ faults: run.faults, op
 /** Returns the field `replay` of the document of `--json`. */
 export async function keepCase(found: Found, terminal: Terminal) {
   const { plan, system, load, limitMs, store } = found;
-  const isOfProgram = plan.program !== undefined;
+  const { isEditedInPlace } = sourceOf(plan);
   const whole = await simulateAndJudge(plan, system);
-  if (isOfProgram && whole.verdict.valid !== false) {
+  if (needsGuard(plan) && whole.verdict.valid !== false) {
     const { message, hint } = notRepeatable(plan);
     terminal.err(`no replay file, because ${message}; ${hint}`);
     return null;
@@ -39,10 +40,10 @@ export async function keepCase(found: Found, terminal: Terminal) {
   const folder = join(resolve(store), "hunt");
   makeStoreFolder(folder);
   // A user's own patch is named by its path.
-  const subject = isOfProgram ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
+  const subject = isEditedInPlace ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
   const file = join(folder, `seed-${plan.seed}${subject === null ? "" : `-${basename(subject, ".json")}`}.replay.json`);
   const kept = { file, summary: hunted.verdict.summary, found: sizeOf(whole), shrunk: sizeOf(hunted) };
-  if (!isOfProgram) {
+  if (!isEditedInPlace) {
     writeJson(file, replayOf(hunted));
     terminal.out(hunted.verdict.summary);
     terminal.out(`again    ${rerunOfReplay(file, hunted.plan)}`);

@@ -10,7 +10,7 @@ import {
   type EngineName,
   type JobRequest,
 } from "../../campaign/index.js";
-import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
+import { assertSimulable, givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom } from "../run-options.js";
@@ -105,8 +105,9 @@ async function workOf(
   if (typeof seed !== "number" || typeof runs !== "number")
     throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
   if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
+  assertSimulable(command.opts());
   const flags = optionsFrom({
-    program: command.getOptionValue("program"),
+    ...sourceOf(command.opts()).options,
     system,
     mutant,
     workload,

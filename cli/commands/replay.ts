@@ -5,7 +5,7 @@ import {
   demandEnd,
   readRepro,
   unpackPlan,
-  withProgram,
+  withSource,
   type ReplayFile,
   type StoredRepro,
 } from "../../campaign/index.js";
@@ -20,7 +20,16 @@ import {
   type Plan,
   type Run,
 } from "../../run/index.js";
-import { buildOf, historyHash, inRealTime, isModule, loadBuild, patchFileOf, refuseCode } from "../../plan/index.js";
+import {
+  buildOf,
+  historyHash,
+  inRealTime,
+  isModule,
+  loadBuild,
+  patchFileOf,
+  refuseCode,
+  sourceOf,
+} from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom, withEarlier } from "../run-options.js";
 import { allowCodeOption, largestSeed, numberOption, resultsOption } from "../options.js";
@@ -93,12 +102,14 @@ interface Replay {
 /** Applies the options to a replay file, and loads its system. Throws UsageError. */
 async function withOptions({ path, replay: read }: StoredRepro, words: ReplayWords): Promise<Replay> {
   if (read === undefined) throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
-  const isOfProgram = read.plan.program !== undefined;
-  if (words.program !== undefined && !isOfProgram) throw new UsageError(`--program: ${path} is no case of a program`);
-  if (isOfProgram && words.on !== "simulation")
+  const { isEditedInPlace } = sourceOf(read.plan);
+  // Code that the user names here takes the place of the file's, so it needs no permission.
+  const { options, commands } = sourceOf(words);
+  if (commands.length > 0 && !isEditedInPlace) throw new UsageError(`--program: ${path} is no case of a program`);
+  if (isEditedInPlace && words.on !== "simulation")
     throw new UsageError("the case of a program repeats only in virtual time", inRealTime(read.plan));
-  if (words.allowCode !== true && words.program === undefined) refuseCode(read.plan, path);
-  const file = words.program === undefined ? read : withProgram(read, words.program);
+  if (words.allowCode !== true && commands.length === 0) refuseCode(read.plan, path);
+  const file = withSource(read, options);
   // The stored run names the patch, so the patch stays in the store too.
   const recorded = { ...unpackPlan(file, resolve(words.results, "hunt")), seed: words.seed ?? file.plan.seed };
   const changed = optionsFrom({ set: words.set }).settings;
@@ -107,7 +118,7 @@ async function withOptions({ path, replay: read }: StoredRepro, words: ReplayWor
   const system = await loadBuild(buildOf(plan), words.on);
   const refusal = system.refuses(plan.nodes, plan.replication);
   if (refusal !== null) throw new UsageError(`${path}: ${refusal}`);
-  if (isOfProgram) return { path, file, system, plan: { ...plan, system: system.name, build: system.buildHash } };
+  if (isEditedInPlace) return { path, file, system, plan: { ...plan, system: system.name, build: system.buildHash } };
   if (system.buildHash !== plan.build && words.anyBuild !== true) {
     throw new UsageError(
       `${path} was made with build ${plan.build ?? "none"}, and the system's is ${system.buildHash ?? "none"}`,
@@ -118,11 +129,10 @@ async function withOptions({ path, replay: read }: StoredRepro, words: ReplayWor
 }
 
 /** A program that only logs more has another build, and still makes the recorded history. */
-function hashOf({ directory }: Run, { program, build }: Plan): string {
+function hashOf({ directory }: Run, plan: Plan): string {
+  const [{ isEditedInPlace }, { build }] = [sourceOf(plan), plan];
   const { events } = readStoredHistory(directory);
-  return historyHash(
-    events.map((event) => (event.type === "header" && program !== undefined ? { ...event, build } : event)),
-  );
+  return historyHash(events.map((event) => (event.type === "header" && isEditedInPlace ? { ...event, build } : event)));
 }
 
 async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Terminal): Promise<ExitCode> {
@@ -134,7 +144,7 @@ async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Term
   const sha256 = hashOf(first, file.plan);
   const identical = sha256 === file.history_sha256;
   const isChanged = system.buildHash !== file.plan.build || (words.set ?? words.seed) !== undefined;
-  const isRetried = plan.program !== undefined && !identical;
+  const isRetried = sourceOf(plan).isEditedInPlace === true && !identical;
   const sameness = identical ? "identical, byte for byte" : "NOT the history that was recorded";
   const { printed, exitCode, lines }: Judged = isRetried
     ? await judgeChanged(file, first, store, terminal)
@@ -168,7 +178,7 @@ async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Term
 function whyDifferent({ plan, node = process.version }: ReplayFile): string {
   if (node !== process.version)
     return `the history differs; Node.js ${node} made the file, and this is ${process.version}`;
-  if (plan.program !== undefined)
+  if (sourceOf(plan).isEditedInPlace)
     return `the history differs: a package that ${plan.system} imports has changed, or another version of Minos made the case`;
   return isModule(plan.system) || patchFileOf(plan) !== null
     ? "the system is not deterministic, a file that it imports has changed, or another version of Minos made the file"

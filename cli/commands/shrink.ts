@@ -49,7 +49,7 @@ async function performShrink(path: string, words: ShrinkWords, terminal: Termina
       budgetMs: words.budget,
       maxRuns: words.maxRuns,
       repeats: words.repeats,
-      program: process.argv[1],
+      executable: process.argv[1],
       signal,
       onStart: (candidate) => terminal.status(`running with ${faultsText(candidate)}`),
       onRun: (ended) => terminal.err(endedLine(ended)),

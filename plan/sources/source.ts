@@ -70,6 +70,8 @@ export interface SystemSource {
     /** How to test a system that virtual time cannot run. */
     advice(plan: Pick<Plan, "workload" | "nodes">): string;
   };
+  /** `black-box`: the shrinker has no settings of a simulated world to simplify, only faults and operations. */
+  readonly shrinkPasses?: "black-box";
   /** A hunt draws the size and the load for each seed. It takes Maelstrom's options to pin them. */
   readonly drawsLoad?: true;
   /**

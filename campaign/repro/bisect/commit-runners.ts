@@ -18,7 +18,7 @@ const realGraceMs = 300_000;
 interface RunnersInput extends Omit<SystemAtCommitInput, "commit"> {
   readonly threads: number;
   /** The `minos` program's file. */
-  readonly program: string;
+  readonly executable: string;
 }
 
 /** Builds the system of a commit, lends out its runner, and removes the build. Rejects if the signal aborts. */
@@ -55,7 +55,7 @@ const inThreads = (made: Build, { threads, signal }: RunnersInput): CommitRunner
  * The paths of a compose file or a client's command start at the working directory, and threads share ours.
  * So each run is a process in the commit's checkout. Each seed keeps the recorded schedule of faults.
  */
-const inCheckout = ({ cwd, paths }: Checkout, { program, signal }: RunnersInput): CommitRunner =>
+const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner =>
   async function* (plan, seeds) {
     const folder = scratchFolder("bisect");
     const [planFile, results] = [join(folder, "plan.json"), join(folder, "store")];
@@ -67,7 +67,7 @@ const inCheckout = ({ cwd, paths }: Checkout, { program, signal }: RunnersInput)
     };
     try {
       writeJson(planFile, { ...plan, ...paths, floors: lenientFloors, on_violation: "end" });
-      for await (const [{ seed }, run] of batch(requests(), { workers: 1, program, signal })) {
+      for await (const [{ seed }, run] of batch(requests(), { workers: 1, executable, signal })) {
         rmSync(results, { recursive: true, force: true });
         if (run.exit_code === exitCodes.usage) throw new Untestable(run.summary);
         yield [seed, run];

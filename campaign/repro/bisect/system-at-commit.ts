@@ -5,16 +5,16 @@ import { existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from "node:f
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { messageOf } from "../../../history/index.js";
 import { projectFolder, scratchFolder, sendSignal, withLimit } from "../../../cluster/index.js";
-import { UsageError, type Plan } from "../../../run/index.js";
+import { UsageError } from "../../../run/index.js";
 import { buildSystem } from "../../../system/index.js";
-import { isPath, type Build } from "../../../plan/index.js";
+import { sourceOf, type Build, type SystemChoice, type SystemSource } from "../../../plan/index.js";
 import type { Commit, Repository } from "./repository.js";
 
 export interface Checkout {
   /** The working directory of the runs. */
   readonly cwd: string;
   /** The paths of the plan that differ in this checkout. */
-  readonly paths: Partial<Pick<Plan, "system" | "compose">>;
+  readonly paths: SystemSource["paths"];
 }
 
 /** `reason` says why the commit does not build. */
@@ -24,7 +24,7 @@ export interface SystemAtCommitInput {
   readonly repository: Repository;
   readonly commit: Commit;
   /** The plan of the recorded run. */
-  readonly plan: Pick<Plan, "compose" | "client" | "system_version">;
+  readonly plan: SystemChoice;
   /** A name, or the path of a module in the working copy. A relative one starts at the repository's `folder`. */
   readonly system: string;
   /** A command to run in the commit's files before the module is loaded. */
@@ -54,8 +54,11 @@ export async function withSystemAt<T>(
   }
 }
 
-const hasOwnPaths = ({ compose, client }: SystemAtCommitInput["plan"]): boolean => (compose ?? client) !== undefined;
-const isOwn = ({ system, plan }: SystemAtCommitInput): boolean => isPath(system) || hasOwnPaths(plan);
+/** Whether the repository holds the user's own system, and not the sources of the store. */
+function isOwn({ system, plan }: SystemAtCommitInput): boolean {
+  const { paths, needsCheckout = false } = sourceOf({ ...plan, system });
+  return needsCheckout || Object.keys(paths).length > 0;
+}
 
 async function make(input: SystemAtCommitInput, folder: string): Promise<SystemAtCommit> {
   const { repository, commit, plan, system, prepare, signal } = input;
@@ -74,10 +77,8 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
       return { system, directory };
     }
     const inside = (path: string): string => pathWithin(repository, resolve(realpathSync(repository.folder), path));
-    const named = { system: isPath(system) ? system : undefined, compose: plan.compose };
-    const paths = Object.entries(named).flatMap(([field, path]) =>
-      path === undefined ? [] : [[field, inside(path)] as const],
-    );
+    const source = sourceOf({ ...plan, system });
+    const paths = Object.entries(source.paths).map(([field, path]) => [field, inside(path)] as const);
     const here = relative(repository.root, realpathSync(repository.folder));
     await repository.checkOut(commit, tree, null);
     for (const place of [here || ".", ...paths.map(([, path]) => dirname(path))])
@@ -85,7 +86,7 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
     if (prepare !== null) await perform(prepare, tree, signal);
     const lacking = [here, ...paths.map(([, path]) => path)].find((path) => !existsSync(join(tree, path)));
     if (lacking !== undefined) return { reason: `it has no ${lacking}` };
-    if (!hasOwnPaths(plan)) return { system: join(tree, inside(system)) };
+    if (!source.needsCheckout) return { system: join(tree, inside(system)) };
     return {
       cwd: join(tree, here),
       paths: Object.fromEntries(paths.map(([field, path]) => [field, join(tree, path)])),

@@ -8,6 +8,7 @@ import {
   isSimulated,
   knownBadOf,
   refuseCode,
+  sourceOf,
   storyOf,
   withKnownBad,
   withRelativePaths,
@@ -73,7 +74,7 @@ type MakeInput = AddInput & { readonly folder: string };
 /** Chooses the kind of the regression. */
 function make(repro: StoredRepro, input: MakeInput, knownBad: string | null): Promise<Made> {
   const { path, plan, replay } = repro;
-  if (plan.program !== undefined) {
+  if (sourceOf(plan).isEditedInPlace) {
     if (replay === undefined || (input.knownBad ?? input.measure) !== undefined) assertBugOfBuild(repro);
     assertViolation(repro);
     if (replay !== undefined) return makeCase(replay);
@@ -92,8 +93,9 @@ async function withoutKnownBad(repro: StoredRepro, input: MakeInput): Promise<Ma
   // A frozen run would only hold up CI.
   const { on_violation: _, ...plan } = withRelativePaths({ ...repro.plan, build: null });
   const file = await withPlanFile(plan, (planFile) => makeRepeats(repro, { planFile, maxRepeats }, input));
-  const outside = [plan.system, plan.compose].filter((path) => path?.split("/").includes("..") === true);
-  const local = [...outside, ...(plan.client?.includes(process.cwd()) === true ? [plan.client] : [])];
+  const { paths, commands } = sourceOf(plan);
+  const outside = Object.values(paths).filter((path) => path.split("/").includes(".."));
+  const local = [...outside, ...commands.filter((command) => command.includes(process.cwd()))];
   const notes = [
     ...pinsOf(plan, join(folder, "plan.json")).map((pin) => `it runs ${pin}`),
     ...local.map((path) => `another checkout may lack ${path}: give it a path below this folder in plan.json`),

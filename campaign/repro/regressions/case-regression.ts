@@ -1,10 +1,9 @@
 // A regression that is a case of a program's hunt. It needs no known-bad build, so a user can add it
 // before or after the fix.
-import { sep } from "node:path";
-import { buildOf, loadBuild, simulateAndJudge } from "../../../plan/index.js";
+import { buildOf, loadBuild, simulateAndJudge, sourceOf } from "../../../plan/index.js";
 import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
-import { withProgram, type ReplayFile } from "../replay-file.js";
+import { withSource, type ReplayFile } from "../replay-file.js";
 import { retryCase } from "../variations.js";
 import { header, processorMsSince, type MadeRegression } from "./regressions.js";
 import { reasonOf, type Outcome } from "./check.js";
@@ -23,8 +22,7 @@ export async function performCase(replay: ReplayFile): Promise<Outcome> {
 /** Throws UsageError, or SystemFailed if the program cannot run. `notes` say what it does with the case now. */
 export async function makeCase(given: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
   // An absolute path would work on one machine only.
-  const program = (given.plan.program ?? "").replaceAll(`${process.cwd()}${sep}`, "./");
-  const replay = withProgram(given, program);
+  const replay = withSource(given, sourceOf(given.plan).relocate(process.cwd()));
   const cpu = process.cpuUsage();
   const outcome = await performCase(replay);
   const about = { title: replay.summary, classes: [...replay.classes], took_ms: processorMsSince(cpu) };
@@ -32,6 +30,6 @@ export async function makeCase(given: ReplayFile): Promise<MadeRegression & { no
   return {
     file: { ...header, kind: "case", ...about },
     run: replay,
-    notes: [`it runs ${program}`, now],
+    notes: [`it runs ${sourceOf(replay.plan).name}`, now],
   };
 }

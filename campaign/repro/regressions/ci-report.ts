@@ -1,7 +1,7 @@
 // The terminal output and exit code of `minos ci`.
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
-import { allowingCode, type JudgedSimulation } from "../../../plan/index.js";
+import { allowingCode, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
 import { oneLine } from "../../results/results.js";
@@ -60,10 +60,10 @@ export function againOf({ check, outcome, replayFile }: CiResult): string | null
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 
-/** The command that finds the commit behind a violation; null: no run was kept, or it is that of a program. */
+/** The command that finds the commit behind a violation; null: no run was kept, or its system has no builds to compare. */
 export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string | null {
   const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
-  if (outcome.kind !== "violated" || run === null || outcome.good?.plan.program !== undefined) return null;
+  if (outcome.kind !== "violated" || run === null || sourceOf(outcome.good?.plan ?? {}).isEditedInPlace) return null;
   return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? outcome.plan ?? {});
 }
 

@@ -11,7 +11,7 @@ import { reasonOf, type Outcome } from "./check.js";
 /** What runs on real clusters need. */
 export interface CiSurroundings {
   /** The `minos` program's file: each run is a process of its own. */
-  readonly program: string;
+  readonly executable: string;
   readonly storeRoot: string;
   readonly signal: AbortSignal;
   /** Says how far a series of real runs has come. */
@@ -30,11 +30,15 @@ export interface ClusterRun {
 
 export async function runOnCluster(
   { planFile, seed, knownBad }: ClusterRun,
-  { program, storeRoot, signal }: CiSurroundings,
+  { executable, storeRoot, signal }: CiSurroundings,
 ): Promise<ClusterResult> {
   // A regression is part of the project, like a test.
   const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
-  for await (const [, run] of batch([{ words: [...words, "--results", storeRoot] }], { workers: 1, program, signal }))
+  for await (const [, run] of batch([{ words: [...words, "--results", storeRoot] }], {
+    workers: 1,
+    executable,
+    signal,
+  }))
     return { ...run, outcome: outcomeOf(run, `minos run ${words.map(quoted).join(" ")}`, planFile) };
   return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
 }

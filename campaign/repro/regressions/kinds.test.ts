@@ -11,7 +11,7 @@ import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
 import { readReplayFile } from "../replay-file.js";
 
-const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
+const surroundings = { executable: "", storeRoot: "store", signal: new AbortController().signal };
 
 function adding(from: string, more: Partial<AddInput> = {}): AddInput {
   const root = join(folder(), "regressions");
@@ -34,7 +34,7 @@ function only(root: string): Regression {
 /** A run's folder, and a program that ends as `ends` says for a seed and a build. */
 function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | "starved"): {
   readonly from: string;
-  readonly program: string;
+  readonly executable: string;
 } {
   const root = folder();
   const from = join(root, "run");
@@ -44,9 +44,9 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
   const answers = Object.fromEntries(
     [5, 6, 7].flatMap((seed) => [false, true].map((isBad) => [`${seed} ${isBad}`, ends(seed, isBad)])),
   );
-  const program = join(root, "program.mjs");
+  const executable = join(root, "executable.mjs");
   writeFileSync(
-    program,
+    executable,
     `const word = (flag) => process.argv[process.argv.indexOf(flag) + 1];
     const end = ${JSON.stringify(answers)}[word("--seed") + " " + process.argv.includes("--mutant")];
     const violation = { class: "stale read", fingerprint: "f", sentence: "It was stale.", timeNs: null };
@@ -58,42 +58,42 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
     }));
     process.exitCode = { valid: 0, violated: 1, starved: 2 }[end];`,
   );
-  return { from, program };
+  return { from, executable };
 }
 
 test("runs on a cluster hold while all of them are valid and one of the known-bad build's is detected", async () => {
-  const { from, program } = cluster((seed, isBad) => (isBad && seed !== 5 ? "violated" : "valid"));
-  const add = adding(from, { program });
+  const { from, executable } = cluster((seed, isBad) => (isBad && seed !== 5 ? "violated" : "valid"));
+  const add = adding(from, { executable });
   expect((await addRegression(add)).regression).toMatchObject({
     kind: "campaign",
     classes: ["stale read"],
     seeds: [5, 6, 7],
   });
-  const outcome = await performRegression(only(add.root), { ...surroundings, program });
+  const outcome = await performRegression(only(add.root), { ...surroundings, executable });
   expect(outcome).toEqual({ kind: "passed", why: "M14 is still detected, in run 2", runs: 3 });
 });
 
 test("one violating run on a cluster fails the regression; the others give its rate", async () => {
   const good = cluster((_, isBad) => (isBad ? "violated" : "valid"));
-  const add = adding(good.from, { program: good.program });
+  const add = adding(good.from, { executable: good.executable });
   await addRegression(add);
-  const perform = (program: string) => performRegression(only(add.root), { ...surroundings, program });
-  const once = await perform(cluster((seed) => (seed === 6 ? "violated" : "valid")).program);
+  const perform = (executable: string) => performRegression(only(add.root), { ...surroundings, executable });
+  const once = await perform(cluster((seed) => (seed === 6 ? "violated" : "valid")).executable);
   expect(once).toMatchObject({
     kind: "violated",
     remarks: ["in 1 of 3 runs on a real cluster"],
     report: "report.html",
   });
   expect(once).toMatchObject({ again: expect.stringMatching(/^minos run --plan .* --seed 6$/) as unknown });
-  expect(await perform(cluster(() => "valid").program)).toMatchObject({ kind: "ineffective" });
+  expect(await perform(cluster(() => "valid").executable)).toMatchObject({ kind: "ineffective" });
   const starved = cluster((seed) => (seed === 7 ? "starved" : "valid"));
-  expect(await perform(starved.program)).toMatchObject({ kind: "starved", share: 1 / 3 });
+  expect(await perform(starved.executable)).toMatchObject({ kind: "starved", share: 1 / 3 });
 });
 
 test("refuses a cluster run if the system has the bug, or the known-bad build rarely shows it", async () => {
   const refused = async (ends: Parameters<typeof cluster>[0]): Promise<void> => {
-    const { from, program } = cluster(ends);
-    await addRegression(adding(from, { program }));
+    const { from, executable } = cluster(ends);
+    await addRegression(adding(from, { executable }));
   };
   await expect(refused(() => "violated")).rejects.toThrow(/the system does not pass .*: It was stale/);
   await expect(refused((seed, isBad) => (isBad && seed === 5 ? "violated" : "valid"))).rejects.toThrow(

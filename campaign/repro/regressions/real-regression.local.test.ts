@@ -26,7 +26,7 @@ test("a real run becomes a regression that is red until enough repeats are valid
   const { canary: _, ...plan } = JSON.parse(readFileSync(join(from, "plan.json"), "utf8")) as Record<string, unknown>;
   const real = { ...plan, on: "local", system: resolve("own/system.js"), settings: "reads=local" };
   writeFileSync(join(from, "plan.json"), JSON.stringify(real));
-  const around = { program: join(cwd, "fake.mjs"), storeRoot: cwd, signal: new AbortController().signal };
+  const around = { executable: join(cwd, "fake.mjs"), storeRoot: cwd, signal: new AbortController().signal };
   const ending = async <T>(ends: string, work: () => Promise<T>): Promise<T> => {
     writeFileSync(join(cwd, "ends"), ends);
     const result = await work();

@@ -3,6 +3,7 @@
 // `repeats`), Minos measures how often the plan fails while the bug is still there, and derives the number.
 import { join } from "node:path";
 import { UsageError, type Plan } from "../../../run/index.js";
+import { sourceOf } from "../../../plan/index.js";
 import { classesOf } from "../../batch/run-summary.js";
 import { cleanRunsNeeded, surelyAtLeast, type Rate } from "../rates.js";
 import { allRuns, seedsFrom, violatedRuns, type Tally } from "../repeat.js";
@@ -96,7 +97,8 @@ export async function performRepeats(regression: RepeatsRegression, surroundings
 
 /** Says what a fix outside of the code must change in the plan; nothing if the plan pins nothing. */
 export function pinsOf(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
-  const version = plan?.client === undefined ? plan?.system_version : undefined;
+  // With a command of the user's own, that is the code under test, and the version is only its surroundings.
+  const version = sourceOf(plan ?? {}).commands.length === 0 ? plan?.system_version : undefined;
   return Object.entries({ settings: plan?.settings, system_version: version }).flatMap(([field, value]) =>
     value === undefined ? [] : [`with ${value}; if your fix changes that, also change "${field}" in ${planFile}`],
   );

@@ -14,7 +14,7 @@ import { regressionCheck } from "./regression-run.js";
 import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
 import { tryPlan } from "./schedule-regression.js";
 
-const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
+const surroundings = { executable: "", storeRoot: "store", signal: new AbortController().signal };
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));

@@ -66,7 +66,7 @@ export const worldPasses = (system: SystemWithParts): readonly SimulatedPass[] =
 ];
 
 /** The nodes and links of a program have random numbers of their own, so a removal changes less. */
-export function programPasses(system: SystemWithParts, keepsNodes: boolean): readonly SimulatedPass[] {
+export function blackBoxPasses(system: SystemWithParts, keepsNodes: boolean): readonly SimulatedPass[] {
   let hasNamedFaults = false;
   const nameFaults: SimulatedPass = async ({ best, accepts }, seeds) =>
     (hasNamedFaults ||= await accepts(withNamedFaults(best.plan, best.run.events, simpler.nodesOf(best)), seeds));

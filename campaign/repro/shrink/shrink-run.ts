@@ -75,14 +75,14 @@ function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly 
 
 export interface ShrinkRunOptions extends SearchLimits, Pick<SearchOptions, "onRun"> {
   /** The file of the `minos` program. */
-  readonly program: string | undefined;
+  readonly executable: string | undefined;
   readonly onStart: (candidate: Candidate) => void;
 }
 
 /** Works in a new folder inside the run's. Its `planFile` has the best plan at any time. */
 export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOptions) {
   const { plan, cluster } = prepared;
-  const { program, signal, onStart } = options;
+  const { executable, signal, onStart } = options;
   const folder = newFolderIn(prepared.directory.path);
   // With the name plan.json, a plan still needs --allow-code.
   const [planFile, triedFile] = [join(folder, "plan.json"), join(folder, "candidate.json")];
@@ -102,7 +102,7 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
     run: async (candidate) => {
       writeJson(triedFile, planFileFor(plan, candidate));
       onStart(candidate);
-      for await (const [, run] of batch([{ words }], { workers: 1, program, signal })) return run;
+      for await (const [, run] of batch([{ words }], { workers: 1, executable, signal })) return run;
       return null;
     },
   }).finally(() => rmSync(triedFile, { force: true }));

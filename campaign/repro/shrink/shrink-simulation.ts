@@ -1,14 +1,14 @@
 // Shrinks a failing simulated run. A removal shifts later random choices, so a candidate that
 // passes is tried again with other seeds.
 import { createHash } from "node:crypto";
-import { simulateAndJudge, type JudgedSimulation } from "../../../plan/index.js";
+import { simulateAndJudge, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
 import type { Plan, SystemWithParts } from "../../../run/index.js";
 import { needsGuard, withGuard, type TryRun } from "../../batch/guard.js";
 import { oneByOne, repeat, reproductionIn, type Result } from "../repeat.js";
 import type { Repro } from "../repro.js";
 import { signatureOf, type Signature } from "../signature.js";
 import { variationSeeds } from "../variations.js";
-import { programPasses, smallFaults, smallOperations, worldPasses, type SimulatedRepro } from "./passes.js";
+import { blackBoxPasses, smallFaults, smallOperations, worldPasses, type SimulatedRepro } from "./passes.js";
 import { shrink } from "./shrink.js";
 
 export interface ShrinkOptions {
@@ -48,11 +48,11 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   const whole = await simulateAndJudge(options.plan, system);
   const [worst] = whole.verdict.violations;
   if (worst === undefined) return null;
-  const isProgram = whole.run.worldSettings === null;
-  // One mistake of a program shows in many classes, and the simplest one explains it best.
+  const isBlackBox = sourceOf(options.plan).shrinkPasses === "black-box";
+  // One mistake in a black box shows in many classes, and the simplest one explains it best.
   const signature: Signature = {
     ...signatureOf(whole.verdict.violations),
-    ...(isProgram ? { checker: worst.checker } : {}),
+    ...(isBlackBox ? { checker: worst.checker } : {}),
   };
   let [tried, longestMs] = [1, nowMs() - beganMs];
   let unjudged: string | null = null;
@@ -102,7 +102,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
     return tally.reproduced > 0 && last !== undefined ? kept(last) : null;
   }
 
-  const passes = isProgram ? programPasses(system, options.keepsNodes === true) : worldPasses(system);
+  const passes = isBlackBox ? blackBoxPasses(system, options.keepsNodes === true) : worldPasses(system);
   const hunted = await shrink(kept(whole), passes, reproduces, { hasTime, goesOn });
   return { hunted, tried, unjudged, isOutOfTime: tried < maxTries && !hasTime(), elapsedMs: nowMs() - beganMs };
 }
