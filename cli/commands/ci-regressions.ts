@@ -40,8 +40,8 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     )
     .argument("<run>", "a replay file of minos hunt, or the folder of a stored run")
     .option("--name <name>", "name of the regression's folder (default: the bug and the seed)")
-    .option("--title <sentence>", "what went wrong (default: derived from the run)")
-    .option("--known-bad <id, patch or module>", "a build that has the bug (default: the run's planted bug)")
+    .option("--title <text>", "what went wrong (default: derived from the run)")
+    .option("--known-bad <id, patch or module>", "a build that has the bug (default: the run's mutant)")
     .addOption(
       numberOption(
         "--repeats <n>",
