@@ -16,25 +16,25 @@ import {
 import { exitCodeOf, keepModuleErrors, run, type Plan } from "../../run/index.js";
 import { summaryOfError, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";
-import type { ThreadOrder, ToThread } from "./threads.js";
+import type { ThreadRequest, ToThread } from "./threads.js";
 
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
 const stop = new AbortController();
 const leftByModule = keepModuleErrors();
 /** By build, because a planted bug takes long to load. */
-const runners = new Map<string, Promise<(order: ThreadOrder) => Promise<Made>>>();
+const runners = new Map<string, Promise<(request: ThreadRequest) => Promise<Made>>>();
 
 type Made = { readonly verdict: Verdict } & Pick<
   RunSummary,
   "sizes" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
 >;
 
-async function runnerOf({ build, plan: { on } }: ThreadOrder) {
+async function runnerOf({ build, plan: { on } }: ThreadRequest) {
   const system = await loadBuild(build, on);
-  if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadOrder) => real(plan, system);
+  if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => real(plan, system);
   const deterministic = await system.deterministic?.();
-  return async ({ plan, isHashed = false }: ThreadOrder): Promise<Made> => {
+  return async ({ plan, isHashed = false }: ThreadRequest): Promise<Made> => {
     const judged = await simulateAndJudge(plan, system, deterministic);
     // Other unknown runs are usual in a hunt. This one says that the hunt cannot see all of the program.
     const lack = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
@@ -68,15 +68,15 @@ async function real(plan: Plan, system: System): Promise<Made> {
   }
 }
 
-async function summaryOf(order: ThreadOrder): Promise<RunSummary> {
-  const { plan, build } = order;
+async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
+  const { plan, build } = request;
   const startedMs = performance.now();
   const about = () => ({ seed: plan.seed, duration_ms: Math.round(performance.now() - startedMs) });
   try {
     const key = JSON.stringify([build, plan.on]);
-    const loading = runners.get(key) ?? runnerOf(order);
+    const loading = runners.get(key) ?? runnerOf(request);
     runners.set(key, loading);
-    const { verdict, ...more } = await (await loading)(order);
+    const { verdict, ...more } = await (await loading)(request);
     const left = leftByModule();
     if (left !== null) throw left;
     const { valid, summary, counts } = verdict;

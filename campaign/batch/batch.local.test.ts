@@ -5,32 +5,32 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { deterministicOf } from "../../plan/systems.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
-import { batch, type BatchOptions, type Order } from "./batch.js";
+import { batch, type BatchOptions, type RunRequest } from "./batch.js";
 import { loadBuild } from "../../plan/index.js";
 
 const { signal } = new AbortController();
 
-async function all<O extends Order>(orders: Iterable<O>, options: Partial<BatchOptions<O>> = {}) {
+async function all<O extends RunRequest>(requests: Iterable<O>, options: Partial<BatchOptions<O>> = {}) {
   const runs = [];
-  for await (const [, run] of batch(orders, { workers: 1, signal, ...options })) runs.push(run);
+  for await (const [, run] of batch(requests, { workers: 1, signal, ...options })) runs.push(run);
   return runs;
 }
 
 const build = { system: "store" };
 const system = await loadBuild(build, "simulation");
 const base = { system, deterministic: await deterministicOf(system), timeLimitMs: 2000, ratePerS: 20 };
-const orderOf = (seed: number) => ({ plan: huntPlan(seed, base), build });
+const requestOf = (seed: number) => ({ plan: huntPlan(seed, base), build });
 
-test("an endless batch takes an order only after the summaries before it, and a failure is a summary", async () => {
+test("an endless batch takes a request only after the summaries before it, and a failure is a summary", async () => {
   const seen: unknown[] = [];
-  function* orders() {
-    yield { ...orderOf(1), build: { ...build, directory: "/nowhere" } };
+  function* requests() {
+    yield { ...requestOf(1), build: { ...build, directory: "/nowhere" } };
     for (let seed = 2; ; seed += 1) {
       seen.push("taken");
-      yield orderOf(seed);
+      yield requestOf(seed);
     }
   }
-  for await (const [{ plan }, run] of batch(orders(), { workers: 1, signal })) {
+  for await (const [{ plan }, run] of batch(requests(), { workers: 1, signal })) {
     seen.push([run.seed, run.error?.code ?? (run.sizes?.operations ?? 0) > 0]);
     if (plan.seed === 3) break;
   }
@@ -38,10 +38,10 @@ test("an endless batch takes an order only after the summaries before it, and a 
 });
 
 test("a thread that does not answer is a crash, and the signal drops a simulated run", async () => {
-  expect(await all([orderOf(1)], { hangMs: 1 })).toMatchObject([{ exit_code: 255, error: { code: "hung" } }]);
+  expect(await all([requestOf(1)], { hangMs: 1 })).toMatchObject([{ exit_code: 255, error: { code: "hung" } }]);
   const stop = new AbortController();
   const onStart = (): void => queueMicrotask(() => stop.abort());
-  expect(await all([orderOf(1), orderOf(2)], { signal: stop.signal, onStart })).toEqual([]);
+  expect(await all([requestOf(1), requestOf(2)], { signal: stop.signal, onStart })).toEqual([]);
 });
 
 test("only a process whose exit code and document agree has a verdict", async () => {
@@ -50,9 +50,9 @@ test("only a process whose exit code and document agree has a verdict", async ()
   const executable = join(folder, "minos.cjs");
   writeFileSync(executable, "console.log(process.argv[3]); process.exitCode = Number(process.argv[4]);");
   const answers = ['{"valid":true} 0', '{"valid":false} 1', '{"valid":true} 1', "{} 0", "torn 0", "{} 254"];
-  const orders = answers.map((answer) => ({ words: answer.split(" ") }));
-  const runs = await all(orders, { executable });
+  const requests = answers.map((answer) => ({ words: answer.split(" ") }));
+  const runs = await all(requests, { executable });
   expect(runs.map((run) => run.exit_code)).toEqual([0, 1, 255, 255, 255, 254]);
   expect(runs.map((run) => run.valid).slice(2)).not.toContain(true);
-  expect(await all(orders, { executable, budgetMs: 0 })).toEqual([]);
+  expect(await all(requests, { executable, budgetMs: 0 })).toEqual([]);
 });

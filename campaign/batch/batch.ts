@@ -1,15 +1,15 @@
 // Makes many runs, some at a time. Campaigns, hunts, bisect, `minos ci` and vitest all use this.
 import { setMaxListeners } from "node:events";
 import { fixedParallel, type Parallel } from "./parallel.js";
-import { runInProcess, type ProcessOptions, type ProcessOrder } from "./process.js";
+import { runInProcess, type ProcessOptions, type ProcessRequest } from "./process.js";
 import type { RunSummary } from "./run-summary.js";
-import { Threads, type ThreadOrder } from "./threads.js";
+import { Threads, type ThreadRequest } from "./threads.js";
 
 /**
  * One run to make. With `words` it is a `minos run` in a process of its own, and keeps its files.
  * With a `plan` it goes to a thread, and keeps nothing. Other fields come back with its summary.
  */
-export type Order = ProcessOrder | ThreadOrder;
+export type RunRequest = ProcessRequest | ThreadRequest;
 
 export interface BatchOptions<O> {
   /** How many runs are under way at a time. */
@@ -23,25 +23,25 @@ export interface BatchOptions<O> {
   /** The file of the `minos` program. Default: the built one. */
   readonly executable?: ProcessOptions["executable"];
   /** `pid` is that of the run's process; null for a thread. */
-  onStart?(order: O, pid: number | null): void;
+  onStart?(request: O, pid: number | null): void;
   /** Receives a run's lines about frozen nodes at once, while the user can inspect them. */
-  onFrozen?(order: O, line: string): void;
+  onFrozen?(request: O, line: string): void;
 }
 
 /** How often to ask whether the machine has room again. */
 const lookAgainMs = 1_000;
 
 /**
- * Yields each order with its summary when its run ends. A run that fails has a summary too.
+ * Yields each request with its summary when its run ends. A run that fails has a summary too.
  *
- * `orders` may be endless. The batch takes the next one only when a worker is free and the caller
+ * `requests` may be endless. The batch takes the next one only when a worker is free and the caller
  * has seen all summaries so far. So a generator can decide by them; when it returns, the runs under
  * way finish. A caller that leaves its loop ends them as the signal does.
  */
-export async function* batch<O extends Order>(
-  orders: Iterable<O>,
+export async function* batch<O extends RunRequest>(
+  requests: Iterable<O>,
   options: BatchOptions<O>,
-): AsyncGenerator<readonly [order: O, run: RunSummary]> {
+): AsyncGenerator<readonly [request: O, run: RunSummary]> {
   const { workers, budgetMs = Infinity, hangMs = Infinity, executable, onStart, onFrozen } = options;
   const parallel = typeof workers === "number" ? fixedParallel(workers) : workers;
   const untilMs = performance.now() + budgetMs;
@@ -49,19 +49,19 @@ export async function* batch<O extends Order>(
   const signal = AbortSignal.any([options.signal, leaving.signal]);
   setMaxListeners(0, signal);
   const threads = new Threads(signal, hangMs);
-  const start = (order: O): Promise<RunSummary | null> => {
-    if ("plan" in order) {
-      onStart?.(order, null);
-      return threads.run(order);
+  const start = (request: O): Promise<RunSummary | null> => {
+    if ("plan" in request) {
+      onStart?.(request, null);
+      return threads.run(request);
     }
     const hooks = {
-      onStart: (pid: number) => onStart?.(order, pid),
-      onFrozen: (line: string) => onFrozen?.(order, line),
+      onStart: (pid: number) => onStart?.(request, pid),
+      onFrozen: (line: string) => onFrozen?.(request, line),
     };
-    return runInProcess(order, { executable, signal, ...hooks });
+    return runInProcess(request, { executable, signal, ...hooks });
   };
 
-  const rest = orders[Symbol.iterator]();
+  const rest = requests[Symbol.iterator]();
   const underWay = new Set<Promise<void>>();
   const ended: (readonly [O, Promise<RunSummary | null>])[] = [];
   let wake = (): void => undefined;
@@ -69,12 +69,12 @@ export async function* batch<O extends Order>(
   let hasMore = true;
   try {
     while (hasMore || underWay.size + ended.length > 0) {
-      const [order, result] = ended.shift() ?? [];
-      if (order !== undefined && result !== undefined) {
+      const [request, result] = ended.shift() ?? [];
+      if (request !== undefined && result !== undefined) {
         const run = await result;
         if (run === null) continue;
         parallel.ended(run);
-        yield [order, run];
+        yield [request, run];
       } else if (hasMore && parallel.allows(underWay.size)) {
         const next = signal.aborted || performance.now() >= untilMs ? null : rest.next();
         if (next === null || next.done === true) hasMore = false;
@@ -88,10 +88,10 @@ export async function* batch<O extends Order>(
     await threads.close();
   }
 
-  function follow(order: O, result: Promise<RunSummary | null>): void {
+  function follow(request: O, result: Promise<RunSummary | null>): void {
     const settled = Promise.allSettled([result]).then(() => {
       underWay.delete(settled);
-      ended.push([order, result]);
+      ended.push([request, result]);
       wake();
     });
     underWay.add(settled);

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { exitCodeOf, exitCodes, frozenNote, packageInfo, type ExitCode } from "../../run/index.js";
 import { withLastWords, type RunSummary } from "./run-summary.js";
 
-export interface ProcessOrder {
+export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
   readonly words: readonly string[];
   /** The run's working directory. Default: ours. */
@@ -79,7 +79,10 @@ function parseDocument(text: string): Answer["document"] {
 }
 
 /** Null: the signal ended the process during its start, so nothing ran. */
-export async function runInProcess({ words, cwd }: ProcessOrder, options: ProcessOptions): Promise<RunSummary | null> {
+export async function runInProcess(
+  { words, cwd }: ProcessRequest,
+  options: ProcessOptions,
+): Promise<RunSummary | null> {
   const startedMs = performance.now();
   const answer = await askMinos(["run", ...words], options, cwd);
   const { document } = answer;

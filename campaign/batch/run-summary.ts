@@ -34,7 +34,7 @@ export interface RunSummary {
   readonly invariants?: readonly string[];
   /** What its checkers find odd but allowed. */
   readonly warnings?: readonly string[];
-  /** Only if its order asks for it. */
+  /** Only if its request asks for it. */
   readonly history_sha256?: string;
   /** When the first operation succeeded. It comes with the hash, if any did. */
   readonly first_ok_ms?: number;

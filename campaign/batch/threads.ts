@@ -7,7 +7,7 @@ import { exitCodes, type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
 import { mostMemoryMb, tooMuchMemory, watchProgram } from "./watchdog.js";
 
-export interface ThreadOrder {
+export interface ThreadRequest {
   readonly plan: Plan;
   /** The system that runs the plan. */
   readonly build: Build;
@@ -16,7 +16,7 @@ export interface ThreadOrder {
 }
 
 /** `stop` ends a real run cleanly. */
-export type ToThread = ThreadOrder | "stop";
+export type ToThread = ThreadRequest | "stop";
 
 /** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
 const resourceLimits = { maxYoungGenerationSizeMb: 192 };
@@ -70,7 +70,7 @@ export class Threads {
   ) {}
 
   /** Null: the signal ended the run before it had a verdict. */
-  async run({ plan, build, isHashed = false }: ThreadOrder): Promise<RunSummary | null> {
+  async run({ plan, build, isHashed = false }: ThreadRequest): Promise<RunSummary | null> {
     const { signal, hangMs } = this;
     const idle = this.#idleFor(plan);
     const thread = idle.pop() ?? this.#start(idle);

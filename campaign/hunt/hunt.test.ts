@@ -76,7 +76,7 @@ test("of many violations it lists the thousand lowest seeds, in whatever order t
 
 test("an error while a plan is drawn ends the hunt, and is counted once", async () => {
   const record = newRecord(newStore(), huntWork(4));
-  const runner = { orderOf: () => expect.unreachable("boom"), isFinal: () => true };
+  const runner = { requestOf: () => expect.unreachable("boom"), isFinal: () => true };
   await performSession({ record, runner, workers: 1, untilMs: Infinity }, { signal: new AbortController().signal });
   expect(summarise(record.tally, null)).toMatchObject({ exit_code: 255, counts: { crash: 1 } });
 });

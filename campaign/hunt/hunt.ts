@@ -69,7 +69,7 @@ export const notRepeatable = (plan: Plan): SystemFailed =>
 
 export function huntRunner({ first_seed: firstSeed }: HuntWork, hunt: Hunt): Runner {
   return {
-    orderOf: (run) => ({ plan: hunt.planOf(firstSeed + run), build: hunt.build }),
+    requestOf: (run) => ({ plan: hunt.planOf(firstSeed + run), build: hunt.build }),
     // A seed gives the same run again.
     isFinal: () => true,
   };

@@ -35,7 +35,7 @@ export function campaignRunner({ plans, words }: CampaignWork, around: Surroundi
   // so such a run works in a temporary folder, and moves to the store when it has ended.
   const store = isJob(header) ? join(processFolder(), "runs") : folder.directory;
   return {
-    orderOf(run) {
+    requestOf(run) {
       const cell = cellOf(header, run);
       const place = ["--results", store, "--name", runNameOf(header, run)];
       return { words: ["--plan", planFile(cell.entry ?? 0), ...flags, ...place, ...cellFlags(cell)] };

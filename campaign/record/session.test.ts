@@ -10,10 +10,10 @@ test.each([
   ["campaign", campaignWork(9)],
 ])("a %s whose node cannot boot names that once, without a stack, and stops", async (_, work) => {
   const record = newRecord(newStore(), work);
-  const orderOf = (): never => {
+  const requestOf = (): never => {
     throw new SystemFailed("n1 ended while it booted", null, ["starting", "FATAL no such file"]);
   };
-  const session = { record, runner: { orderOf, isFinal: () => false }, workers: 2, untilMs: Infinity };
+  const session = { record, runner: { requestOf, isFinal: () => false }, workers: 2, untilMs: Infinity };
   const stopped = await performSession(session, { signal: new AbortController().signal });
   const { exit_code: code, results } = summarise(record.tally, stopped);
   expect([code, results.flatMap(({ summary }) => summary ?? [])]).toEqual([

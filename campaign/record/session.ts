@@ -1,7 +1,7 @@
 // A session makes the runs that its record lacks. A new campaign or hunt is the case of no records.
 import { join } from "node:path";
 import { exitCodes, UsageError } from "../../run/index.js";
-import { batch, type BatchOptions, type Order } from "../batch/batch.js";
+import { batch, type BatchOptions, type RunRequest } from "../batch/batch.js";
 import { isStarved } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
@@ -11,7 +11,7 @@ import type { BatchRecord } from "./record.js";
 
 /** How a campaign or a hunt makes its runs. */
 export interface Runner {
-  orderOf(run: number): Order;
+  requestOf(run: number): RunRequest;
   /** Whether a result stays. If not, the next session repeats its run. */
   isFinal(run: number, result: RunSummary, interrupted: boolean): boolean;
   /** Called when a run has ended. Returns the result that counts. */
@@ -105,26 +105,27 @@ export async function performRuns(
     if (failures >= failuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
   };
   /** A user's system takes part in drawing a plan. Its error costs only that run. */
-  const orderOf = (run: number): readonly Order[] => {
+  const requestOf = (run: number): readonly RunRequest[] => {
     try {
-      return [runner.orderOf(run)];
+      return [runner.requestOf(run)];
     } catch (thrown) {
       take(run, { ...summaryOfError(thrown), duration_ms: 0 });
       return [];
     }
   };
-  function* orders() {
+  function* requests() {
     for (const run of runs) {
       const isLimited = !isLie(record.header, run);
       if (isLimited && performance.now() >= untilMs) stopped ??= timeIsUp;
-      if (!isGivenUp(run) && (stopped === null || !isLimited)) yield* orderOf(run).map((order) => ({ ...order, run }));
+      if (!isGivenUp(run) && (stopped === null || !isLimited))
+        yield* requestOf(run).map((request) => ({ ...request, run }));
       else if (isHunt) return;
     }
   }
   // A hunt does not wait for its runs at the end, so a seed that hangs cannot hold it.
   const cutOff = isHunt ? AbortSignal.timeout(leftMs) : null;
   cutOff?.addEventListener("abort", () => (stopped ??= timeIsUp));
-  for await (const [{ run }, made] of batch(orders(), {
+  for await (const [{ run }, made] of batch(requests(), {
     ...options,
     signal: cutOff === null ? signal : AbortSignal.any([signal, cutOff]),
     onStart: ({ run }, pid) => {

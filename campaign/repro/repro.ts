@@ -75,11 +75,13 @@ export function assertViolation({ path, valid, summary }: StoredRepro): void {
 /** Throws UsageError unless the recorded run had a violation that another build of its system could fix. */
 export function assertBugOfBuild(repro: StoredRepro): void {
   const { path, plan } = repro;
-  if (sourceOf(plan).isEditedInPlace)
-    throw new UsageError(
-      `${path} is the plan of a program, which has no builds to compare`,
-      "repeat a run with minos run --plan; minos ci add takes the replay file of minos hunt --program",
-    );
+  if (sourceOf(plan).isEditedInPlace) throw noBuildsToCompare(path);
   assertViolation(repro);
   if (plan.canary !== undefined) throw new UsageError(`${path} is a canary run, so the system is not to blame`);
 }
+
+export const noBuildsToCompare = (path: string): UsageError =>
+  new UsageError(
+    `${path} is the plan of a program, which has no builds to compare`,
+    "repeat a run with minos run --plan; minos ci add takes the replay file of minos hunt --program",
+  );

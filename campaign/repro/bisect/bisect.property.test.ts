@@ -125,6 +125,8 @@ test("reports a good commit that fails, and a bad commit that does not", async (
 });
 
 test("the recorded schedule makes a commit bad by reproducing the failure, and not good by passing", async () => {
+  // No seed fails on commit 4, so only the budget ends the measurement of its rate.
+  tickAtEachLook(0.1);
   const world = { commits: 9, culprit: 6, rateAt: () => 0.9 };
   const { tried } = await search(createRandom(12, "bisect"), { ...world, recordedFrom: 4 }, 200);
   expect(tried.find(({ commit }) => Number(commit.hash) === 4)).toMatchObject({ state: "bad", recorded: true });

@@ -15,7 +15,7 @@ import {
 } from "../../../plan/index.js";
 import { UsageError, writeJson, type Plan } from "../../../run/index.js";
 import { unpackPlan } from "../replay-file.js";
-import { assertBugOfBuild, assertViolation, readRepro, type StoredRepro } from "../repro.js";
+import { assertBugOfBuild, assertViolation, noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
 import { makeCase } from "./case-regression.js";
 import { makePerformance } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
@@ -75,9 +75,9 @@ type MakeInput = AddInput & { readonly folder: string };
 function make(repro: StoredRepro, input: MakeInput, knownBad: string | null): Promise<Made> {
   const { path, plan, replay } = repro;
   if (sourceOf(plan).isEditedInPlace) {
-    if (replay === undefined || (input.knownBad ?? input.measure) !== undefined) assertBugOfBuild(repro);
+    if (replay === undefined || (input.knownBad ?? input.measure) !== undefined) throw noBuildsToCompare(path);
     assertViolation(repro);
-    if (replay !== undefined) return makeCase(replay);
+    return makeCase(replay);
   }
   if (knownBad !== null) return withKnownBadBuild(repro, input, knownBad);
   if (input.measure === undefined && !isSimulated(plan)) return withoutKnownBad(repro, input);

@@ -44,7 +44,7 @@ test("faults move to the start, but overlaps and series keep their distances", (
 });
 
 test("a paced plan keeps its time limit while it has a fault", () => {
-  const plan = { time_limit_ms: 180_000, floors: {}, nemesis: { options: {} } } as Plan;
+  const plan = { time_limit_ms: 180_000, floors: {}, nemesis: { options: {}, faults: [] } } as unknown as Plan;
   const injected = injectedOf([pause(0, { paced: true }), pause(0, { paced: true })]);
   const candidate = early(limits)(injected);
   expect(planFileFor(plan, candidate).time_limit_ms).toBe(180_000);
