@@ -1,6 +1,6 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
 import type { Checker } from "../checker/index.js";
-import type { Arena, ExecutorRun } from "../nemesis/index.js";
+import type { FaultHost, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
 import type { Interceptors } from "./real/interceptor/contract.js";
@@ -35,7 +35,7 @@ export interface Cluster extends Partial<Parts> {
    */
   refuses?(name: CapabilityName): string | null;
   /** Lets a cluster other than the simulation take overlapping faults and triggers. */
-  faultHost?(run: ExecutorRun): Arena;
+  faultHost?(run: ExecutorRun): FaultHost;
 
   /**
    * Starts proxies and nodes, and waits until every node is ready.

@@ -1,7 +1,7 @@
 // What a hunt of a program draws from a seed: size, pace, latency, load and faults.
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random } from "../history/index.js";
-import { generators, huntNemesisName, roundBeats, usualBeatMs } from "../nemesis/index.js";
+import { generators, huntNemesisName, electionsPerRound, defaultElectionMs } from "../nemesis/index.js";
 import { isolationOf, noFloors, orRefusal, planOfHunt, UsageError, type HuntWishes, type Plan } from "../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
@@ -15,9 +15,9 @@ export interface HuntedProgram {
   readonly workload: ProgramWorkload;
 }
 
-/** Programs elect within 0.15 to 4 s. A slow beat makes a long run, so few seeds get one. */
-const beatsMs = [
-  [usualBeatMs, 22],
+/** Programs elect within 0.15 to 4 s. A long election time makes a long run, so few seeds get one. */
+const electionTimesMs = [
+  [defaultElectionMs, 22],
   [1_000, 2],
   [3_000, 1],
 ] as const;
@@ -31,7 +31,7 @@ const sizes = [
 /** Under rough faults, a fragile program does too little to go wrong. So these seeds get few and long faults. */
 const plain = {
   share: 1 / 8,
-  beatMs: 2 * usualBeatMs,
+  electionMs: 2 * defaultElectionMs,
   sizes: [
     [3, 1],
     [5, 2],
@@ -70,19 +70,22 @@ export function huntPlan(seed: number, wishes: HuntWishes, { program, system, wo
   const { nodes, concurrency } = drawSize(random.fork("size"), wishes, isPlain);
   const text = drawSettings(random.fork("settings"), wishes.settings);
   const settings = orRefusal(() => parseProgramSettings(text), "maelstrom", "--set: ");
-  const fitting = beatsMs.filter(([ms], at) => at === 0 || roundBeats * ms <= (wishes.timeLimitMs ?? Infinity));
-  const beatMs = settings["fault-interval-ms"] || (isPlain ? plain.beatMs : random.fork("beat").pickWeighted(fitting));
-  const timeLimitMs = wishes.timeLimitMs ?? Math.max(1_000, Math.ceil((2 + 3 * roundBeats) * beatMs));
-  const ratePerS = wishes.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / beatMs);
+  const fitting = electionTimesMs.filter(
+    ([ms], at) => at === 0 || electionsPerRound * ms <= (wishes.timeLimitMs ?? Infinity),
+  );
+  const electionMs =
+    settings["fault-interval-ms"] || (isPlain ? plain.electionMs : random.fork("beat").pickWeighted(fitting));
+  const timeLimitMs = wishes.timeLimitMs ?? Math.max(1_000, Math.ceil((2 + 3 * electionsPerRound) * electionMs));
+  const ratePerS = wishes.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / electionMs);
   const frozen = { [freezeAfter.name]: random.fork("frozen").pick([0, 1, 3, 3, 6]) };
   const asked = roughKindsIn(wishes.nemesis ?? roughName, nodes, true);
   const shape = { hopMs: hopMsOf(settings), endsInFault: workload.converges, isPlain };
   const limits = limitsOf(settings, workload.timeoutMs);
-  return planOfHunt({
+  const plan = planOfHunt({
     system,
     workload,
     ...isolationOf(workload, system, wishes.isolation),
-    nemesis: generators.rough({ name: huntNemesisName, ...asked, ...shape, beatsMs: [beatMs] }),
+    nemesis: generators.rough({ name: huntNemesisName, ...asked, ...shape, electionTimesMs: [electionMs] }),
     seed,
     nodes,
     replication: nodes,
@@ -98,11 +101,14 @@ export function huntPlan(seed: number, wishes: HuntWishes, { program, system, wo
     floors: { ...noFloors, completed_operations: leastCompleted({ ratePerS, timeLimitMs }) },
     labels: { program, settings: text },
   });
+  // The replay files of programs have these fields in this order.
+  const { name, faults, options } = plan.nemesis;
+  return { ...plan, nemesis: { name, faults, options } };
 }
 
 /**
- * The first success of a calm run takes about one election. If that is slow, the returned settings pin a beat
- * that is a little longer. Undefined if the usual beats fit, or if the user has chosen the timing.
+ * The first success of a run without faults takes about one election. If that is slow, the returned settings pin an election time
+ * that is a little longer. Undefined if the default ones fit, or if the user has chosen the timing.
  */
 export async function fitHunt(
   wishes: HuntWishes,
@@ -111,7 +117,7 @@ export async function fitHunt(
 ): Promise<string | undefined> {
   const { settings = "", timeLimitMs } = wishes;
   if (timeLimitMs !== undefined || settings.includes("fault-interval-ms=")) return undefined;
-  const calm = {
+  const withoutFaults = {
     ...wishes,
     nodes: wishes.nodes ?? 3,
     concurrency: "8n",
@@ -119,7 +125,7 @@ export async function fitHunt(
     timeLimitMs: 8_000,
     ratePerS: 20,
   };
-  const tookMs = (await firstOkMs(huntPlan(0, calm, hunted))) ?? 0;
-  if (tookMs <= 2 * usualBeatMs) return undefined;
+  const tookMs = (await firstOkMs(huntPlan(0, withoutFaults, hunted))) ?? 0;
+  if (tookMs <= 2 * defaultElectionMs) return undefined;
   return [settings, `fault-interval-ms=${100 * Math.round((1.2 * tookMs) / 100)}`].filter(Boolean).join(",");
 }

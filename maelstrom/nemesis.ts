@@ -2,8 +2,8 @@
 import {
   generators,
   programKinds,
-  swarmOptions,
-  usualBeatMs,
+  roughOptions,
+  defaultElectionMs,
   type Nemesis,
   type RoughOptions,
 } from "../nemesis/index.js";
@@ -44,10 +44,11 @@ export function nemesisOf(name: string, settings: ProgramSettings, converges: bo
     const { kinds, named } = roughKindsIn(name, limits.nodes.length, limits.capabilities.pause.able);
     if (!isRough)
       return generators.alternating(name, kinds, { intervalMs, endsInPartition: converges }).draw(seed, limits);
-    const beatsMs: RoughOptions["beatsMs"] = intervalMs > 0 ? [intervalMs] : [usualBeatMs, 1_000, 3_000];
-    const options = { name, kinds, named, beatsMs, hopMs: hopMsOf(settings), endsInFault: converges };
+    const electionTimesMs: RoughOptions["electionTimesMs"] =
+      intervalMs > 0 ? [intervalMs] : [defaultElectionMs, 1_000, 3_000];
+    const options = { name, kinds, named, electionTimesMs, hopMs: hopMsOf(settings), endsInFault: converges };
     const drawn = generators.rough(options).draw(seed, limits);
-    return { ...drawn, options: { ...drawn.options, [swarmOptions.owedKinds]: named } };
+    return { ...drawn, options: { ...drawn.options, [roughOptions.owedKinds]: named } };
   };
   return { name, ...(isRough ? { timeLimitMs: 20_000 } : {}), draw };
 }

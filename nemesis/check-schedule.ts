@@ -180,16 +180,16 @@ function checkServers(faults: readonly Fault[], { system, nodes, groups }: Sched
   const { servers = nodes } = system;
   const targets = faults.flatMap((one) => (one.kind === "damage-file" && "target" in one ? one.target : []));
   // A name that is no node is a role, which any member may get.
-  const mayStrike = (target: Target, server: NodeName): boolean =>
+  const mayTarget = (target: Target, server: NodeName): boolean =>
     target.by !== "name" || target.nodes.some((name) => name === server || nodes.every((node) => node !== name));
   // Damage never takes more than a minority.
   const areMinority = groups.some(
     ({ members }) => 2 * servers.length < members.length && servers.every((server) => members.includes(server)),
   );
-  const isAtRisk = areMinority && servers.every((server) => targets.some((target) => mayStrike(target, server)));
+  const isAtRisk = areMinority && servers.every((server) => targets.some((target) => mayTarget(target, server)));
   return isAtRisk
     ? [
-        `damage-file may strike all nodes that get clients (${servers.join(", ")}): name another node, or use --nemesis damage`,
+        `damage-file may target all nodes that get clients (${servers.join(", ")}): name another node, or use --nemesis damage`,
       ]
     : [];
 }

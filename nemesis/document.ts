@@ -110,7 +110,7 @@ For several faults at once you need no composition: let their times overlap.
 
 ## Rules for schedules
 
-- Presets strike groups of three or more. \`standard\`, \`crashes\`, \`partitions\` and \`gentle\` also strike one or two nodes that have no leader.
+- Presets target groups of three or more. \`standard\`, \`crashes\`, \`partitions\` and \`gentle\` also target one or two nodes that have no leader.
 - A fault lasts at least three operation timeouts, unless it has \`glitch: true\`.
 - At least four election timeouts separate two disturbances of one group. Faults that overlap, or
   belong to one \`series\`, count as one disturbance.
@@ -147,7 +147,7 @@ ${example}\`\`\`
 
 - The seed draws each of the \`fields\`: a whole number from \`{ min, max }\`, or a word from a list.
 - Each run gets it at least once. Minos refuses a load that is too short for that.
-- It strikes one member of a group. \`target: "leader"\`, or another [target](#targets) of a group, changes that.
+- It targets one member of a group. \`target: "leader"\`, or another [target](#targets) of a group, changes that.
 - \`start\` gets the cluster, the nodes and the fields. Minos then calls \`seenOn\` until it confirms, later \`heal\`,
   and then \`seenOff\` until it confirms. Both give \`true\`, \`false\` or \`{ confirmed, evidence }\`.
 - Each of these four steps has ${confirmMs / 1000} s. If one fails or takes longer, the verdict is unknown. Minos cannot undo your

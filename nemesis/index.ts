@@ -1,5 +1,5 @@
-// Faults are data. This folder draws and checks schedules, injects each fault through a cluster's
-// capabilities, and confirms its start and end at the target.
+// Faults are data. `faults/` defines each kind, and how its start and end are confirmed at the target.
+// `generators/` draws a schedule of them from a seed, and `executors/` carries it out on a cluster.
 export * from "./check-schedule.js";
 export type { ClientControl, ClientCounts, ClientTrouble } from "./faults/client-control.js";
 export type { FaultAction } from "./faults/actions.js";
@@ -25,12 +25,12 @@ export { unseatsLeader } from "./faults/unseats-leader.js";
 export { fitsFewElections } from "./generators/timetable/slots.js";
 export * from "./executors/fault-host.js";
 export * from "./executors/overlapping.js";
-export { linksCutBy, nodesStruckBy, parseTriggers, type Notice, type Trigger } from "./triggers.js";
+export { linksCutBy, targetsOfTrigger, parseTriggers, type Notice, type Trigger } from "./triggers.js";
 export { agreedLeader, linksBetween, type ClusterView } from "./faults/view.js";
-export type { Sight } from "./faults/watcher.js";
+export type { Observation } from "./faults/watcher.js";
 export * from "./faults/describe.js";
 export { delayWithTimer } from "./executors/delay.js";
 export { damageChecker, isDamage } from "./faults/damage/checker.js";
 export * from "./scenes.js";
-export { roundBeats, swarmOptions, usualBeatMs, type RoughOptions } from "./generators/rough/rounds.js";
-export { WorldArena } from "./executors/simulated/world-host.js";
+export { electionsPerRound, roughOptions, defaultElectionMs, type RoughOptions } from "./generators/rough/rounds.js";
+export { WorldHost } from "./executors/simulated/world-host.js";

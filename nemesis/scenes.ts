@@ -15,7 +15,7 @@ import { cutModes } from "./faults/partitions.js";
 
 export const connectivityCases = ["quorum-loss", "constrained-election", "chained"] as const;
 export const stepActions = ["cut", "kill", "pause"] as const;
-export const struck = ["leader", "follower"] as const;
+export const stepTargets = ["leader", "follower"] as const;
 export const scenesMax = 20;
 const stepsMax = 12;
 
@@ -36,12 +36,12 @@ const connectivity = fields.object({
 });
 
 const step = fields.object({
-  strikes: fields.oneOf(struck),
+  strikes: fields.oneOf(stepTargets),
   do: fields.oneOf(stepActions),
   mode: fields.oneOf(cutModes),
   /** The next step starts after this many new decisions. */
   decides: fields.number(0),
-  /** How long the previous target stays away after this strike. */
+  /** How long the previous target stays away after this step begins. */
   overlap_ms: fields.number(0),
 });
 

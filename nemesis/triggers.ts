@@ -1,4 +1,4 @@
-// Triggers are faults that wait for a kind of message and then strike its sender or receiver. They
+// Triggers are faults that wait for a kind of message and then target its sender or receiver. They
 // never name a planted bug. `nemesis/generators/hunt/triggers.ts` and `nemesis/generators/rough/patterns.ts` draw them.
 import * as v from "valibot";
 import { diskFaults, type DirectedLink, type NodeName } from "../cluster/index.js";
@@ -12,15 +12,15 @@ export const triggersMax = 50;
 export const newFile = "new file";
 
 /** A node sends a type of message that it has not sent for a while. That often marks a change of its role. */
-const news = fields.object({
+const rareMessage = fields.object({
   /** The type's place among all types of the run, in the order of their first use, from 1. With 0, any type. */
   place: fields.whole(0),
   quiet_ms: fields.number(0),
 });
 
 const trigger = fields.object({
-  /** The kind of message, as the system names it, or news. */
-  on: v.union([v.string(), news], "expected a kind of message, or place and quiet_ms"),
+  /** The kind of message, as the system names it, or a rare message. */
+  on: v.union([v.string(), rareMessage], "expected a kind of message, or place and quiet_ms"),
   what: fields.oneOf(["sent", "received"]),
   strikes: fields.oneOf(["sender", "receiver"]),
   /** Earliest time, in ms since the load began. */
@@ -36,12 +36,12 @@ const trigger = fields.object({
   mode: fields.oneOf(cutModes),
   /** For `cut`: only what the node sends, or only what it gets. Default: both. */
   way: v.exactOptional(fields.oneOf(["out", "in"])),
-  /** How many of the next members share the strike. A cut leaves them on the node's side. Default: 0. */
+  /** How many of the next members get the fault too. A cut leaves them on the node's side. Default: 0. */
   companions: v.exactOptional(fields.whole(0)),
   for_ms: fields.number(0),
-  /** A strike ends early when the trigger strikes another node. */
+  /** Its fault ends early when the trigger targets another node. */
   until_next: v.exactOptional(fields.flag),
-  /** How often it strikes in one run. */
+  /** How often it injects its fault in one run. */
   times: fields.number(0),
 });
 export type Trigger = fields.Frozen<v.InferOutput<typeof trigger>>;
@@ -51,8 +51,8 @@ export function parseTriggers(value: JsonValue = []): readonly Trigger[] {
   return fields.read(fields.listOf(trigger, triggersMax), value, "triggers");
 }
 
-/** The node that a trigger strikes, with its companions. */
-export function nodesStruckBy(
+/** The node that a trigger targets, with its companions. */
+export function targetsOfTrigger(
   { companions = 0 }: Trigger,
   node: NodeName,
   members: readonly NodeName[],
@@ -63,7 +63,7 @@ export function nodesStruckBy(
 
 /** The links that a trigger cuts. */
 export function linksCutBy(trigger: Trigger, node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] {
-  const [{ way }, side] = [trigger, nodesStruckBy(trigger, node, members)];
+  const [{ way }, side] = [trigger, targetsOfTrigger(trigger, node, members)];
   const others = members.filter((member) => !side.includes(member));
   return linksBetween(side, others).filter(({ from }) => way === undefined || side.includes(from) === (way === "out"));
 }
@@ -76,11 +76,11 @@ export type Notice = (
   nameIf: (on: Trigger["on"]) => string | null,
 ) => void;
 
-/** Calls `strike` at each message that a trigger waits for. Times count from now. */
+/** Calls `inject` at each message that a trigger waits for. Times count from now. */
 export function watchTriggers(
   triggers: readonly Trigger[],
   nowNs: () => number,
-  strike: (trigger: Trigger, node: NodeName, message: string) => void,
+  inject: (trigger: Trigger, node: NodeName, message: string) => void,
 ): Notice {
   const originNs = nowNs();
   const states = triggers.map((one) => ({
@@ -88,21 +88,21 @@ export function watchTriggers(
     fromNs: one.from_ms * 1e6,
     toNs: (one.to_ms ?? Infinity) * 1e6,
     skipped: 0,
-    struck: 0,
+    injected: 0,
   }));
   return (what, from, to, nameIf) => {
     const sinceNs = nowNs() - originNs;
     for (const state of states) {
       const { one, fromNs, toNs } = state;
       if (sinceNs < fromNs || sinceNs > toNs) continue;
-      if (one.what !== what || state.struck >= one.times) continue;
+      if (one.what !== what || state.injected >= one.times) continue;
       const message = nameIf(one.on);
       if (message === null) continue;
       state.skipped += 1;
       if (state.skipped <= one.skips) continue;
       state.skipped = 0;
-      state.struck += 1;
-      strike(one, one.strikes === "sender" ? from : to, message);
+      state.injected += 1;
+      inject(one, one.strikes === "sender" ? from : to, message);
     }
   };
 }

@@ -13,10 +13,10 @@ const runOf = async (fields: Readonly<Record<string, unknown>>) =>
     }),
   );
 
-test("a plan strikes at the point that it names, and its load ends long before the time limit", async () => {
+test("a plan injects its fault at the point that it names, and its load ends long before the time limit", async () => {
   const faults = [{ ...strike, how: "EIO", point: "write wal/#.wal" }];
   const run = await runOf({ faults, keys: 1, time_limit_ms: "60m" });
-  expect(run).toMatchObject({ valid: true, summary: expect.stringMatching(/1 strike at 1 of \d+ points/) });
+  expect(run).toMatchObject({ valid: true, summary: expect.stringMatching(/1 fault at 1 of \d+ points/) });
 });
 
 if (isNightly)

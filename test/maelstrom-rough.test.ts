@@ -21,7 +21,7 @@ const fault = (
   more: object = { target: { by: "name", nodes: ["n0"] } },
 ) => ({ kind, at_ms, for_ms, glitch: true, ...more });
 
-async function swarm(flags: PlanRequest["flags"], faults: readonly object[], options: object = {}) {
+async function runOverlapping(flags: PlanRequest["flags"], faults: readonly object[], options: object = {}) {
   const file = planFileOf({ nemesis: { name: "swarm", faults, options } }, "the plan");
   const { plan, system } = await prepareRun({ flags: { ...small, ...flags }, file });
   const { run, verdict } = await simulateAndJudge(plan, system);
@@ -60,7 +60,7 @@ test("a few seeds of a hunt only leave their leaders alone for seconds", async (
 });
 
 test("a hand-over strikes the leader and then each successor, whose cut ends that of the one before", async () => {
-  const news = {
+  const rareMessage = {
     on: { place: 3, quiet_ms: 120 },
     what: "sent",
     strikes: "sender",
@@ -68,10 +68,14 @@ test("a hand-over strikes the leader and then each successor, whose cut ends tha
     skips: 0,
     delay_ms: 1,
   };
-  const triggers = [{ ...news, do: "cut", mode: "drop", for_ms: 900, until_next: true, times: 2 }];
-  const { run, begun, ended } = await swarm({}, [fault("kill", 600, 300, { target: { by: "leader", group: 0 } })], {
-    triggers,
-  });
+  const triggers = [{ ...rareMessage, do: "cut", mode: "drop", for_ms: 900, until_next: true, times: 2 }];
+  const { run, begun, ended } = await runOverlapping(
+    {},
+    [fault("kill", 600, 300, { target: { by: "leader", group: 0 } })],
+    {
+      triggers,
+    },
+  );
   const elected = [...run.logs].flatMap(([node, lines]) =>
     lines.map((line) => ({ node, atS: Number.parseFloat(line) })),
   );
@@ -82,20 +86,24 @@ test("a hand-over strikes the leader and then each successor, whose cut ends tha
 
 test("a program without files is paused in place of an unasked kill, and the verdict says so", async () => {
   const [faults, options] = [[fault("kill", 500, 600)], { kills_need_files: true }];
-  const runs = [await swarm(echo, faults, options), await swarm(echo, faults), await swarm({}, faults, options)];
+  const runs = [
+    await runOverlapping(echo, faults, options),
+    await runOverlapping(echo, faults),
+    await runOverlapping({}, faults, options),
+  ];
   expect(runs.map(({ begun }) => begun[0]?.kind)).toEqual(["pause", "kill", "kill"]);
   expect(runs.map(({ verdict }) => verdict.warnings.join().includes("writes no file"))).toEqual([true, false, false]);
 });
 
 test("a run is unknown if a kind that was asked for never strikes", async () => {
   const faults = [fault("pause", 100, 1_000), fault("kill", 200, 10)];
-  expect((await swarm(echo, faults, { owed_kinds: ["pause"] })).verdict.valid).toBe(true);
-  expect((await swarm(echo, faults, { owed_kinds: ["kill"] })).verdict.valid).toBe("unknown");
+  expect((await runOverlapping(echo, faults, { owed_kinds: ["pause"] })).verdict.valid).toBe(true);
+  expect((await runOverlapping(echo, faults, { owed_kinds: ["kill"] })).verdict.valid).toBe("unknown");
 });
 
 test("a node owes no answer that a power cut has taken with it", async () => {
   const faults = Array.from({ length: 20 }, (_, at) => fault("power-cut", 100 + 20 * at, 1, { target: { by: "all" } }));
-  const { run, verdict } = await swarm({ ...echo, rate_per_s: 400, time_limit_ms: 1_000 }, faults);
+  const { run, verdict } = await runOverlapping({ ...echo, rate_per_s: 400, time_limit_ms: 1_000 }, faults);
   expect(run.events.some(({ type }) => type === "info")).toBe(true);
   expect(verdict.valid).toBe(true);
 });
@@ -109,8 +117,8 @@ test("a restarted node is blamed for a missing init_ok only if no other fault wa
   });`);
   const [flags, kill] = [{ program, workload: "echo" }, fault("kill", 500, 10)];
   const cut = fault("partition", 400, 500, { shape: "custom", mode: "drop", links: ["n1>n0"] });
-  expect((await swarm(flags, [kill])).verdict.valid).toBe(false);
-  expect((await swarm(flags, [cut, kill])).verdict.valid).toBe("unknown");
+  expect((await runOverlapping(flags, [kill])).verdict.valid).toBe(false);
+  expect((await runOverlapping(flags, [cut, kill])).verdict.valid).toBe("unknown");
 });
 
 test("a hunt slows its faults for a program that answers late, unless the user has chosen the timing", async () => {

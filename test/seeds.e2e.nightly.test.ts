@@ -1,4 +1,4 @@
-// Runs the store on 300 one-minute seeds of the hunt's swarm, with 3, 5 and 6 nodes (two groups).
+// Runs the store on 300 one-minute seeds of the hunt's overlapping faults, with 3, 5 and 6 nodes (two groups).
 // No run may have a violation or a liveness failure, crash, or lack a verdict.
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";

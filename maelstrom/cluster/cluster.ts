@@ -18,9 +18,9 @@ import {
   type TeardownReport,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import type { Arena, ExecutorRun } from "../../nemesis/index.js";
+import type { FaultHost, ExecutorRun } from "../../nemesis/index.js";
 import { programChecker } from "../checkers/checkers.js";
-import { ProgramArena, type ProgramsInside } from "../rough/fault-host.js";
+import { ProgramHost, type ProgramsInside } from "../rough/fault-host.js";
 import type { ProgramWorkload } from "../workloads/load.js";
 import { acknowledged } from "./calls.js";
 import type { Caller } from "./callers.js";
@@ -195,14 +195,14 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     observe: async () => this.router.network.observePackets(),
   };
 
-  faultHost(run: ExecutorRun): Arena {
+  faultHost(run: ExecutorRun): FaultHost {
     const inside: ProgramsInside = {
       traffic: this.router.traffic,
       faultsOn: (link) => this.router.network.faultsOn(link),
       stateFile: () => [...this.programs.values()].map((program) => program.stateFile()).find(Boolean),
       isOver: () => this.#isOver,
     };
-    return new ProgramArena(inside, run);
+    return new ProgramHost(inside, run);
   }
 
   async healEverything(): Promise<void> {

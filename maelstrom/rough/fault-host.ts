@@ -1,4 +1,4 @@
-// A cluster of programs as the arena of a swarm, on either clock. A program names no leader, so the
+// A cluster of programs as the host of overlapping faults, on either clock. A program names no leader, so the
 // node that sends most stands for it.
 import { doubt, listOf, resultOf, type Checker } from "../../checker/index.js";
 import {
@@ -8,16 +8,16 @@ import {
   type NodeName,
   type ProcessObservation,
 } from "../../cluster/index.js";
-import { definitionOf, linksCutBy, nodesStruckBy, swarmOptions } from "../../nemesis/index.js";
+import { definitionOf, linksCutBy, targetsOfTrigger, roughOptions } from "../../nemesis/index.js";
 import type {
-  Arena,
+  FaultHost,
   ClusterView,
   ExecutorRun,
   Fault,
   Moment,
   Notice,
-  Sight,
-  Strike,
+  Observation,
+  Injection,
   Trigger,
 } from "../../nemesis/index.js";
 import { isNamedLikeLog } from "../guest/files/log-names.js";
@@ -47,8 +47,8 @@ const sparedWarning =
 const killedWarning = (file: string): string =>
   `Minos killed nodes because they seem to keep state in ${file}. If they do not, use --nemesis partition,latency,packet-loss,pause.`;
 
-export class ProgramArena implements Arena {
-  readonly #struckKinds = new Set<unknown>();
+export class ProgramHost implements FaultHost {
+  readonly #injectedKinds = new Set<unknown>();
   #hasSpared = false;
   /** The file that has allowed unasked kills. */
   #stateFile: string | undefined;
@@ -63,9 +63,9 @@ export class ProgramArena implements Arena {
   readonly checker: Checker = {
     name: "rough-faults",
     check: ({ endedByViolation }) => {
-      const owed = endedByViolation === true ? [] : listOf(this.run.schedule.options[swarmOptions.owedKinds]);
+      const owed = endedByViolation === true ? [] : listOf(this.run.schedule.options[roughOptions.owedKinds]);
       const doubts = owed
-        .filter((kind) => !this.#struckKinds.has(kind))
+        .filter((kind) => !this.#injectedKinds.has(kind))
         .map((kind) => ({
           ...doubt(
             "fault-not-begun",
@@ -75,7 +75,7 @@ export class ProgramArena implements Arena {
           advice: "raise --time-limit",
         }));
       const warnings = this.#hasSpared ? [sparedWarning] : [];
-      const file = endedByViolation === true && this.#struckKinds.has("kill") ? this.#stateFile : undefined;
+      const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
       // In virtual time the node has looked for the file, so only the name of a log leaves a doubt.
       if (file !== undefined && (this.run.cluster.runtime === undefined || isNamedLikeLog(file)))
         warnings.push(killedWarning(file));
@@ -104,13 +104,13 @@ export class ProgramArena implements Arena {
   }
 
   #spares(): boolean {
-    if (this.run.schedule.options[swarmOptions.killsNeedFiles] !== true) return false;
+    if (this.run.schedule.options[roughOptions.killsNeedFiles] !== true) return false;
     this.#stateFile ??= this.inside.stateFile();
     return this.#stateFile === undefined;
   }
 
   /** A fault holds its node until that is ready again, so no other one disturbs its `init`. */
-  view(spec: Pick<Fault, "kind">, open: Iterable<Strike>): ClusterView {
+  view(spec: Pick<Fault, "kind">, open: Iterable<Injection>): ClusterView {
     const { nodes } = this.run.cluster;
     const running = new Map<NodeName, State>(nodes.map((node) => [node, "running"]));
     const [states, busyLinks] = [new Map(running), new Set<string>()];
@@ -133,7 +133,7 @@ export class ProgramArena implements Arena {
     return trigger.what === "sent" && diskFaults.every((how) => how !== trigger.do);
   }
 
-  strikeOf(trigger: Trigger, node: NodeName, { nowMs, forMs }: Moment, open: Iterable<Strike>): Strike | null {
+  injectionOf(trigger: Trigger, node: NodeName, { nowMs, forMs }: Moment, open: Iterable<Injection>): Injection | null {
     const { cluster, kinds, random } = this.run;
     // The receiver of a message may be a service.
     if (!cluster.nodes.includes(node)) return null;
@@ -143,7 +143,7 @@ export class ProgramArena implements Arena {
     const links = linksCutBy(trigger, node, cluster.nodes)
       .map(linkName)
       .filter((link) => !view.busyLinks.has(link));
-    const nodes = nodesStruckBy(trigger, node, cluster.nodes).filter((one) => view.processes.get(one) === "running");
+    const nodes = targetsOfTrigger(trigger, node, cluster.nodes).filter((one) => view.processes.get(one) === "running");
     const spec: Fault =
       kind === "partition"
         ? { ...timed, kind, shape: "custom", mode: trigger.mode, links }
@@ -152,21 +152,21 @@ export class ProgramArena implements Arena {
     return planned.type === "planned" ? { ...planned, spec } : null;
   }
 
-  async see({ spec, action }: Strike, step: "begin" | "end"): Promise<Sight> {
+  async see({ spec, action }: Injection, step: "begin" | "end"): Promise<Observation> {
     const isOn = step === "begin";
-    const sight =
+    const observation =
       "links" in action
         ? this.#seeLinks(action.links, spec, isOn)
         : await this.#until(action.nodes, isOn ? stateUnder(spec) : "running");
-    if (isOn && sight.confirmed) this.#struckKinds.add(spec.kind);
+    if (isOn && observation.confirmed) this.#injectedKinds.add(spec.kind);
     if (isOn && spec.kind === "pause" && "nodes" in action)
       for (const node of action.nodes) this.inside.traffic.skip(node, spec.for_ms * 1e6);
     if ("jitter_ms" in spec)
       this.#lateUntilMs = Math.max(this.#lateUntilMs, this.run.nowMs() + spec.latency_ms + spec.jitter_ms);
-    return sight;
+    return observation;
   }
 
-  #seeLinks(links: readonly DirectedLink[], { kind }: Fault, isOn: boolean): Sight {
+  #seeLinks(links: readonly DirectedLink[], { kind }: Fault, isOn: boolean): Observation {
     const seen = links.map((link) => [linkName(link), this.inside.faultsOn(link)] as const);
     return {
       confirmed: seen.every(([, kinds]) => kinds.includes(kind) === isOn),
@@ -175,7 +175,7 @@ export class ProgramArena implements Arena {
   }
 
   /** Waits until the nodes are in this state. A running one must also be ready. */
-  async #until(nodes: readonly NodeName[], wanted: State): Promise<Sight> {
+  async #until(nodes: readonly NodeName[], wanted: State): Promise<Observation> {
     const { cluster, nowMs, delay } = this.run;
     const look = async (node: NodeName) => {
       const { state, incarnation } = await cluster.processes.observe(node);
@@ -193,7 +193,7 @@ export class ProgramArena implements Arena {
 
   async problemsAfterHeal(): Promise<readonly string[]> {
     const { cluster, nowMs, delay } = this.run;
-    this.#hasSpared = this.#spares() && !this.#struckKinds.has("kill") && !this.#struckKinds.has("power-cut");
+    this.#hasSpared = this.#spares() && !this.#injectedKinds.has("kill") && !this.#injectedKinds.has("power-cut");
     // A late message must not use up the time that the nodes get to converge.
     if (this.#lateUntilMs > nowMs()) await delay(this.#lateUntilMs - nowMs(), never);
     const { confirmed, evidence } = await this.#until(cluster.nodes, "running");

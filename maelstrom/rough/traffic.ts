@@ -1,4 +1,4 @@
-// What the messages of a program tell without knowledge of its protocol: who sends most, and what is news.
+// What the messages of a program tell without knowledge of its protocol: who sends most, and which messages are rare.
 import type { NodeName } from "../../cluster/index.js";
 
 export interface Sent {
@@ -40,7 +40,7 @@ export class Traffic {
     this.listener?.({ from, to, type: name, place: known.place, quietMs });
   }
 
-  /** Leaves a pause out of the node's silence. What it goes on with afterwards is no news. */
+  /** Leaves a pause out of the node's silence. What it goes on with afterwards does not count as rare. */
   skip(node: NodeName, pausedNs: number): void {
     for (const { lastNs } of this.#types.values()) lastNs.set(node, (lastNs.get(node) ?? -Infinity) + pausedNs);
   }

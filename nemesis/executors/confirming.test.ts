@@ -101,7 +101,7 @@ describe("against an honest cluster", () => {
     return { requestedMs: at("requested"), lastedMs: at("heal-requested") - at("confirmed-on") };
   };
 
-  test("a fault waits for an operation under way, and strikes without one when none comes", async () => {
+  test("a fault waits for an operation under way, and begins without one when none comes", async () => {
     const { requestedMs: atOnce } = await play();
     const requestedAt = async (underWay: (nowMs: number) => number): Promise<number> =>
       (await play((nowMs) => [underWay(nowMs), nowMs])).requestedMs;
@@ -144,8 +144,8 @@ describe("against an honest cluster", () => {
     ];
     const { time, nemesis, records } = setUp(faults, { leaderOf: (_, nowMs) => (nowMs < 2_000 ? n1 : n2) });
     await time.drive(nemesis.run(never));
-    const struck = records.filter(({ stage }) => stage === "confirmed-on").map(({ targets }) => targets);
-    expect(struck).toEqual([[n1], [n1], [n2]]);
+    const targeted = records.filter(({ stage }) => stage === "confirmed-on").map(({ targets }) => targets);
+    expect(targeted).toEqual([[n1], [n1], [n2]]);
   });
 
   test("a series keeps its first targets, even if the leader changes", async () => {
@@ -157,14 +157,14 @@ describe("against an honest cluster", () => {
       glitch: true,
       ...(series === null ? {} : { series }),
     });
-    const struck = async (series: string | null): Promise<readonly (readonly string[])[]> => {
+    const targeted = async (series: string | null): Promise<readonly (readonly string[])[]> => {
       const leaderOf = (_: number, nowMs: number): NodeName => (nowMs < 1_200 ? n1 : n2);
       const { time, nemesis, records } = setUp([loop(1_000, series), loop(2_500, series)], { leaderOf });
       await time.drive(nemesis.run(never));
       return records.filter(({ stage }) => stage === "confirmed-on").map(({ targets }) => targets);
     };
-    expect(await struck("loop")).toEqual([["n1"], ["n1"]]);
-    expect(await struck(null)).toEqual([["n1"], ["n2"]]);
+    expect(await targeted("loop")).toEqual([["n1"], ["n1"]]);
+    expect(await targeted(null)).toEqual([["n1"], ["n2"]]);
   });
 
   test.each(everyKind)("%s goes through its four stages, lasts as long as planned, and is undone", async (_, fault) => {

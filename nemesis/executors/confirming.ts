@@ -1,10 +1,10 @@
 // Executes a schedule on a cluster and confirms each step. The timetable decides when a fault
-// starts, `compile.ts` resolves its targets, and each action's watchers judge the evidence.
+// starts, `planner.ts` resolves its targets, and each action's watchers judge the evidence.
 import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import { fieldOf, type FaultStage, type JsonValue } from "../../history/index.js";
 import { bringBack } from "./bring-back.js";
-import type { FaultAction, Seen } from "../faults/actions.js";
+import type { FaultAction, Baseline } from "../faults/actions.js";
 import { Planner } from "./planner.js";
 import { confirm, type Patience } from "../faults/confirm.js";
 import { withClaims, type PlannedFault } from "../faults/planning.js";
@@ -22,11 +22,11 @@ import { NodeControl } from "../faults/node-control.js";
 import { delayWithTimer } from "./delay.js";
 import type { Fault } from "../faults/index.js";
 import { groupsDisturbed } from "../faults/groups.js";
-import { bounded, type Looks, type Observer, type Sample } from "../faults/observe.js";
+import { bounded, type Probes, type Observer, type Sample } from "../faults/observe.js";
 import { keepPace } from "./pace.js";
 import { pointsChecker } from "../faults/points/checker.js";
 import { keepTimetable, type TimetableOptions } from "./timetable.js";
-import { watchFlowing, type Sight, type Watcher } from "../faults/watcher.js";
+import { watchFlowing, type Observation, type Watcher } from "../faults/watcher.js";
 import { watchUsed } from "../faults/unused-links.js";
 import type { ClusterView } from "../faults/view.js";
 import { wordsOf } from "../faults/describe.js";
@@ -180,11 +180,11 @@ class ConfirmingExecutor implements Executor {
       action.beginsSlowly === true ? this.#limits.stopMs : 0,
     );
     const isUndone = action.callMustSucceed === true && problem !== null;
-    const sight = isUndone ? { ...watched, confirmed: false } : watched;
+    const seen = isUndone ? { ...watched, confirmed: false } : watched;
     open.problem = problem;
-    if (sight.confirmed) open.stage = "confirmed-on";
+    if (seen.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
-    this.#record(open, sight.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, sight.evidence));
+    this.#record(open, seen.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, seen.evidence));
     return open;
   }
 
@@ -228,15 +228,15 @@ class ConfirmingExecutor implements Executor {
   }
 
   async #lookBefore(action: FaultAction, signal: AbortSignal): Promise<readonly Sample[]> {
-    const samples = [await this.#observer.look(looksBefore(action))];
-    while (samples.length < (action.looksBeforeTimes ?? 1)) {
+    const samples = [await this.#observer.look(probesBefore(action))];
+    while (samples.length < (action.probesBeforeTimes ?? 1)) {
       await this.#delay(this.#limits.pollMs, signal);
-      samples.push(await this.#observer.look(looksBefore(action)));
+      samples.push(await this.#observer.look(probesBefore(action)));
     }
     return samples;
   }
 
-  #seen(before: readonly Sample[]): Seen {
+  #seen(before: readonly Sample[]): Baseline {
     const last = before.at(-1);
     if (last === undefined) throw new Error("a fault is confirmed against a sample from before it");
     return { before, last, observationMs: this.#limits.observationMs };
@@ -253,7 +253,7 @@ class ConfirmingExecutor implements Executor {
   }
 
   /** Waits for a confirmation. `patienceMs` extends the limit for a slow system. */
-  #confirm(watcher: Watcher, signal: AbortSignal, patienceMs = 0): Promise<Sight> {
+  #confirm(watcher: Watcher, signal: AbortSignal, patienceMs = 0): Promise<Observation> {
     return confirm(watcher, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, patienceMs), signal);
   }
 
@@ -275,17 +275,17 @@ class ConfirmingExecutor implements Executor {
   }
 
   async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {
-    const beforeHeal = await this.#observer.look(looksBefore(open.action));
+    const beforeHeal = await this.#observer.look(probesBefore(open.action));
     open.stage = "heal-requested";
     this.#record(open, "heal-requested", null);
     const { action } = open;
     const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
     const off = action.watchOff(this.#seen(open.before), beforeHeal);
     const watcher: Watcher = {
-      looks: () => off.looks(),
+      probes: () => off.probes(),
       see: (one) => off.see({ ...one, corrupt: this.#control.corrupt }),
     };
-    const sight = await this.#confirm(
+    const seen = await this.#confirm(
       // After a heal that failed, a silent link may well be a cut one.
       problem === null ? this.#watchLinks(action, true, watcher) : watcher,
       signal,
@@ -293,10 +293,10 @@ class ConfirmingExecutor implements Executor {
     );
     this.#open.delete(open.fault);
     this.#claims.delete(open.fault);
-    this.#record(open, sight.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, sight.evidence));
-    if (sight.confirmed) return null;
+    this.#record(open, seen.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, seen.evidence));
+    if (seen.confirmed) return null;
     const sentence = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
-    const why = open.problem ?? problem ?? sight.evidence;
+    const why = open.problem ?? problem ?? seen.evidence;
     if (action.outlastsFinalHeal?.() === true)
       this.#stillOn.push(`${sentence}, and may still be on: ${typeof why === "string" ? why : JSON.stringify(why)}`);
     return sentence;
@@ -318,15 +318,15 @@ class ConfirmingExecutor implements Executor {
     const whole = this.#cluster.nodes.filter((node) => !this.#control.damaged.has(node));
     const { unusedMs } = this.#limits;
     const watcher = watchWhole(whole, watchUsed(links, watchFlowing(links, beforeHeal), { unusedMs, healed: true }));
-    const seen = new AbortController();
-    const back = bringBack(this.#cluster, whole, this.#delay, seen.signal);
-    const sight = await this.#confirm(watcher, signal, this.#limits.bootMs);
-    seen.abort();
+    const watched = new AbortController();
+    const back = bringBack(this.#cluster, whole, this.#delay, watched.signal);
+    const seen = await this.#confirm(watcher, signal, this.#limits.bootMs);
+    watched.abort();
     await back;
-    if (!sight.confirmed) note(`the cluster is not whole: ${JSON.stringify(sight.evidence)}`);
+    if (!seen.confirmed) note(`the cluster is not whole: ${JSON.stringify(seen.evidence)}`);
     if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
     const [refused, stillOn] = [await this.#refused(), this.#stillOn];
-    const linksHealed = problem === null && fieldOf(sight.evidence, "links") === undefined;
+    const linksHealed = problem === null && fieldOf(seen.evidence, "links") === undefined;
     return {
       healed: problems.length === 0,
       problems,
@@ -370,8 +370,8 @@ class ConfirmingExecutor implements Executor {
 }
 
 /** What to observe before an action begins, for comparison. */
-const looksBefore = (action: FaultAction): Looks =>
-  action.looksBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
+const probesBefore = (action: FaultAction): Probes =>
+  action.probesBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
 
 const withProblem = (problem: string | null, seen: JsonValue): JsonValue =>
   problem === null ? seen : { error: problem, seen };
@@ -383,7 +383,7 @@ function linksOf(action: FaultAction): readonly DirectedLink[] {
 /** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
 function watchWhole(nodes: readonly NodeName[], links: Watcher): Watcher {
   return {
-    looks: () => ({ ...links.looks(), processes: nodes, ready: nodes }),
+    probes: () => ({ ...links.probes(), processes: nodes, ready: nodes }),
     see: (sample) => {
       const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
       const { confirmed, evidence } = links.see(sample);

@@ -1,7 +1,7 @@
 // The executor of overlapping faults and triggers, for hunts and for rough faults on either clock.
 //
 // It uses the actions of the confirming executor, but not its timetable or its watchers. Those keep
-// faults apart, and need a part of a second to see one. A swarm's faults may last a millisecond.
+// faults apart, and need a part of a second to see one. Overlapping faults may last a millisecond.
 import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf, type FaultStage, type JsonValue } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
@@ -18,12 +18,12 @@ import { builtInKinds, type Fault } from "../faults/index.js";
 import { NodeControl } from "../faults/node-control.js";
 import { createObserver } from "../faults/observe.js";
 import { whyNotHarmed } from "../faults/planning.js";
-import type { Sight } from "../faults/watcher.js";
+import type { Observation } from "../faults/watcher.js";
 import { wordsOf } from "../faults/describe.js";
-import { isChangeOfMembers as isChange, type Arena, type BeginStrike, type Strike } from "./fault-host.js";
+import { isChangeOfMembers as isChange, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
 import { watchTriggers, type Trigger } from "../triggers.js";
 
-interface OpenFault extends Strike {
+interface OpenFault extends Injection {
   readonly fault: number;
   stage: ActiveFault["stage"];
 }
@@ -35,7 +35,7 @@ const never = new AbortController().signal;
 
 const unseen = ({ fault, spec }: OpenFault): string => `fault ${fault} (${spec.kind}) was not seen to end`;
 
-export class SwarmExecutor implements Executor {
+export class OverlappingExecutor implements Executor {
   readonly tally = { faults: 0, skipped: 0 };
   readonly #open = new Set<OpenFault>();
   readonly #stillOn: string[] = [];
@@ -49,7 +49,7 @@ export class SwarmExecutor implements Executor {
   #loading: AbortSignal | null = never;
 
   constructor(
-    private readonly arena: Arena,
+    private readonly host: FaultHost,
     private readonly options: ExecutorRun,
   ) {
     const { cluster, kinds, random, nowMs, delay, clients = null } = options;
@@ -57,11 +57,11 @@ export class SwarmExecutor implements Executor {
     this.#planner = new Planner(kinds, random);
     const deadline = () => this.#deadline();
     const control = { cluster, clients, ...defaultExecutorLimits, ...this.#patience, deadline };
-    this.#control = arena.control?.(control) ?? new NodeControl(control);
+    this.#control = host.control?.(control) ?? new NodeControl(control);
   }
 
   get checker(): Executor["checker"] {
-    return this.arena.checker;
+    return this.host.checker;
   }
 
   active(): readonly ActiveFault[] {
@@ -70,19 +70,19 @@ export class SwarmExecutor implements Executor {
 
   async run(signal: AbortSignal): Promise<void> {
     const [{ plan }, { faults, triggers }] = [this.options, this.options.schedule];
-    const unfit = triggers.findIndex((trigger) => !this.arena.takes(trigger));
+    const unfit = triggers.findIndex((trigger) => !this.host.takes(trigger));
     if (unfit >= 0)
       throw new ClusterError(`this cluster cannot carry out triggers[${unfit}]`, "remove it from the plan");
-    [this.#originNs, this.#loading] = [this.arena.nowNs(), signal];
+    [this.#originNs, this.#loading] = [this.host.nowNs(), signal];
     const timed = Promise.all([...faults.map((fault) => this.#one(fault, signal)), this.#playScenes(signal)]);
     const triggered: Promise<void>[] = [];
     if (triggers.length > 0) {
-      const strike = (trigger: Trigger, node: NodeName, message: string): void => {
+      const inject = (trigger: Trigger, node: NodeName, message: string): void => {
         if (!signal.aborted) triggered.push(this.#trigger(trigger, node, message, signal));
       };
-      this.arena.listen(watchTriggers(triggers, () => this.arena.nowNs(), strike));
+      this.host.listen(watchTriggers(triggers, () => this.host.nowNs(), inject));
       await this.options.delay(plan.time_limit_ms, signal);
-      this.arena.listen(null);
+      this.host.listen(null);
     }
     await timed;
     await Promise.all(triggered);
@@ -90,11 +90,11 @@ export class SwarmExecutor implements Executor {
 
   /** The time since the load began, and until it ends. */
   get #nowMs(): number {
-    return (this.arena.nowNs() - this.#originNs) / 1e6;
+    return (this.host.nowNs() - this.#originNs) / 1e6;
   }
 
   get #leftMs(): number {
-    return (this.#originNs + this.options.plan.time_limit_ms * 1e6 - this.arena.nowNs()) / 1e6;
+    return (this.#originNs + this.options.plan.time_limit_ms * 1e6 - this.host.nowNs()) / 1e6;
   }
 
   /** A change of members may take until the load ends. After the heal, each half gets the bound of recovery. */
@@ -104,11 +104,11 @@ export class SwarmExecutor implements Executor {
   }
 
   async #playScenes(signal: AbortSignal): Promise<void> {
-    const begin: BeginStrike = async (strike, cause) => {
-      const open = strike && (await this.#begin(strike, cause));
+    const begin: BeginInjection = async (injection, cause) => {
+      const open = injection && (await this.#begin(injection, cause));
       return async () => void (open && (await this.#end(open)));
     };
-    const skipped = (await this.arena.play?.(begin, signal)) ?? 0;
+    const skipped = (await this.host.play?.(begin, signal)) ?? 0;
     this.tally.skipped += skipped;
   }
 
@@ -121,14 +121,14 @@ export class SwarmExecutor implements Executor {
     }
     if (signal.aborted || this.#leftMs <= 0) return;
     const forMs = Math.min(trigger.for_ms, Math.ceil(this.#leftMs));
-    const strike = this.arena.strikeOf(trigger, node, { nowMs: this.#nowMs, forMs }, this.#open);
-    if (strike === null) return;
+    const injection = this.host.injectionOf(trigger, node, { nowMs: this.#nowMs, forMs }, this.#open);
+    if (injection === null) return;
     const cause = {
       triggered_by: `${message} ${trigger.what}, ${trigger.delay_ms} ms before; strikes its ${trigger.strikes}`,
     };
-    if (trigger.until_next !== true) return this.#carryOut(strike, signal, cause);
+    if (trigger.until_next !== true) return this.#carryOut(injection, signal, cause);
     const early = new AbortController();
-    const over = this.#carryOut(strike, AbortSignal.any([signal, early.signal]), cause).finally(() =>
+    const over = this.#carryOut(injection, AbortSignal.any([signal, early.signal]), cause).finally(() =>
       this.#held.delete(trigger),
     );
     const release = (): Promise<void> => {
@@ -139,18 +139,18 @@ export class SwarmExecutor implements Executor {
     await over;
   }
 
-  /** Waits for a target for as long as the fault was to last, and strikes in the step in which it finds one. */
+  /** Waits for a target for as long as the fault was to last, and injects it in the step in which it finds one. */
   async #one(listed: Fault, signal: AbortSignal): Promise<void> {
     await this.options.delay(listed.at_ms, signal);
-    const spec = this.arena.insteadOf?.(listed) ?? listed;
-    const giveUpNs = this.arena.nowNs() + spec.for_ms * 1e6;
+    const spec = this.host.insteadOf?.(listed) ?? listed;
+    const giveUpNs = this.host.nowNs() + spec.for_ms * 1e6;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
-      const view = { ...this.arena.view(spec, this.#open), ...(isChange(spec) ? this.#harmed : {}) };
+      const view = { ...this.host.view(spec, this.#open), ...(isChange(spec) ? this.#harmed : {}) };
       // Fork by time, not by index, so that the draws survive the removal of other faults.
       const planned = this.#planner.plan(spec, `swarm ${spec.kind} at ${spec.at_ms}/try ${attempt}`, view);
       if (planned.type === "planned" && this.#allows(spec, planned.action))
         return this.#carryOut({ ...planned, spec }, signal, null);
-      if (planned.type === "planned" || !planned.transient || this.arena.nowNs() >= giveUpNs) break;
+      if (planned.type === "planned" || !planned.transient || this.host.nowNs() >= giveUpNs) break;
       await this.options.delay(Math.min(retryMaxMs, retryMs * 1.5 ** attempt), signal);
     }
     this.tally.skipped += 1;
@@ -162,23 +162,23 @@ export class SwarmExecutor implements Executor {
 
   #allows(spec: Fault, action: FaultAction): boolean {
     if (!("nodes" in action)) return true;
-    if (this.arena.allows?.(spec, action.nodes) === false) return false;
+    if (this.host.allows?.(spec, action.nodes) === false) return false;
     if (action.harmsDisks !== true) return true;
     // Damage may hit only a minority of each group in one run.
     if (action.nodes.some((node) => this.#control.damaged.has(node))) return false;
     return whyNotHarmed(action.nodes, { groups: this.options.groups(), ...this.#harmed }) === null;
   }
 
-  async #carryOut(strike: Strike, signal: AbortSignal, cause: JsonValue): Promise<void> {
-    const open = await this.#begin(strike, cause);
+  async #carryOut(injection: Injection, signal: AbortSignal, cause: JsonValue): Promise<void> {
+    const open = await this.#begin(injection, cause);
     const canWait = isChange(open.spec);
     if (canWait && open.stage === "requested") return;
     await this.options.delay(Math.min(open.spec.for_ms, canWait ? this.#leftMs : Infinity), signal);
     if (!canWait || !this.#deadline()()) await this.#end(open);
   }
 
-  async #begin(strike: Strike, cause: JsonValue): Promise<OpenFault> {
-    const open: OpenFault = { ...strike, fault: this.tally.faults++, stage: "requested" };
+  async #begin(injection: Injection, cause: JsonValue): Promise<OpenFault> {
+    const open: OpenFault = { ...injection, fault: this.tally.faults++, stage: "requested" };
     this.#open.add(open);
     this.#record(open, "requested", cause);
     await this.#step(open, "begin");
@@ -203,8 +203,8 @@ export class SwarmExecutor implements Executor {
     return confirmed;
   }
 
-  async #see(strike: Strike, step: "begin" | "end", call: Promise<unknown>): Promise<Sight> {
-    const { spec, action } = strike;
+  async #see(injection: Injection, step: "begin" | "end", call: Promise<unknown>): Promise<Observation> {
+    const { spec, action } = injection;
     const isOwn = !builtInKinds.has(spec.kind);
     try {
       const result = await call;
@@ -215,8 +215,8 @@ export class SwarmExecutor implements Executor {
       if (isOwn || isChange(spec) || step === "begin")
         return { confirmed: false, evidence: { error: messageOf(error) } };
     }
-    if (!isOwn) return this.arena.see(strike, step);
-    // An arena does not show a user's fault.
+    if (!isOwn) return this.host.see(injection, step);
+    // A host does not show a user's fault.
     const observer = createObserver(this.options.cluster, this.#patience.nowMs);
     const last = await observer.look({});
     const seen = { before: [last], last, observationMs: 0 };
@@ -232,7 +232,7 @@ export class SwarmExecutor implements Executor {
   async finalHeal(): Promise<HealReport> {
     this.#loading = null;
     await this.options.cluster.healEverything();
-    const unhealed = this.arena.problemsAfterHeal();
+    const unhealed = this.host.problemsAfterHeal();
     const left = [...this.#open].map(async (open) => {
       const isOn = open.stage !== "requested" || !isChange(open.spec) || (await this.#step(open, "begin"));
       return isOn && (await this.#end(open)) ? [] : [unseen(open)];

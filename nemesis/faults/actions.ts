@@ -2,12 +2,12 @@
 // ends, and what confirms both at the targets. A successful call confirms nothing.
 import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
 import type { NodeControl } from "./node-control.js";
-import type { Looks, Sample } from "./observe.js";
+import type { Probes, Sample } from "./observe.js";
 import type { Changing } from "./view.js";
 import type { Watcher } from "./watcher.js";
 
 /** What a watcher knows when it starts. */
-export interface Seen {
+export interface Baseline {
   /** Samples from before the fault was requested; at least one. */
   readonly before: readonly Sample[];
   /** The last of them. */
@@ -23,13 +23,13 @@ export interface Action {
   /** The fields that `begin` has chosen. The history adds them to the fault, so that a plan can repeat it. */
   chosen?(): Readonly<Record<string, string>>;
   /** What to observe beforehand, for comparison. Default: the processes or the links. */
-  readonly looksBefore?: Looks;
+  readonly probesBefore?: Probes;
   /** Default: once. */
-  readonly looksBeforeTimes?: number;
+  readonly probesBeforeTimes?: number;
   /** Confirms the start. */
-  watchOn(seen: Seen): Watcher;
+  watchOn(baseline: Baseline): Watcher;
   /** Confirms the end. `beforeHeal` is a sample from just before the heal. */
-  watchOff(seen: Seen, beforeHeal: Sample): Watcher;
+  watchOff(baseline: Baseline, beforeHeal: Sample): Watcher;
 
   /** Its start may take as long as the system needs to stop. */
   readonly beginsSlowly?: boolean;
@@ -51,6 +51,6 @@ export interface Action {
   isSeenOnUnusedLinks?(healed: boolean): boolean;
 }
 
-/** An action with the nodes or the links that it strikes. */
+/** An action with the nodes or the links that it targets. */
 export type FaultAction = Action &
   ({ readonly nodes: readonly NodeName[] } | { readonly links: readonly DirectedLink[] });

@@ -7,7 +7,7 @@ import type { NodeControl } from "./node-control.js";
 import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";
 import { watchUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
-import { notYet, sightOfAll, type Sight } from "./watcher.js";
+import { notYet, observationOfAll, type Observation } from "./watcher.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { planCut } from "./partitions.js";
 import { stop } from "./processes.js";
@@ -16,7 +16,7 @@ import { stop } from "./processes.js";
 const unusedMs = 1_000;
 /** A used link counts as cut if it delivers nothing for this long. */
 const observationMs = 150;
-/** The strike must fit into the time limit of the change. */
+/** The other fault must fit into the time limit of the change. */
 export const mostAmidMs = 12_000;
 const usualAmidMs = 200;
 
@@ -44,12 +44,12 @@ export interface Amid {
   readonly type: "planned";
   readonly action: FaultAction;
   readonly during: "begin" | "end";
-  /** From the start of the change. With 0, the strike comes first. */
+  /** From the start of the change. With 0, the other fault comes first. */
   readonly afterMs: number;
   readonly forMs: number;
 }
 
-/** Plans the strike, if the fault asks for one. Only a member that stays is killed, because it must start again. */
+/** Plans the other fault, if the change asks for one. Only a member that stays is killed, because it must start again. */
 export function planAmid(
   { amid, amid_ms: forMs = usualAmidMs, amid_end: isAtEnd = false }: AmidFields,
   { group, members }: GroupLayout,
@@ -72,17 +72,17 @@ export function planAmid(
   return { type: "planned", action: planned.action, during: isAtEnd ? "end" : "begin", afterMs, forMs };
 }
 
-/** Makes the change while the strike comes and goes. Ends when both are over, with the evidence of both. */
-export async function strikeAmid(
+/** Makes the change while the other fault comes and goes. Ends when both are over, with the evidence of both. */
+export async function injectAmid(
   { action, afterMs, forMs }: Amid,
-  change: () => Promise<Sight>,
+  change: () => Promise<Observation>,
   cluster: Cluster,
   control: NodeControl,
-): Promise<Sight> {
+): Promise<Observation> {
   const last = await control.observer.look("links" in action ? { links: true } : { processes: action.nodes });
   const seen = { before: [last], last, observationMs };
   const begun = control.wait(afterMs).then(() => action.begin(cluster, control));
-  async function strike(): Promise<Sight> {
+  async function inject(): Promise<Observation> {
     await begun;
     const watcher = action.watchOn(seen);
     const on = await control.confirm(
@@ -94,12 +94,12 @@ export async function strikeAmid(
     const off = "links" in action ? on : await control.confirm(action.watchOff(seen, last));
     return off.confirmed ? on : off;
   }
-  const struck = strike().catch((error: unknown) => notYet({ error: messageOf(error) }));
+  const injected = inject().catch((error: unknown) => notYet({ error: messageOf(error) }));
   if (afterMs === 0) await Promise.allSettled([begun]);
   const changed = change();
-  await Promise.allSettled([changed, struck]);
-  return sightOfAll([
+  await Promise.allSettled([changed, injected]);
+  return observationOfAll([
     ["change", await changed],
-    ["amid", await struck],
+    ["amid", await injected],
   ]);
 }

@@ -3,7 +3,7 @@ import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { ClientCounts, ClientTrouble } from "./client-control.js";
 import type { Sample } from "./observe.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { watchNodes, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
@@ -32,7 +32,7 @@ export const clientFaults = [
       confirmedOff: "each new client has got an answer",
       layer: "clients",
       needs: ["client-death"],
-      plan: strikeNodes((nodes) => troubleClients(nodes, { how: "die" })),
+      plan: planOnNodes((nodes) => troubleClients(nodes, { how: "die" })),
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
   ),
@@ -43,7 +43,7 @@ export const clientFaults = [
       ...repeating,
       description:
         "The clients that are connected to the target send several identical copies of each request, some of them after its answer.",
-      plan: strikeNodes((nodes, { copies, every_ms }) =>
+      plan: planOnNodes((nodes, { copies, every_ms }) =>
         troubleClients(nodes, { how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
       ),
       // The last copy comes long after most requests were answered, and after the client's next
@@ -58,7 +58,7 @@ export const clientFaults = [
       ...repeating,
       description:
         "The clients that are connected to the target repeat each request until it is answered, without backing off.",
-      plan: strikeNodes((nodes, { every_ms }) =>
+      plan: planOnNodes((nodes, { every_ms }) =>
         troubleClients(nodes, {
           how: "repeat",
           repeat: { copies: mostRetries, everyMs: every_ms, untilAnswered: true },
@@ -80,7 +80,7 @@ export const clientFaults = [
       needs: ["lose-answers"],
       needsOfSystem: "`connect`, with clients that stay at their node",
       onlyByName: true,
-      plan: strikeNodes((nodes) => troubleClients(nodes, { how: "lose-answers" })),
+      plan: planOnNodes((nodes) => troubleClients(nodes, { how: "lose-answers" })),
       // In some systems only the leader takes connections.
       draw: ({ target }) => ({ target: target(["leader"]) }),
     },
@@ -91,7 +91,7 @@ const troubleClients = (nodes: readonly NodeName[], trouble: ClientTrouble): Act
   begin: async (_, control) => control.clients().trouble(nodes, trouble),
   end: async (_, control) => control.clients().trouble(nodes, null),
   endsWithLoad: true,
-  looksBefore: { clients: nodes },
+  probesBefore: { clients: nodes },
   watchOn: ({ last }) => watchClientTrouble(trouble, nodes, last),
   watchOff: ({ observationMs }, beforeHeal) => watchClientsWell(trouble, nodes, beforeHeal, observationMs),
 });
@@ -124,7 +124,7 @@ function watchClientsWell(
       : (["copies", "without_a_copy_for_ms"] as const);
   let since = beforeHeal;
   return {
-    looks: () => ({ clients: nodes }),
+    probes: () => ({ clients: nodes }),
     see: (sample) => {
       if (trouble.how === "die") {
         const unanswered = nodes.map((node) => [node, sample.clients?.get(node)?.unanswered ?? null] as const);

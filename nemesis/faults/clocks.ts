@@ -3,8 +3,8 @@
 import { partOf, type ClockTrouble, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { strikeNodes } from "./planning.js";
-import { notYet, once, watchNodes, type Sight, type Watcher } from "./watcher.js";
+import { planOnNodes } from "./planning.js";
+import { notYet, once, watchNodes, type Observation, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { eitherWay, whole } from "./fields.js";
 
@@ -32,7 +32,7 @@ export const clockFaults = [
         "Moves the target's time of day by `offset_ms`, and back afterwards. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day has moved against the monotonic clock by the offset, to within 20 ms",
-      plan: strikeNodes((nodes, { offset_ms }) => setClock(nodes, { how: "jump", offsetMs: offset_ms })),
+      plan: planOnNodes((nodes, { offset_ms }) => setClock(nodes, { how: "jump", offsetMs: offset_ms })),
       draw: ({ target, random, between }) => ({
         target: target(),
         // From half a second to a day.
@@ -49,7 +49,7 @@ export const clockFaults = [
         "Lets the target's time of day gain or lose `ms_per_s` milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day moved against the monotonic clock at this rate for at least 500 ms, to within a quarter and 5 ms",
-      plan: strikeNodes((nodes, { ms_per_s }) => setClock(nodes, { how: "drift", msPerS: ms_per_s })),
+      plan: planOnNodes((nodes, { ms_per_s }) => setClock(nodes, { how: "drift", msPerS: ms_per_s })),
       draw: ({ target, random, between }) => ({
         target: target(),
         ms_per_s: random.pick([-1, 1]) * between(100, 500),
@@ -65,7 +65,7 @@ export const clockFaults = [
         "Moves the target's time of day forward and back, once every period. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day was ahead of the monotonic clock by the offset, then right, then ahead again, to within 20 ms",
-      plan: strikeNodes((nodes, { offset_ms, period_ms }) =>
+      plan: planOnNodes((nodes, { offset_ms, period_ms }) =>
         setClock(nodes, { how: "strobe", offsetMs: offset_ms, periodMs: period_ms }),
       ),
       draw: ({ target, random, between }) => ({
@@ -80,7 +80,7 @@ export const clockFaults = [
 const setClock = (nodes: readonly NodeName[], trouble: ClockTrouble): Action => ({
   begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, trouble))),
   end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, null))),
-  looksBefore: { processes: nodes, clocks: nodes },
+  probesBefore: { processes: nodes, clocks: nodes },
   watchOn: ({ last }) => watchClock(nodes, trouble, last),
   watchOff: ({ last }) => watchClockRight(nodes, last),
 });
@@ -110,9 +110,9 @@ function watchMoves(
   nodes: readonly NodeName[],
   before: Sample,
   ready: readonly NodeName[],
-  see: (node: NodeName, movedMs: number, is: Reading, sample: Sample) => Sight,
+  see: (node: NodeName, movedMs: number, is: Reading, sample: Sample) => Observation,
 ): Watcher {
-  const seeNode = (node: NodeName, sample: Sample): Sight => {
+  const seeNode = (node: NodeName, sample: Sample): Observation => {
     const [was, is] = [readingOf(before, node), readingOf(sample, node)];
     if (was === null || is === null) return notYet("the node's clock cannot be seen");
     return see(node, is.aheadMs - was.aheadMs, is, sample);
@@ -120,7 +120,7 @@ function watchMoves(
   return watchNodes(nodes, { clocks: nodes, ready }, once(seeNode));
 }
 
-function seeDrift(msPerS: number): (node: NodeName, movedMs: number, is: Reading) => Sight {
+function seeDrift(msPerS: number): (node: NodeName, movedMs: number, is: Reading) => Observation {
   const first = new Map<NodeName, Reading>();
   return (node, _moved, is) => {
     const was = first.get(node) ?? is;
@@ -135,7 +135,7 @@ function seeDrift(msPerS: number): (node: NodeName, movedMs: number, is: Reading
   };
 }
 
-function seeStrobe(offsetMs: number): (node: NodeName, movedMs: number) => Sight {
+function seeStrobe(offsetMs: number): (node: NodeName, movedMs: number) => Observation {
   const turns = new Map<NodeName, ("ahead" | "right")[]>();
   return (node, movedMs) => {
     const seen = turns.get(node) ?? [];

@@ -1,7 +1,7 @@
 // Polls targets until a watcher confirms, or the time is up.
 import { ReasonTally, type JsonValue } from "../../history/index.js";
 import type { Observer } from "./observe.js";
-import type { Sight, Watcher } from "./watcher.js";
+import type { Observation, Watcher } from "./watcher.js";
 
 export interface Patience {
   readonly nowMs: () => number;
@@ -17,13 +17,13 @@ export async function confirm(
   { nowMs, delay, pollMs }: Patience,
   forMs: number,
   signal: AbortSignal,
-): Promise<Sight> {
+): Promise<Observation> {
   const giveUpMs = nowMs() + forMs;
   const reasons = new Map<string, ReasonTally>();
   for (;;) {
-    const sample = await observer.look(watcher.looks());
-    const sight = watcher.see(sample);
-    if (sight.confirmed || sight.isFinal === true) return sight;
+    const sample = await observer.look(watcher.probes());
+    const observation = watcher.see(sample);
+    if (observation.confirmed || observation.isFinal === true) return observation;
     for (const [node, why] of sample.notReady ?? []) {
       const tally = reasons.get(node) ?? new ReasonTally();
       reasons.set(node, tally);
@@ -35,7 +35,7 @@ export async function confirm(
         ...(late.length === 0 ? {} : { not_ready: Object.fromEntries(late) as JsonValue }),
         ...(sample.failures.length === 0 ? {} : { failures: sample.failures }),
       };
-      return { confirmed: false, evidence: withMore(sight.evidence, more) };
+      return { confirmed: false, evidence: withMore(observation.evidence, more) };
     }
     await delay(pollMs, signal);
   }

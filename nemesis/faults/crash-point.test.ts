@@ -78,7 +78,7 @@ test("files take turns, and the history names each point so that a plan can repe
   const { confirmed, result } = await play([{ how: "hang" }, { how: "hang" }, { how: "hang" }]);
   const specs = confirmed.map(({ spec }) => spec);
   expect(parseBuiltIn(specs)).toMatchObject([{ point: "write wal" }, { point: "write db" }, { point: "sync wal" }]);
-  expect(result).toMatchObject({ valid: true, sentence: "3 strikes at 3 of 3 points." });
+  expect(result).toMatchObject({ valid: true, sentence: "3 faults at 3 of 3 points." });
 });
 
 test.for([
@@ -88,7 +88,7 @@ test.for([
   expect((await play([{ how, point: "write db" }])).calls.slice(0, 3)).toEqual(steps);
 });
 
-test("a node is struck while it catches up, and the only node that knows better returns last", async () => {
+test("a node gets a fault while it catches up, and the only node that knows better returns last", async () => {
   const { calls } = await play([{ how: "hold", point: "write wal", starting: true, behind_ms: 300 }]);
   expect(calls.join(", ")).toBe(
     "kill n2, kill n3, hold write wal, start n2, kill n2, release, kill n1, start n2, start n3, start n1",
@@ -109,13 +109,13 @@ test("kills that meet no point leave the run unknown", async () => {
   expect((await play([{ how: "hang" }], { points: [] })).result?.valid).toBe("unknown");
 });
 
-test("a strike at a log line does not cover for files that the interceptor cannot see", async () => {
+test("a fault at a log line does not cover for files that the interceptor cannot see", async () => {
   const [atLine, world] = [{ how: "hang", point: "log *" }, { points: ["log saved"] }];
   expect((await play([atLine], world)).result?.valid).toBe(true);
   expect((await play([atLine, { how: "hang" }], world)).result?.valid).toBe("unknown");
 });
 
-test("the verdict names a way of striking that never met a point", async () => {
+test("the verdict names a kind of injection that never reached its point", async () => {
   const { result } = await play([{ how: "hang" }, { how: "EIO", point: "sync *" }], { points: ["write wal"] });
   expect(result?.warnings).toEqual([expect.stringContaining("EIO at sync *")]);
 });

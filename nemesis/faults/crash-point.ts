@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { Ambush, heldMs, isNamed, usualReleaseMs, type Aim } from "./points/wait-at-point.js";
+import { PointWait, heldMs, isNamed, usualReleaseMs, type Aim } from "./points/wait-at-point.js";
 import { watchAll, watchNodes, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
@@ -63,10 +63,10 @@ export const crashPointFaults = [
         ? ["a node that starts takes no operation; leave one out"]
         : problemsOfOperation(operation, target, limits);
     },
-    plan(aim, struck, view, random) {
-      const witnesses = witnessesOf(aim.behind_ms === undefined ? [] : struck, view, random);
-      const nodes = [...struck, ...witnesses.behind, ...witnesses.informed];
-      return planProcessFault(nodes, view, strikeAtPoint(struck, witnesses, aim));
+    plan(aim, targeted, view, random) {
+      const witnesses = witnessesOf(aim.behind_ms === undefined ? [] : targeted, view, random);
+      const nodes = [...targeted, ...witnesses.behind, ...witnesses.informed];
+      return planProcessFault(nodes, view, injectAtPoint(targeted, witnesses, aim));
     },
     draw: ({ target, members, random }) => ({
       target: target(oneNode.slice(0, members.length)),
@@ -81,34 +81,34 @@ function momentOf({ how, point: at, starting, operation }: Aim): string {
   return `${how}${at === undefined ? "" : ` at ${at}`}${during === undefined ? "" : `, during ${during}`}`;
 }
 
-function strikeAtPoint(struck: readonly NodeName[], witnesses: Witnesses, aim: Aim): Action {
+function injectAtPoint(targeted: readonly NodeName[], witnesses: Witnesses, aim: Aim): Action {
   const { behind, informed } = witnesses;
-  const nodes = [...struck, ...behind, ...informed];
+  const nodes = [...targeted, ...behind, ...informed];
   const reached = new Map<NodeName, Point | null>();
   const markers = new Map<NodeName, Marker>();
-  const interceptors = watchNodes(struck, {}, (node) => {
+  const interceptors = watchNodes(targeted, {}, (node) => {
     const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
     const isAtPoint = evidence.point !== null || !isNamed(aim.point);
     return { confirmed: isAtPoint && (aim.power_cut !== true || evidence.marker === "lost"), evidence };
   });
   return {
     async begin(cluster, control) {
-      const [first, second] = aim.starting === true ? [struck, behind] : [behind, []];
+      const [first, second] = aim.starting === true ? [targeted, behind] : [behind, []];
       await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
       await control.wait(aim.behind_ms ?? 0);
       await killAll(cluster, second);
-      const strike = async (node: NodeName): Promise<unknown> =>
+      const inject = async (node: NodeName): Promise<unknown> =>
         aim.power_cut === true
           ? markers.set(node, await partOf(cluster, "power").cut(node, { hangMs: 0, flush: false }))
           : cluster.processes.kill(node);
       await allOrFirstError(
-        struck.map(async (node) =>
-          reached.set(node, await new Ambush(cluster, control, node, aim).spring(() => strike(node))),
+        targeted.map(async (node) =>
+          reached.set(node, await new PointWait(cluster, control, node, aim).injectAtPoint(() => inject(node))),
         ),
       );
       await killAll(cluster, informed);
     },
-    end: (_, control) => startInformedLast(control, struck, witnesses),
+    end: (_, control) => startInformedLast(control, targeted, witnesses),
     chosen() {
       const [only = null, ...others] = new Set(reached.values());
       return only === null || others.length > 0 ? {} : { point: only };

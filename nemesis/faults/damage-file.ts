@@ -5,7 +5,7 @@ import type { Random } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { Damage } from "./damage/damager.js";
 import type { NodeControl } from "./node-control.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { unlessThreeMembers } from "./view.js";
 import { watchNodes } from "./watcher.js";
 import { point } from "./crash-point.js";
@@ -68,7 +68,7 @@ export const damageFile = defineKind("damage-file", fields, {
     // The action revives a node that has ended on earlier damage.
     const revived = nodes.filter((node) => aim.undo && view.lost?.has(node) && view.processes.get(node) === "exited");
     const processes = new Map([...view.processes, ...revived.map((node) => [node, "running"] as const)]);
-    return strikeNodes(() => damage(nodes, aim, random))(aim, nodes, { ...view, processes });
+    return planOnNodes(() => damage(nodes, aim, random))(aim, nodes, { ...view, processes });
   },
 });
 

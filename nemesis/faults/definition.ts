@@ -99,7 +99,7 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
 }
 
 export type Role = Extract<Target, { readonly group: unknown }>["by"];
-/** Only one node is struck, so that the group still answers and the fault can be confirmed. */
+/** Only one node is targeted, so that the group still answers and the fault can be confirmed. */
 export const oneNode = ["leader", "follower"] as const satisfies readonly Role[];
 
 /** The inputs for drawing one fault. */

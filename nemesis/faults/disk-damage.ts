@@ -2,7 +2,7 @@
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { watchNodes, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { isRenewed, watchStopped } from "./processes.js";
@@ -28,7 +28,7 @@ export const diskDamageFaults = [
       confirmedOn: "the old process has exited, and the sector cannot be read",
       confirmedOff: "the node was started again and refused",
       needs: ["latent-error"],
-      plan: strikeNodes((nodes) => damage(nodes, "latent-error")),
+      plan: planOnNodes((nodes) => damage(nodes, "latent-error")),
     },
   ),
   defineKind(
@@ -42,7 +42,7 @@ export const diskDamageFaults = [
       layer: "processes",
       needs: ["wipe-disk"],
       needsOfSystem: "`wipedNodeMayRejoin`, or `refusesWipedNodes` as the store has",
-      plan: strikeNodes((nodes) => damage(nodes, "wipe-disk")),
+      plan: planOnNodes((nodes) => damage(nodes, "wipe-disk")),
     },
   ),
 ] as const;

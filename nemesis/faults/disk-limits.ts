@@ -3,7 +3,7 @@
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { watchNodes, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
@@ -25,7 +25,7 @@ export const diskLimitFaults = [
         "disk-slow": "disk-full keeps disks in memory, so the same run cannot slow them",
         "wipe-disk": "a run with disk-full cannot wipe disks",
       },
-      plan: strikeNodes((nodes) => fillDisk(nodes)),
+      plan: planOnNodes((nodes) => fillDisk(nodes)),
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
   ),
@@ -39,7 +39,7 @@ export const diskLimitFaults = [
       confirmedOff: "the same write takes less than that",
       layer: "processes",
       needs: ["disk-slow"],
-      plan: strikeNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),
+      plan: planOnNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),
       draw: ({ target, between }) => ({ target: target(oneNode), rate_kb_per_s: between(200, 30) }),
     },
   ),
@@ -83,12 +83,12 @@ const watchDiskRoom = (nodes: readonly NodeName[]): Watcher =>
 function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
   // Half a second's worth, and never less than a page.
   const bytes = Math.max(pageBytes, Math.round(bytesPerS / 2));
-  const looks = { writes: { nodes, bytes } };
+  const probes = { writes: { nodes, bytes } };
   // Half of what the rate implies: the kernel lets the first bytes of an interval through at once.
   const slowMs = (bytes / bytesPerS) * 500;
   /** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
   const watchWrites = (before: Sample, fits: (is: boolean, was: boolean) => boolean): Watcher =>
-    watchNodes(nodes, looks, (node, sample) => {
+    watchNodes(nodes, probes, (node, sample) => {
       const [was, is] = [before.writes?.get(node), sample.writes?.get(node)];
       const evidence = {
         bytes,
@@ -101,7 +101,7 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
   return {
     begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),
     end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, null))),
-    looksBefore: looks,
+    probesBefore: probes,
     watchOn: ({ last }) => watchWrites(last, (isSlow, wasSlow) => isSlow && !wasSlow),
     watchOff: ({ last }) => watchWrites(last, (isSlow) => !isSlow),
   };

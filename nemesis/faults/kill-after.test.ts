@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { ClientControl } from "./client-control.js";
 import { fourStages, n1, n2, never, setUp, timed } from "../testing/fake-executor.js";
 
-async function strike(result: () => Promise<number>) {
+async function inject(result: () => Promise<number>) {
   const clients = { writesRest: false, writesThrough: () => 0 } as unknown as ClientControl;
   const fault = { kind: "kill-after", operation: "compact", target: { by: "name", nodes: [n2] }, ...timed } as const;
   const { cluster, nemesis, time, stages } = setUp([fault], { clients });
@@ -17,10 +17,10 @@ async function strike(result: () => Promise<number>) {
 }
 
 test("the leader operates while the writes rest and the target still runs", async () => {
-  expect(await strike(async () => 7)).toEqual({ asked: [n1, true, "running"], stages: fourStages, writesRest: false });
+  expect(await inject(async () => 7)).toEqual({ asked: [n1, true, "running"], stages: fourStages, writesRest: false });
 });
 
 test("after a failed operation, the fault is not confirmed and the writes go on", async () => {
-  const { stages, writesRest } = await strike(() => Promise.reject(new Error("busy")));
+  const { stages, writesRest } = await inject(() => Promise.reject(new Error("busy")));
   expect([stages.includes("0 confirmed-on"), writesRest]).toEqual([false, false]);
 });

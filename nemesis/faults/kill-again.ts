@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { allOrFirstError, type NodeName, type NodeStatus } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { watchAll } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
@@ -32,7 +32,7 @@ export const killAgainFaults = [
       countsAs: () => ["kill-again", "kill"],
       layer: "processes",
       needs: ["kill"],
-      plan: strikeNodes((nodes, { times, up_ms: upMs }) => killAgain(nodes, times, upMs)),
+      plan: planOnNodes((nodes, { times, up_ms: upMs }) => killAgain(nodes, times, upMs)),
       draw: ({ members, between }) => ({
         target: { by: "name", nodes: members },
         times: 1,
@@ -65,7 +65,7 @@ function killAgain(nodes: readonly NodeName[], times: number, upMs: number): Act
     callMustSucceed: true,
     watchOn: ({ last }) =>
       watchAll({
-        lives: { looks: () => ({}), see: () => ({ confirmed: true, evidence: lives }) },
+        lives: { probes: () => ({}), see: () => ({ confirmed: true, evidence: lives }) },
         processes: watchStopped(nodes, last),
       }),
     watchOff: ({ last }) => watchRecovered(nodes, last),

@@ -107,7 +107,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
     },
     isSeenOnUnusedLinks: (healed) => !healed,
     watchOn: () => ({
-      looks: () => ({}),
+      probes: () => ({}),
       see: () => ({
         confirmed: seen.held_bytes > 0 && seen.delivered_bytes === 0 && seen.writes_since > 0,
         isFinal: true,

@@ -3,8 +3,16 @@ import * as v from "valibot";
 import { linkName, partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { linksAround, strikeLinks } from "./planning.js";
-import { notYet, once, sightOfAll, sightOfLinks, watchLinks, type LinkSight, type Watcher } from "./watcher.js";
+import { linksAround, planOnLinks } from "./planning.js";
+import {
+  notYet,
+  once,
+  observationOfAll,
+  observationOfLinks,
+  watchLinks,
+  type ObservedLink,
+  type Watcher,
+} from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { hasCarried, lastOver, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
@@ -34,7 +42,7 @@ export const latencyFaults = [
       problems: ({ latency_ms, jitter_ms }) =>
         jitter_ms < latency_ms ? [] : [`jitter ${jitter_ms} ms is not less than latency ${latency_ms} ms`],
       title: ({ latency_ms, jitter_ms }) => `latency ${latency_ms} ± ${jitter_ms} ms`,
-      plan: strikeLinks(linksAround, (links, { latency_ms, jitter_ms, sent_limit_bytes: limitBytes }, nodes) => {
+      plan: planOnLinks(linksAround, (links, { latency_ms, jitter_ms, sent_limit_bytes: limitBytes }, nodes) => {
         const shape = { latencyMs: latency_ms, jitterMs: jitter_ms };
         const sent = links.filter(({ from }) => nodes.includes(from));
         return delaying({ shape, links, ...(limitBytes === undefined ? {} : { also: { limitBytes, links: sent } }) });
@@ -70,19 +78,19 @@ function withLimit({ also }: Delay, all: Watcher, watchLimited: typeof watchChur
   if (also === undefined) return all;
   const limited = watchLimited(also.links, also.limitBytes);
   return {
-    looks: all.looks,
+    probes: all.probes,
     see: (sample) => {
       const [delays, limits] = [all.see(sample).byLink ?? [], limited.see(sample).byLink];
-      return sightOfLinks([...delays].map(([name, sight]) => [name, both(sight, limits?.get(name))]));
+      return observationOfLinks([...delays].map(([name, observation]) => [name, both(observation, limits?.get(name))]));
     },
   };
 }
 
-function both(delayed: LinkSight, limited: LinkSight | undefined): LinkSight {
+function both(delayed: ObservedLink, limited: ObservedLink | undefined): ObservedLink {
   if (limited === undefined) return delayed;
   const missing = delayed.confirmed ? limited : delayed;
   const isRefuted = delayed.isRefuted === true || limited.isRefuted === true;
-  return { ...missing, isRefuted, ...sightOfAll(Object.entries({ delayed, limited })) };
+  return { ...missing, isRefuted, ...observationOfAll(Object.entries({ delayed, limited })) };
 }
 
 /**

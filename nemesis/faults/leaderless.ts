@@ -12,7 +12,7 @@ export function partThatNeedsLeader(fault: Fault): string | null {
   return namesOf(fault).find((name) => roleOf(name) !== null) ?? null;
 }
 
-/** Puts one random member in the leader's place, in all faults that a card drew for the group. */
+/** Puts one random member in the leader's place, in all faults that a template drew for the group. */
 export function withoutLeader(faults: readonly Fault[], group: GroupLayout, random: Random): readonly Fault[] {
   const standIn = random.pick(group.members);
   const others = random.shuffle(group.members.filter((member) => member !== standIn));

@@ -67,7 +67,7 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
     end: (cluster) => partOf(cluster, "links").heal(links),
     isSeenOnUnusedLinks: (healed) => !healed,
     watchOn: () => ({
-      looks: () => ({}),
+      probes: () => ({}),
       see: () => ({
         confirmed: seen.missed_writes > 0 && seen.delivered_bytes === 0,
         isFinal: true,

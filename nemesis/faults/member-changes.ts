@@ -1,4 +1,4 @@
-// Carries out changes of members, for the nemesis of any cluster and for a swarm.
+// Carries out changes of members, for both executors.
 //
 // A change of unknown outcome may still take effect at any time. So none is ever given up: it is
 // asked for until it is acknowledged, and only then undone. What a fault owes stays on a list, which
@@ -6,7 +6,7 @@
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
 import type { Changing } from "./view.js";
-import { sightOfAll, type Sight } from "./watcher.js";
+import { observationOfAll, type Observation } from "./watcher.js";
 
 export interface MemberChangesOptions {
   /** The statuses of the nodes that answer now. */
@@ -63,7 +63,10 @@ export class MemberChanges {
   }
 
   /** Makes the change, or goes on with it. If that is not confirmed, the evidence says which step is open, and why. */
-  begin({ how, group, nodes }: Changing & { readonly nodes: readonly NodeName[] }, isLate: IsLate): Promise<Sight> {
+  begin(
+    { how, group, nodes }: Changing & { readonly nodes: readonly NodeName[] },
+    isLate: IsLate,
+  ): Promise<Observation> {
     const { begin, end } = this.stopsNodes ? stepsIfStopping : stepsIfServing[how];
     for (const node of nodes)
       if (!this.#owed.has(node)) this.#owed.set(node, { how, group, steps: [...begin, ...end], ending: end.length });
@@ -71,26 +74,26 @@ export class MemberChanges {
   }
 
   /** Completes the changes of these nodes, and undoes them. */
-  end(nodes: readonly NodeName[], isLate: IsLate): Promise<Sight> {
+  end(nodes: readonly NodeName[], isLate: IsLate): Promise<Observation> {
     return this.#workOff(nodes, "end", isLate);
   }
 
-  async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isLate: IsLate): Promise<Sight> {
-    const sights = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isLate)] as const);
-    return sightOfAll(await Promise.all(sights));
+  async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isLate: IsLate): Promise<Observation> {
+    const observations = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isLate)] as const);
+    return observationOfAll(await Promise.all(observations));
   }
 
-  async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<Sight> {
+  async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<Observation> {
     const owed = this.#owed.get(node);
-    let sight: Sight = { confirmed: true, evidence: null };
-    if (owed === undefined) return sight;
+    let observation: Observation = { confirmed: true, evidence: null };
+    if (owed === undefined) return observation;
     const leaving = upTo === "begin" ? owed.ending : 0;
     let failures = 0;
     for (let [step] = owed.steps; step !== undefined && owed.steps.length > leaving; [step] = owed.steps) {
       try {
         if (this.stopsNodes && (this.#turn ??= node) !== node) throw new Error(`it waits for ${this.#turn}`);
         if (step === "add" || step === "remove")
-          sight = await this.#change({ how: step, node }, owed.group, timeoutAfter(failures));
+          observation = await this.#change({ how: step, node }, owed.group, timeoutAfter(failures));
         else await this.#prepare(step, node, owed);
         if (step === "stop" || step === "add") this.#turn = null;
         owed.steps.shift();
@@ -101,7 +104,7 @@ export class MemberChanges {
       }
     }
     if (owed.steps.length === 0) this.#owed.delete(node);
-    return sight;
+    return observation;
   }
 
   async #prepare(step: Exclude<Step, MemberChange["how"]>, node: NodeName, { how }: Changing): Promise<void> {
@@ -115,7 +118,7 @@ export class MemberChanges {
   }
 
   /** One attempt. Throws unless the change is acknowledged and the members list it. */
-  async #change(change: MemberChange, group: number, timeoutMs: number): Promise<Sight> {
+  async #change(change: MemberChange, group: number, timeoutMs: number): Promise<Observation> {
     const members = this.options.members();
     const ready = (await this.#reports(group)).filter(({ node }) => !this.stopsNodes || node !== change.node);
     const through = ready[this.#asked++ % ready.length]?.node;
@@ -129,10 +132,11 @@ export class MemberChanges {
       members: (await members.list(one.node).catch(() => [])) ?? one.members,
     }));
     // After a wipe, a group may have added the disk that it remembers. Then this must be repeated.
-    const sight = seeChange(change, await Promise.all(lists));
-    if (!sight.confirmed) throw new Error(`acknowledged, but the nodes list ${JSON.stringify(sight.evidence)}`);
+    const observation = seeChange(change, await Promise.all(lists));
+    if (!observation.confirmed)
+      throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence)}`);
     if (change.how === "add") members.mark(change.node, "member");
-    return sight;
+    return observation;
   }
 
   async #reports(group: number): Promise<readonly Report[]> {
@@ -153,7 +157,7 @@ export interface Report {
  * Confirms that a list of members has the change, and that a majority of them report this list. An added
  * node must be among them. If the system has epochs, only the newest counts.
  */
-export function seeChange({ how, node }: MemberChange, reports: readonly Report[]): Sight {
+export function seeChange({ how, node }: MemberChange, reports: readonly Report[]): Observation {
   const newest = Math.max(...reports.map(({ epoch = 0 }) => epoch));
   const current = reports.filter(({ epoch = 0 }) => epoch === newest);
   for (const { epoch, members } of current) {

@@ -6,8 +6,8 @@ import type { ScheduleLimits } from "../check-schedule.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault, type PlannedFault } from "./planning.js";
 import { stayingIn, unlessThreeMembers, whyNoMajority, type Changing, type ClusterView } from "./view.js";
-import { notYet, watchAll, type Sight, type Watcher } from "./watcher.js";
-import { amidFields, planAmid, problemsOfAmid, strikeAmid, type Amid, type AmidFields } from "./amid.js";
+import { notYet, watchAll, type Observation, type Watcher } from "./watcher.js";
+import { amidFields, planAmid, problemsOfAmid, injectAmid, type Amid, type AmidFields } from "./amid.js";
 import { defineKind, oneNode, type Draw } from "./definition.js";
 import { watchRenewed } from "./processes.js";
 
@@ -138,23 +138,23 @@ export const memberFaults = [
 function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, amid: Amid | null): Action {
   const { how, nodes } = change;
   // Each change is confirmed before the next step, so only the calls have the evidence.
-  const sights: Record<Amid["during"], Sight> = { begin: notYet(null), end: notYet(null) };
+  const observations: Record<Amid["during"], Observation> = { begin: notYet(null), end: notYet(null) };
   let stopsNodes = false;
   const carryOut = (half: Amid["during"]) => async (cluster: Cluster, control: NodeControl) => {
     stopsNodes = control.members.stopsNodes;
-    const work = async (): Promise<Sight> => ({
+    const work = async (): Promise<Observation> => ({
       confirmed: true,
       evidence: await control.changeMembers((changes, isLate) =>
         half === "begin" ? changes.begin(change, isLate) : changes.end(nodes, isLate),
       ),
     });
-    sights[half] = await (amid?.during === half ? strikeAmid(amid, work, cluster, control) : work());
-    if (!sights[half].confirmed) throw new Error("the strike amid the change was not confirmed");
-    return sights[half].evidence;
+    observations[half] = await (amid?.during === half ? injectAmid(amid, work, cluster, control) : work());
+    if (!observations[half].confirmed) throw new Error("the strike amid the change was not confirmed");
+    return observations[half].evidence;
   };
   const watch = (half: Amid["during"]): Watcher => ({
-    looks: () => ({}),
-    see: () => ({ ...sights[half], isFinal: true }),
+    probes: () => ({}),
+    see: () => ({ ...observations[half], isFinal: true }),
   });
   return {
     begin: carryOut("begin"),
@@ -167,7 +167,7 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     ...(amid !== null && "links" in amid.action ? { links: amid.action.links, isSeenOnUnusedLinks: () => true } : {}),
     watchOn: () => watch("begin"),
     watchOff: ({ last }) =>
-      how === "replace" && sights.end.confirmed
+      how === "replace" && observations.end.confirmed
         ? watchAll({ members: watch("end"), processes: watchRenewed(nodes, last) })
         : watch("end"),
   };

@@ -3,8 +3,8 @@
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { linksAround, strikeLinks } from "./planning.js";
-import { notYet, once, sightOfLinks, watchLinks, type Watcher } from "./watcher.js";
+import { linksAround, planOnLinks } from "./planning.js";
+import { notYet, once, observationOfLinks, watchLinks, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { lastOver, LinkReadings, shaping, waitingBefore } from "./shaping.js";
@@ -26,7 +26,7 @@ export const narrowLinkFaults = [
         "on at least one link bytes waited all the time while no more came out than the rate allows, and no link delivered more",
       needs: ["shape-bandwidth"],
       title: ({ rate_kb_per_s }) => `at most ${rate_kb_per_s} kB/s`,
-      plan: strikeLinks(linksAround, (links, { rate_kb_per_s: rate }) =>
+      plan: planOnLinks(linksAround, (links, { rate_kb_per_s: rate }) =>
         narrow(links, { bandwidthKbPerS: rate }, rate),
       ),
       // This is less than a leader sends under load, and more than its heartbeats.
@@ -44,7 +44,7 @@ export const narrowLinkFaults = [
         "on at least one link bytes waited all the time while no more came out than such pieces can carry, and no link delivered more",
       needs: ["shape-slicing"],
       title: ({ piece_bytes }) => `pieces of ${piece_bytes} B`,
-      plan: strikeLinks(linksAround, (links, { piece_bytes: pieceBytes, pause_ms: pauseMs }) =>
+      plan: planOnLinks(linksAround, (links, { piece_bytes: pieceBytes, pause_ms: pauseMs }) =>
         narrow(links, { slicing: { pieceBytes, pauseMs } }, pieceBytes / pauseMs),
       ),
       draw: ({ target, between }) => ({
@@ -100,10 +100,12 @@ function watchThrottled(links: readonly DirectedLink[], rateKbPerS: number, befo
   return {
     ...watcher,
     see: (sample) => {
-      const sight = watcher.see(sample);
-      if (held.size > 0) return sight;
-      const parts = [...(sight.byLink ?? [])];
-      return sightOfLinks(parts.map(([name, one]) => [name, { ...notYet(one.evidence), isTooLittle: one.confirmed }]));
+      const observation = watcher.see(sample);
+      if (held.size > 0) return observation;
+      const parts = [...(observation.byLink ?? [])];
+      return observationOfLinks(
+        parts.map(([name, one]) => [name, { ...notYet(one.evidence), isTooLittle: one.confirmed }]),
+      );
     },
   };
 }

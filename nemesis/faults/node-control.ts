@@ -8,8 +8,8 @@ import { Damager } from "./damage/damager.js";
 import type { DiskDamage } from "./disk-damage.js";
 import { MemberChanges, type IsLate } from "./member-changes.js";
 import { createObserver, statusesOf, type Observer } from "./observe.js";
-import { PointLedger } from "./points/coverage.js";
-import type { Sight, Watcher } from "./watcher.js";
+import { PointCoverage } from "./points/coverage.js";
+import type { Observation, Watcher } from "./watcher.js";
 
 /** Longest wait for one call that changes the cluster: the contract's ten seconds. */
 export const callTimeoutMs = 10_000;
@@ -39,7 +39,7 @@ export class NodeControl {
     start: (node) => this.cluster.processes.start(node),
     wait: (ms) => this.wait(ms),
   });
-  readonly points: PointLedger;
+  readonly points: PointCoverage;
   readonly observer: Observer;
   readonly files: Damager;
 
@@ -47,7 +47,7 @@ export class NodeControl {
     this.#options = options;
     this.cluster = options.cluster;
     this.observer = createObserver(options.cluster, options.nowMs, options.clients);
-    this.points = new PointLedger(options.cluster);
+    this.points = new PointCoverage(options.cluster);
     this.files = new Damager(options.cluster);
   }
 
@@ -87,7 +87,7 @@ export class NodeControl {
   }
 
   /** Works on changes of members, and returns the evidence. Throws if one stays open. */
-  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Sight>): Promise<JsonValue> {
+  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Observation>): Promise<JsonValue> {
     const { nowMs, deadline } = this.#options;
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
     const { confirmed, evidence } = await work(this.members, deadline?.() ?? (() => nowMs() >= giveUpMs));
@@ -102,7 +102,7 @@ export class NodeControl {
   }
 
   /** Confirms one step of an action. It waits as long as a boot may take. */
-  confirm(watcher: Watcher): Promise<Sight> {
+  confirm(watcher: Watcher): Promise<Observation> {
     const forMs = Math.max(callTimeoutMs, this.#options.bootMs);
     return confirm(watcher, this.observer, this.#options, forMs, new AbortController().signal);
   }

@@ -16,10 +16,10 @@ import {
   type ProcessObservation,
 } from "../../cluster/index.js";
 import type { ClientControl, ClientCounts } from "./client-control.js";
-import type { Sight } from "./watcher.js";
+import type { Observation } from "./watcher.js";
 
 /** What a watcher wants to see next. */
-export interface Looks {
+export interface Probes {
   readonly processes?: readonly NodeName[];
   readonly ready?: readonly NodeName[];
   readonly links?: boolean;
@@ -34,7 +34,7 @@ export interface Looks {
   /** Nodes whose client counters are read. */
   readonly clients?: readonly NodeName[];
   /** A look that a user's fault brings. It is bounded, and never rejects. */
-  readonly own?: () => Promise<Sight>;
+  readonly own?: () => Promise<Observation>;
   /** Fresh connection attempts: they cost the most, so they are asked for last. */
   readonly attempts?: readonly DirectedLink[];
 }
@@ -57,13 +57,13 @@ export interface Sample {
   readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
   /** By link name. Absent if not requested or unreadable. */
   readonly packets?: ReadonlyMap<string, PacketCounts>;
-  readonly own?: Sight | undefined;
+  readonly own?: Observation | undefined;
   /** One sentence for each failed read. */
   readonly failures: readonly string[];
 }
 
 export interface Observer {
-  look(looks: Looks): Promise<Sample>;
+  look(probes: Probes): Promise<Sample>;
 }
 
 /** Timeout of one read. */
@@ -116,7 +116,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
   const readLinks = shared(() => partOf(cluster, "links").observe());
 
   return {
-    async look(looks) {
+    async look(probes) {
       const failures: string[] = [];
       /** Reads each name, and records errors in `failures`. */
       async function read<K extends string, T>(
@@ -137,26 +137,26 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         return found;
       }
       const status = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(lookTimeoutMs));
-      const dialled = new Map(looks.attempts?.map((link) => [linkName(link), link]));
+      const dialled = new Map(probes.attempts?.map((link) => [linkName(link), link]));
       const startedMs = nowMs();
       const [processes, reasons, clocks, packets, writes, disks, links, attempts] = await Promise.all([
-        read("process", looks.processes, (node) => cluster.processes.observe(node)),
+        read("process", probes.processes, (node) => cluster.processes.observe(node)),
         // A node that does not answer is not ready. That is not a failed read.
-        Promise.all((looks.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
-        read("clock", looks.clocks, async (node) => {
+        Promise.all((probes.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
+        read("clock", probes.clocks, async (node) => {
           const clock = (await status(node)).clock ?? (await cluster.clocks?.observe?.(node));
           if (clock === undefined) throw new Error("its status has no clock");
           return clock;
         }),
-        read("packets", looks.packets === true ? ["links"] : [], () => partOf(cluster, "packets").observe()),
+        read("packets", probes.packets === true ? ["links"] : [], () => partOf(cluster, "packets").observe()),
         read(
           "writes",
-          looks.writes?.nodes,
-          (node) => partOf(cluster, "resources").probeWrites(node, looks.writes?.bytes ?? 0),
+          probes.writes?.nodes,
+          (node) => partOf(cluster, "resources").probeWrites(node, probes.writes?.bytes ?? 0),
           probeTimeoutMs,
         ),
-        read("disk", looks.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
-        read("bytes", looks.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
+        read("disk", probes.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
+        read("bytes", probes.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
         read(
           "attempt",
           [...dialled.keys()],
@@ -167,7 +167,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
           probeTimeoutMs,
         ),
       ]);
-      const own = looks.own === undefined ? undefined : await looks.own();
+      const own = probes.own === undefined ? undefined : await probes.own();
       const counts = packets.get("links");
       return {
         startedMs,
@@ -178,7 +178,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         links: new Map(links.get("links")?.map((one) => [linkName(one.link), one])),
         clocks,
         attempts,
-        clients: new Map(clients === null ? [] : looks.clients?.map((node) => [node, clients.counts(node)])),
+        clients: new Map(clients === null ? [] : probes.clients?.map((node) => [node, clients.counts(node)])),
         disks,
         writes,
         own,

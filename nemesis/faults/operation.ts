@@ -3,7 +3,7 @@ import { allOrFirstError, needsLeader, partOf, type NodeName } from "../../clust
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { watchNodes } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { name, type Target } from "./fields.js";
@@ -25,7 +25,7 @@ export const operationFaults = [
       needsOfSystem: "`operations`",
       onlyByName: true,
       problems: (fault, limits) => problemsOfOperation(fault.name, fault.target, limits),
-      plan: strikeNodes((nodes, fault) => operate(fault.name, nodes)),
+      plan: planOnNodes((nodes, fault) => operate(fault.name, nodes)),
       draw({ operations, random, target }) {
         const drawn = random.pick(operations);
         return { name: drawn.name, target: needsLeader[drawn.on] ? target(["leader"]) : target() };
@@ -63,7 +63,7 @@ function operate(operation: string, nodes: readonly NodeName[]): Action {
     end: async () => over.abort(),
     hasSteps: true,
     watchOn: () => ({
-      looks: () => ({}),
+      probes: () => ({}),
       see: () => ({ confirmed: done.size === nodes.length, evidence: Object.fromEntries(done), isFinal: true }),
     }),
     watchOff: () => watchNodes(nodes, {}, () => ({ confirmed: true, evidence: "nothing to undo" })),

@@ -5,22 +5,22 @@ import type { Cluster, NodeName } from "../../cluster/index.js";
 import { fieldOf, messageOf, type JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
-import { strikeNodes } from "./planning.js";
-import { notYet, type Sight, type Watcher } from "./watcher.js";
+import { planOnNodes } from "./planning.js";
+import { notYet, type Observation, type Watcher } from "./watcher.js";
 import { defineKind, timed, type FaultDefinition } from "./definition.js";
 import { groupTargetNames, listOf, object, oneOf, read, whole } from "./fields.js";
 
 /** Only `true` confirms. The history keeps the evidence, and the report shows it. */
-type Seen = boolean | { readonly confirmed: boolean; readonly evidence: JsonValue };
+type Baseline = boolean | { readonly confirmed: boolean; readonly evidence: JsonValue };
 
 /** A fault that has started. Minos calls `seenOn` and `seenOff` again and again, until they confirm. */
 export interface Active {
   /** Looks at the targets: is the fault there? That a call has succeeded is no proof. */
-  seenOn(): Seen | Promise<Seen>;
+  seenOn(): Baseline | Promise<Baseline>;
   /** Undoes the fault. Minos calls it once, also if the fault was never seen. */
   heal(): unknown;
   /** Looks at the targets: is the fault gone? */
-  seenOff(): Seen | Promise<Seen>;
+  seenOff(): Baseline | Promise<Baseline>;
 }
 
 /** A range of whole numbers with both ends, or a list of words. The seed draws one value. */
@@ -32,7 +32,7 @@ export interface OwnFault<F extends Fields> {
   /** Its name in `--nemesis`, plans and reports: lower-case letters, digits and "-". */
   readonly kind: string;
   readonly fields?: F;
-  /** Whom a drawn fault strikes in its group (docs/faults.md). Default: one member. */
+  /** Whom a drawn fault targets in its group (docs/faults.md). Default: one member. */
   readonly target?: (typeof groupTargetNames)[number];
   /** Starts the fault at the targets, which are running. */
   start(cluster: Cluster, targets: readonly NodeName[], fields: ValuesOf<F>): Active | Promise<Active>;
@@ -82,7 +82,7 @@ export function defineFault<const F extends Fields>(own: OwnFault<F>): FaultDefi
       title: (fault) => [kind, ...Object.entries(valuesOf(fault)).map((pair) => pair.join(" "))].join(", "),
       layer: "processes",
       needs: [],
-      plan: strikeNodes((nodes, fault) => ownAction((cluster) => own.start(cluster, nodes, valuesOf(fault) as never))),
+      plan: planOnNodes((nodes, fault) => ownAction((cluster) => own.start(cluster, nodes, valuesOf(fault) as never))),
       draw: ({ group, members, random, between }) => ({
         target: by === undefined ? { by: "name", nodes: [random.pick(members)] } : { by, group },
         ...mapped((field) => ("min" in field ? between(field.min, field.max) : random.pick(field))),
@@ -95,14 +95,14 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
   let started: Promise<Active> | undefined;
   /** Null unless the latest call has succeeded. What is seen after a failed call confirms nothing. */
   let called: { readonly active: Active; readonly control: NodeControl } | null = null;
-  async function look(name: "seenOn" | "seenOff"): Promise<Sight> {
+  async function look(name: "seenOn" | "seenOff"): Promise<Observation> {
     if (called === null) return { ...notYet(null), isFinal: true };
     const { active, control } = called;
-    const seen = control.within(name, async () => sightOf(name, await active[name]()));
+    const seen = control.within(name, async () => observationOf(name, await active[name]()));
     return seen.catch((error: unknown) => notYet(messageOf(error)));
   }
   const watch = (name: Parameters<typeof look>[0]): Watcher => ({
-    looks: () => ({ own: () => look(name) }),
+    probes: () => ({ own: () => look(name) }),
     see: ({ own }) => own ?? notYet(null),
   });
   return {
@@ -130,7 +130,7 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
   };
 }
 
-function sightOf(name: string, seen: Seen | undefined): Sight {
+function observationOf(name: string, seen: Baseline | undefined): Observation {
   if (typeof seen === "boolean") return { confirmed: seen, evidence: `${name} gave ${seen}` };
   if (typeof seen?.confirmed !== "boolean")
     throw new Error(`expected true, false or { confirmed, evidence }, got ${JSON.stringify(seen)}`);

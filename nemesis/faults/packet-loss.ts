@@ -1,7 +1,7 @@
 // Drops packets below TCP. The kernel's rule counters and the links' byte counts confirm it.
 import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
-import { linksFrom, strikeLinks } from "./planning.js";
+import { linksFrom, planOnLinks } from "./planning.js";
 import { deliveredSince, watchLinks, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
@@ -17,7 +17,7 @@ export const packetFaults = [
       confirmedOff: "the rule that drops packets is gone, and each link delivers bytes",
       layer: "links",
       needs: ["packet-loss"],
-      plan: strikeLinks(linksFrom, (links, { percent }) => ({
+      plan: planOnLinks(linksFrom, (links, { percent }) => ({
         begin: (cluster) => partOf(cluster, "packets").drop(links, percent),
         end: (cluster) => partOf(cluster, "packets").drop(links, null),
         watchOn: () => watchPacketsDropped(links, percent),

@@ -167,5 +167,5 @@ function watchReset(links: readonly DirectedLink[], before: Sample): Watcher {
     return { confirmed: open === 0 && refused.has(name), evidence };
   });
   const isDue = (name: string): boolean => ended.has(name) && !refused.has(name);
-  return { ...watcher, looks: () => ({ links: true, attempts: links.filter((link) => isDue(linkName(link))) }) };
+  return { ...watcher, probes: () => ({ links: true, attempts: links.filter((link) => isDue(linkName(link))) }) };
 }

@@ -6,7 +6,7 @@ import { linksBetween, uniqueLinks, whyNoMajority, type ClusterView } from "./vi
 
 export interface Planned {
   readonly type: "planned";
-  /** The nodes or links that the action strikes. */
+  /** The nodes or links that the action targets. */
   readonly targets: readonly string[];
   readonly action: FaultAction;
   /** The nodes that the fault's `target` meant. */
@@ -44,8 +44,8 @@ export function whyNotHarmed(
   const moving = nodes.find((node) => changing.has(node));
   if (moving !== undefined) return `${moving} joins or leaves its group`;
   const harmed = new Set([...lost, ...nodes]);
-  const struck = groups.filter(({ members }) => nodes.some((node) => members.includes(node)));
-  return struck.map((layout) => whyNoMajority(layout, changing, harmed)).find((why) => why !== null) ?? null;
+  const targeted = groups.filter(({ members }) => nodes.some((node) => members.includes(node)));
+  return targeted.map((layout) => whyNoMajority(layout, changing, harmed)).find((why) => why !== null) ?? null;
 }
 
 /**
@@ -65,10 +65,10 @@ export function planLinkFault(links: readonly DirectedLink[], view: ClusterView,
 }
 
 /**
- * Builds the `plan` of a kind that strikes nodes. Harm to disks stays with a minority of each group.
+ * Builds the `plan` of a kind that targets nodes. Harm to disks stays with a minority of each group.
  * No system has to serve after losing more, so such a run would show nothing.
  */
-export const strikeNodes =
+export const planOnNodes =
   <F>(actionOf: (nodes: readonly NodeName[], fault: F) => Action) =>
   (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
     const plan = planProcessFault(nodes, view, actionOf(nodes, fault));
@@ -76,8 +76,8 @@ export const strikeNodes =
     return reason === null ? plan : { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
   };
 
-/** Builds the `plan` of a kind that strikes links of its target. */
-export const strikeLinks =
+/** Builds the `plan` of a kind that targets links of its target. */
+export const planOnLinks =
   <F>(
     linksOf: (node: NodeName, members: readonly NodeName[]) => readonly DirectedLink[],
     actionOf: (links: readonly DirectedLink[], fault: F, nodes: readonly NodeName[]) => Action,

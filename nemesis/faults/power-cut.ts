@@ -83,7 +83,7 @@ function powerCut(
       }));
       const killed = { confirmed: true, evidence: { before: behind, after: informed } };
       const processes = watchStopped(nodes, last);
-      return watchAll({ markers: disks, killed: { looks: () => ({}), see: () => killed }, processes });
+      return watchAll({ markers: disks, killed: { probes: () => ({}), see: () => killed }, processes });
     },
     watchOff: ({ last }) => watchRestarted(nodes, last),
   };

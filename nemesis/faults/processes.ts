@@ -4,8 +4,8 @@ import * as v from "valibot";
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { strikeNodes } from "./planning.js";
-import { watchNodes, type Sight, type Watcher } from "./watcher.js";
+import { planOnNodes } from "./planning.js";
+import { watchNodes, type Observation, type Watcher } from "./watcher.js";
 import { defineKind, type BlindSpot, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 
@@ -53,7 +53,7 @@ export const processFaults = [
       ...lasting,
       description: "Kills the target with SIGKILL. Afterwards it starts again on the same disk.",
       needs: ["kill"],
-      plan: strikeNodes((nodes) => stop(nodes, "kill")),
+      plan: planOnNodes((nodes) => stop(nodes, "kill")),
     },
   ),
   defineKind(
@@ -64,7 +64,7 @@ export const processFaults = [
       ...lasting,
       description: "Stops the target with the system's own stop signal. Afterwards it starts again on the same disk.",
       needs: ["terminate"],
-      plan: strikeNodes((nodes) => stop(nodes, "terminate")),
+      plan: planOnNodes((nodes) => stop(nodes, "terminate")),
     },
   ),
   defineKind(
@@ -76,7 +76,7 @@ export const processFaults = [
       confirmedOn: "the old process exited before the start, and a new one runs",
       needs: ["kill", "terminate"],
       needsOf: ({ how }) => [how],
-      plan: strikeNodes((nodes, { how }) => ({
+      plan: planOnNodes((nodes, { how }) => ({
         begin: (_, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
         end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
         startsNodes: true,
@@ -101,7 +101,7 @@ export const processFaults = [
       },
       layer: "processes",
       needs: ["pause"],
-      plan: strikeNodes((nodes) => ({
+      plan: planOnNodes((nodes) => ({
         begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
         end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
         watchOn: ({ observationMs }) => watchPaused(nodes, observationMs),
@@ -191,7 +191,7 @@ const downForGoodMs = 3_000;
 export function watchRecovered(nodes: readonly NodeName[], before: Sample): Watcher {
   const watcher = watchRestarted(nodes, before);
   let downSinceMs = Infinity;
-  function see(sample: Sample): Sight {
+  function see(sample: Sample): Observation {
     const isDown = nodes.some((node) => sample.processes.get(node)?.state === "exited");
     downSinceMs = isDown ? Math.min(downSinceMs, sample.endedMs) : Infinity;
     return { ...watcher.see(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };

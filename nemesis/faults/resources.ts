@@ -2,8 +2,8 @@
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Sample } from "./observe.js";
-import { strikeNodes } from "./planning.js";
-import { notYet, once, watchNodes, type Sight, type Watcher } from "./watcher.js";
+import { planOnNodes } from "./planning.js";
+import { notYet, once, watchNodes, type Observation, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";
@@ -19,7 +19,7 @@ export const resourceFaults = [
       confirmedOn: "the old process has exited, and the kernel reported that it ran out of memory",
       layer: "processes",
       needs: ["memory-limit"],
-      plan: strikeNodes((nodes) => ({
+      plan: planOnNodes((nodes) => ({
         begin: (cluster) =>
           Promise.all(nodes.map((node) => partOf(cluster, "resources").limitMemory(node, "until-killed"))),
         end: (cluster) =>
@@ -47,7 +47,7 @@ export const resourceFaults = [
         "the same process used CPU time for a while and was not held back, and the node reports that it is ready",
       layer: "processes",
       needs: ["cpu-quota"],
-      plan: strikeNodes((nodes, { cores }) => ({
+      plan: planOnNodes((nodes, { cores }) => ({
         begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
         end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
         watchOn: () => watchCpuHeld(nodes, cores),
@@ -62,7 +62,7 @@ export const resourceFaults = [
 function watchOutOfMemory(nodes: readonly NodeName[], before: Sample): Watcher {
   const stopped = watchStopped(nodes, before);
   return {
-    looks: stopped.looks,
+    probes: stopped.probes,
     see: (sample) => {
       const { confirmed, evidence } = stopped.see(sample);
       const killed = nodes.filter((node) => sample.processes.get(node)?.outOfMemory === true);
@@ -99,18 +99,18 @@ function readingOf(sample: Sample, node: NodeName): Reading | null {
 function watchCpu(
   nodes: readonly NodeName[],
   ready: readonly NodeName[],
-  see: (node: NodeName, was: Reading, is: Reading, sample: Sample) => Sight | "anew",
+  see: (node: NodeName, was: Reading, is: Reading, sample: Sample) => Observation | "anew",
 ): Watcher {
   const first = new Map<NodeName, Reading>();
-  const seeNode = (node: NodeName, sample: Sample): Sight => {
+  const seeNode = (node: NodeName, sample: Sample): Observation => {
     const is = readingOf(sample, node);
     if (is === null) {
       first.delete(node);
       return notYet({ state: sample.processes.get(node)?.state ?? "unseen" });
     }
     const was = first.get(node);
-    const sight = was === undefined ? "anew" : see(node, was, is, sample);
-    if (sight !== "anew") return sight;
+    const observation = was === undefined ? "anew" : see(node, was, is, sample);
+    if (observation !== "anew") return observation;
     first.set(node, is);
     return notYet("not measured yet");
   };

@@ -6,11 +6,11 @@ import type { Sample } from "./observe.js";
 export const shaping = (
   links: readonly DirectedLink[],
   shape: LinkShape,
-): Pick<Action, "begin" | "end" | "looksBeforeTimes"> => ({
+): Pick<Action, "begin" | "end" | "probesBeforeTimes"> => ({
   begin: (cluster) => partOf(cluster, "links").shape(links, shape),
   end: (cluster) => partOf(cluster, "links").heal(links),
   // Several samples distinguish late bytes from lost ones.
-  looksBeforeTimes: 3,
+  probesBeforeTimes: 3,
 });
 
 /** The counts of one link as they were between two moments. */

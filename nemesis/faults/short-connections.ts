@@ -3,7 +3,7 @@
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { linksAround, strikeLinks } from "./planning.js";
+import { linksAround, planOnLinks } from "./planning.js";
 import { notYet, once, watchLinks, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
@@ -25,7 +25,7 @@ export const shortConnectionFaults = [
       layer: "links",
       needs: ["shape-limit-data"],
       title: ({ limit_bytes }) => `${limit_bytes} B a connection`,
-      plan: strikeLinks(linksAround, (links, { limit_bytes: limitBytes }) => shorten(links, { limitBytes })),
+      plan: planOnLinks(linksAround, (links, { limit_bytes: limitBytes }) => shorten(links, { limitBytes })),
       // The leader's connections end repeatedly, some in the middle of a message.
       draw: ({ target, between }) => ({ target: target(["leader"]), limit_bytes: between(1_500, 300) }),
     },
@@ -40,7 +40,7 @@ export const shortConnectionFaults = [
       confirmedOff: "the connections stay open, and each link delivers bytes",
       layer: "links",
       needs: ["shape-reset"],
-      plan: strikeLinks(linksAround, (links, { after_ms }) => shorten(links, { resetAfterMs: after_ms })),
+      plan: planOnLinks(linksAround, (links, { after_ms }) => shorten(links, { resetAfterMs: after_ms })),
       draw: ({ target, between }) => ({ target: target(["leader"]), after_ms: between(200, 50) }),
     },
   ),

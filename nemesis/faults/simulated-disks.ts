@@ -2,7 +2,7 @@
 import { partOf, type DiskFault, type Disks, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { defineKind } from "./definition.js";
-import { strikeNodes } from "./planning.js";
+import { planOnNodes } from "./planning.js";
 import { watchNodes } from "./watcher.js";
 
 const defineDiskFault = <const K extends DiskFault>(kind: K, description: string) =>
@@ -15,7 +15,7 @@ const defineDiskFault = <const K extends DiskFault>(kind: K, description: string
       confirmedOff: "the disk no longer has it, and the node runs",
       layer: "processes",
       needs: ["simulated-disk"],
-      plan: strikeNodes((nodes) => setFault(nodes, kind)),
+      plan: planOnNodes((nodes) => setFault(nodes, kind)),
     },
   );
 

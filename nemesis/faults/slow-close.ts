@@ -2,8 +2,8 @@
 // connection on each link, from the dialling node's side, and checks that it lingers.
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
-import { linksAround, strikeLinks } from "./planning.js";
-import { notYet, sightOfAll, type Watcher } from "./watcher.js";
+import { linksAround, planOnLinks } from "./planning.js";
+import { notYet, observationOfAll, type Watcher } from "./watcher.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
@@ -25,7 +25,7 @@ export const slowCloseFaults = [
       layer: "links",
       needs: ["shape-slow-close"],
       title: ({ delay_ms }) => `ends ${delay_ms} ms late`,
-      plan: strikeLinks(linksAround, (links, { delay_ms: closeAfterMs }) => ({
+      plan: planOnLinks(linksAround, (links, { delay_ms: closeAfterMs }) => ({
         ...shaping(links, { closeAfterMs }),
         isSeenOnUnusedLinks: () => true,
         watchOn: () => watchEndsLate(links, closeAfterMs),
@@ -61,7 +61,7 @@ function watchEnds(
   let made: Sample | null = null;
   const begin = (): void => void (before = made = null);
   return {
-    looks: () => (before !== null && made === null ? { attempts: links } : { links: true }),
+    probes: () => (before !== null && made === null ? { attempts: links } : { links: true }),
     see: (sample) => {
       if (before === null) {
         if (sample.startedMs >= notBeforeMs) before = sample;
@@ -81,10 +81,10 @@ function watchEnds(
           ended_connections_still_held: Math.max(0, lingering),
           ended_at_least_ms_ago: Math.max(0, Math.round(sinceMs.least)),
         };
-        return { name: linkName(link), answer, sight: { confirmed: answer === "yes", evidence } };
+        return { name: linkName(link), answer, observation: { confirmed: answer === "yes", evidence } };
       });
       if (seen.some(({ answer }) => answer === "no")) begin();
-      return sightOfAll(seen.map(({ name, sight }) => [name, sight]));
+      return observationOfAll(seen.map(({ name, observation }) => [name, observation]));
     },
   };
 }

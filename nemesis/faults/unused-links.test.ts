@@ -8,7 +8,7 @@ import { delaying } from "./latency.js";
 import { planFault } from "../testing/schedule-limits.js";
 import type { Sample } from "./observe.js";
 import { watchUsed } from "./unused-links.js";
-import { watchFlowing, type Sight } from "./watcher.js";
+import { watchFlowing, type Observation } from "./watcher.js";
 
 /** The counts of a link at a time since the fault began or ended. */
 type Traffic = (atMs: number) => Partial<LinkObservation>;
@@ -43,15 +43,15 @@ function sampleOf(traffic: readonly Traffic[], atMs: number): Sample {
   };
 }
 
-function watch(action: Action, stage: "on" | "off", ...traffic: readonly Traffic[]): Sight {
+function watch(action: Action, stage: "on" | "off", ...traffic: readonly Traffic[]): Observation {
   const last = sampleOf([], 0);
   const seen = { before: [last], last, observationMs: 150 };
   const healed = stage === "off";
   const inner = healed ? action.watchOff(seen, last) : action.watchOn(seen);
   const watcher = watchUsed(links, inner, { unusedMs: 2_000, healed });
   for (let atMs = 0; ; atMs += 25) {
-    const sight = watcher.see(sampleOf(traffic, atMs));
-    if (sight.confirmed || atMs >= 10_000) return sight;
+    const observation = watcher.see(sampleOf(traffic, atMs));
+    if (observation.confirmed || atMs >= 10_000) return observation;
   }
 }
 

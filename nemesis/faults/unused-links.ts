@@ -4,7 +4,7 @@ import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { readLink } from "./shaping.js";
 import type { Sample } from "./observe.js";
-import type { LinkSight, Sight, Watcher } from "./watcher.js";
+import type { ObservedLink, Observation, Watcher } from "./watcher.js";
 
 export interface UnusedOptions {
   /** A link is unused if it was offered no byte for this long, or too few to show anything. */
@@ -23,22 +23,22 @@ export function watchUsed(
   const taking = new Set<string>();
   let undialled: readonly DirectedLink[] = [];
 
-  function isUnused(link: DirectedLink, sample: Sample, sight: LinkSight | undefined): boolean {
+  function isUnused(link: DirectedLink, sample: Sample, observation: ObservedLink | undefined): boolean {
     const [is, was] = [readLink(sample, link), quiet.get(linkName(link))];
-    if (is === null || sight === undefined) return false;
-    const isQuiet = was !== undefined && (was.offered === is.offered || sight.isTooLittle === true);
+    if (is === null || observation === undefined) return false;
+    const isQuiet = was !== undefined && (was.offered === is.offered || observation.isTooLittle === true);
     const sinceMs = isQuiet ? was.sinceMs : sample.endedMs;
     quiet.set(linkName(link), { offered: is.offered, sinceMs });
-    if (sight.confirmed || sight.isRefuted === true || (healed && is.waiting > 0)) return false;
+    if (observation.confirmed || observation.isRefuted === true || (healed && is.waiting > 0)) return false;
     return sample.startedMs - sinceMs >= unusedMs;
   }
 
   return {
-    looks: () => {
-      const looks = watcher.looks();
-      return { ...looks, links: links.length > 0, attempts: [...(looks.attempts ?? []), ...undialled] };
+    probes: () => {
+      const probes = watcher.probes();
+      return { ...probes, links: links.length > 0, attempts: [...(probes.attempts ?? []), ...undialled] };
     },
-    see: (sample): Sight => {
+    see: (sample): Observation => {
       for (const [name, attempt] of sample.attempts) if (attempt === "accepted") taking.add(name);
       const { evidence, byLink } = watcher.see(sample);
       const unused = links.filter((link) => isUnused(link, sample, byLink?.get(linkName(link))));

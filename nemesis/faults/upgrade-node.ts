@@ -2,8 +2,8 @@
 import { allOrFirstError, partOf, type NodeName, type Versions } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
 import type { Action } from "./actions.js";
-import { strikeNodes } from "./planning.js";
-import { notYet, type Sight, type Watcher } from "./watcher.js";
+import { planOnNodes } from "./planning.js";
+import { notYet, type Observation, type Watcher } from "./watcher.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
 import { missingFsyncs, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
@@ -30,14 +30,14 @@ export const upgradeNode = defineKind(
       upgradeTo.includes(to)
         ? []
         : [`${to} is not among the steps of --upgrade-to (${upgradeTo.join(", ") || "none"})`],
-    plan: strikeNodes((nodes, { to }) => replace(nodes, to)),
+    plan: planOnNodes((nodes, { to }) => replace(nodes, to)),
   },
 );
 
 export const hasUpgrade = (faults: readonly { readonly kind: string }[]): boolean =>
   faults.some(({ kind }) => kind === upgradeNode.kind);
 
-const neverSeen: Watcher = { looks: () => ({}), see: () => ({ ...notYet(null), isFinal: true }) };
+const neverSeen: Watcher = { probes: () => ({}), see: () => ({ ...notYet(null), isFinal: true }) };
 
 function replace(nodes: readonly NodeName[], to: string): Action {
   /** Null unless the nodes were told to stop. */
@@ -64,18 +64,18 @@ function replace(nodes: readonly NodeName[], to: string): Action {
 }
 
 /** Takes a further look while `first` confirms. */
-function after(first: Watcher, look: () => Promise<Sight>): Watcher {
-  let sight = notYet(null);
+function after(first: Watcher, look: () => Promise<Observation>): Watcher {
+  let observation = notYet(null);
   return {
-    looks: () => ({ ...first.looks(), ...(sight.confirmed ? { own: look } : {}) }),
+    probes: () => ({ ...first.probes(), ...(observation.confirmed ? { own: look } : {}) }),
     see(sample) {
-      sight = first.see(sample);
-      return sight.confirmed ? (sample.own ?? notYet(sight.evidence)) : sight;
+      observation = first.see(sample);
+      return observation.confirmed ? (sample.own ?? notYet(observation.evidence)) : observation;
     },
   };
 }
 
-async function seeVersions(versions: Versions, nodes: readonly NodeName[], to: string): Promise<Sight> {
+async function seeVersions(versions: Versions, nodes: readonly NodeName[], to: string): Promise<Observation> {
   try {
     const seen = await allOrFirstError(nodes.map(async (node) => [node, await versions.observe(node)] as const));
     const evidence = { versions: Object.fromEntries(seen) };

@@ -2,20 +2,20 @@
 // sockets and byte counts, never the result of a call. Pure: no I/O and no clock.
 import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
-import type { Looks, Sample } from "./observe.js";
+import type { Probes, Sample } from "./observe.js";
 
-export interface Sight {
+export interface Observation {
   readonly confirmed: boolean;
   /** What was seen, or what is still missing. */
   readonly evidence: JsonValue;
   /** No later sample can confirm. */
   readonly isFinal?: boolean;
   /** What each link shows, by its name. */
-  readonly byLink?: ReadonlyMap<string, LinkSight>;
+  readonly byLink?: ReadonlyMap<string, ObservedLink>;
 }
 
 /** A link that is not confirmed may say why. */
-export interface LinkSight extends Sight {
+export interface ObservedLink extends Observation {
   /** Its counts neither prove nor contradict the fault. */
   readonly isTooLittle?: boolean;
   /** It has shown the opposite, so later silence does not excuse it. */
@@ -24,59 +24,59 @@ export interface LinkSight extends Sight {
 
 export interface Watcher {
   /** What the next sample must hold. */
-  looks(): Looks;
-  see(sample: Sample): Sight;
+  probes(): Probes;
+  see(sample: Sample): Observation;
 }
 
-export const notYet = (evidence: JsonValue): Sight => ({ confirmed: false, evidence });
+export const notYet = (evidence: JsonValue): Observation => ({ confirmed: false, evidence });
 
 /** Confirms when every part does. The evidence lists the parts by name. */
-export function sightOfAll(parts: readonly (readonly [name: string, Sight])[]): Sight {
+export function observationOfAll(parts: readonly (readonly [name: string, Observation])[]): Observation {
   return {
-    confirmed: parts.every(([, sight]) => sight.confirmed),
-    evidence: Object.fromEntries(parts.map(([name, sight]) => [name, sight.evidence])),
+    confirmed: parts.every(([, observation]) => observation.confirmed),
+    evidence: Object.fromEntries(parts.map(([name, observation]) => [name, observation.evidence])),
   };
 }
 
 /** Takes the looks of all parts, and confirms when every part does. No two may differ in one look. */
 export const watchAll = (parts: Readonly<Record<string, Watcher>>): Watcher => ({
-  looks: () => Object.values(parts).reduce((looks: Looks, part) => ({ ...looks, ...part.looks() }), {}),
-  see: (sample) => sightOfAll(Object.entries(parts).map(([name, part]) => [name, part.see(sample)])),
+  probes: () => Object.values(parts).reduce((probes: Probes, part) => ({ ...probes, ...part.probes() }), {}),
+  see: (sample) => observationOfAll(Object.entries(parts).map(([name, part]) => [name, part.see(sample)])),
 });
 
-export function sightOfLinks(parts: readonly (readonly [name: string, LinkSight])[]): Sight {
-  return { ...sightOfAll(parts), byLink: new Map(parts) };
+export function observationOfLinks(parts: readonly (readonly [name: string, ObservedLink])[]): Observation {
+  return { ...observationOfAll(parts), byLink: new Map(parts) };
 }
 
 /** Confirms when `see` confirms every node. */
 export const watchNodes = (
   nodes: readonly NodeName[],
-  looks: Looks,
-  see: (node: NodeName, sample: Sample) => Sight,
+  probes: Probes,
+  see: (node: NodeName, sample: Sample) => Observation,
 ): Watcher => ({
-  looks: () => looks,
-  see: (sample) => sightOfAll(nodes.map((node) => [node, see(node, sample)])),
+  probes: () => probes,
+  see: (sample) => observationOfAll(nodes.map((node) => [node, see(node, sample)])),
 });
 
 /** Confirms when `see` confirms every link. `looks` adds to the links' counts. */
 export const watchLinks = (
   links: readonly DirectedLink[],
-  see: (name: string, sample: Sample, link: DirectedLink) => LinkSight,
-  looks: Looks = {},
+  see: (name: string, sample: Sample, link: DirectedLink) => ObservedLink,
+  probes: Probes = {},
 ): Watcher => ({
-  looks: () => ({ links: true, ...looks }),
-  see: (sample) => sightOfLinks(links.map((link) => [linkName(link), see(linkName(link), sample, link)])),
+  probes: () => ({ links: true, ...probes }),
+  see: (sample) => observationOfLinks(links.map((link) => [linkName(link), see(linkName(link), sample, link)])),
 });
 
 /** Wraps `see` so that a name stays confirmed once it was confirmed. */
 export function once<N extends string, Rest extends readonly unknown[]>(
-  see: (name: N, ...rest: Rest) => LinkSight,
-): (name: N, ...rest: Rest) => LinkSight {
-  const done = new Map<N, Sight>();
+  see: (name: N, ...rest: Rest) => ObservedLink,
+): (name: N, ...rest: Rest) => ObservedLink {
+  const done = new Map<N, Observation>();
   return (name, ...rest) => {
-    const sight = done.get(name) ?? see(name, ...rest);
-    if (sight.confirmed) done.set(name, sight);
-    return sight;
+    const observation = done.get(name) ?? see(name, ...rest);
+    if (observation.confirmed) done.set(name, observation);
+    return observation;
   };
 }
 

@@ -1,28 +1,28 @@
 // A group hides what one member has lost. A fault with `behind_ms` kills the others around its
-// strike, so that the group must rely on the struck node.
+// injection, so that the group must rely on the target node.
 import { allOrFirstError, type Cluster, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { NodeControl } from "./node-control.js";
 import { majoritySize, type ClusterView } from "./view.js";
 
-/** The other members of the struck nodes' groups. */
+/** The other members of the target nodes' groups. */
 export interface Witnesses {
-  /** They are killed before the strike, and so miss what comes last. */
+  /** They are killed before the injection, and so miss what comes last. */
   readonly behind: readonly NodeName[];
-  /** They know all of it. They are killed after the strike, and return last. */
+  /** They know all of it. They are killed after the injection, and return last. */
   readonly informed: readonly NodeName[];
 }
 
 /** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
-export function witnessesOf(struck: readonly NodeName[], view: ClusterView, random: Random): Witnesses {
-  const groups = view.groups.filter(({ members }) => members.some((node) => struck.includes(node)));
+export function witnessesOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Witnesses {
+  const groups = view.groups.filter(({ members }) => members.some((node) => targeted.includes(node)));
   const spared = groups.flatMap(({ group, members }) =>
     random
-      .shuffle(members.filter((node) => !struck.includes(node) && node !== view.leaders.get(group)))
+      .shuffle(members.filter((node) => !targeted.includes(node) && node !== view.leaders.get(group)))
       .slice(0, members.length - majoritySize(members.length)),
   );
   const others = view.nodes.filter(
-    (node) => !struck.includes(node) && groups.some(({ members }) => members.includes(node)),
+    (node) => !targeted.includes(node) && groups.some(({ members }) => members.includes(node)),
   );
   return {
     behind: others.filter((node) => spared.includes(node)),
@@ -36,11 +36,11 @@ export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
 /** Starts all nodes again. An informed node that took part in the election would repair the loss. */
 export async function startInformedLast(
   control: NodeControl,
-  struck: readonly NodeName[],
+  targeted: readonly NodeName[],
   { behind, informed }: Witnesses,
 ): Promise<void> {
   const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
-  const first = [...struck, ...behind];
+  const first = [...targeted, ...behind];
   await start(first);
   if (informed.length > 0) await control.untilOneLeads(first);
   await start(informed);

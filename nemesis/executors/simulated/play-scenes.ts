@@ -1,4 +1,4 @@
-// Plays scenes: waits for a healthy group, strikes step by step, and checks availability.
+// Plays scenes: waits for a healthy group, injects faults step by step, and checks availability.
 import { linkName, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import { keysOf } from "../../../checker/index.js";
 import type { HistoryEvent, JsonValue, Random } from "../../../history/index.js";
@@ -9,17 +9,17 @@ import {
   type HandOverStep,
   type Scene,
 } from "../../scenes.js";
-import { cutLinks, openView, strikeNode } from "./injections.js";
+import { cutLinks, openView, injectionAt } from "./injections.js";
 import type { SimulatedNode, World, WorldSettings } from "../../../cluster/simulation/index.js";
 import { builtInKinds, definitionOf } from "../../faults/index.js";
 import { linksBetween } from "../../faults/view.js";
-import type { BeginStrike } from "../fault-host.js";
+import type { BeginInjection } from "../fault-host.js";
 
 type End = () => Promise<void>;
 
 export interface ScenePlayerOptions {
   readonly world: World;
-  readonly begin: BeginStrike;
+  readonly begin: BeginInjection;
   readonly random: Random;
   readonly originNs: number;
   /** The end of the load. No fault starts after it. */
@@ -234,19 +234,19 @@ export class ScenePlayer {
     for (const [at, step] of scene.steps.entries()) {
       if (signal.aborted || this.#nowMs >= endMs) break;
       const members = this.#membersOf(scene.group);
-      const leading = leaderAmong(members.filter((node) => !isStruck(world, node, members)));
+      const leading = leaderAmong(members.filter((node) => !hasFault(world, node, members)));
       if (leading === null) break;
       if (scene.scene === "leads-twice" && at > 0 && leading.node.name === first) break;
       if (step.overlap_ms === 0) await former?.();
       else if (former !== null) releases.push(world.delay(step.overlap_ms, signal).then(former));
-      former = await this.#strike(scene, step, leading.node, members, random);
+      former = await this.#inject(scene, step, leading.node, members, random);
       await this.#newDecisions(scene, step, leading.decided, members, signal);
     }
     await Promise.all(releases);
     await former?.();
   }
 
-  async #strike(
+  async #inject(
     scene: HandOverScene,
     step: HandOverStep,
     leader: SimulatedNode,
@@ -259,8 +259,8 @@ export class ScenePlayer {
     const { name } = step.strikes === "leader" ? leader : random.pick(followers);
     const names = members.map((member) => member.name);
     const links = linksBetween([name], names).filter((link) => world.link(link).cut === null);
-    const place = { nowMs: this.#nowMs, forMs: Math.max(1, scene.for_ms), group: scene.group, links };
-    return begin(strikeNode(world, name, step, place), cause(scene, `strikes the ${step.strikes}`));
+    const timing = { nowMs: this.#nowMs, forMs: Math.max(1, scene.for_ms), group: scene.group, links };
+    return begin(injectionAt(world, name, step, timing), cause(scene, `strikes the ${step.strikes}`));
   }
 
   /** Waits until a reachable leader has decided more, or the step times out. */
@@ -275,14 +275,14 @@ export class ScenePlayer {
     const untilMs = this.#nowMs + scene.for_ms;
     while (!signal.aborted && this.#nowMs < untilMs) {
       await world.delay(lookMs, signal);
-      const leading = leaderAmong(members.filter((node) => !isStruck(world, node, members)));
+      const leading = leaderAmong(members.filter((node) => !hasFault(world, node, members)));
       if (leading !== null && leading.decided >= before + step.decides) return;
     }
   }
 }
 
 /** Not running, or all of its links to the others are cut. */
-function isStruck(world: World, node: SimulatedNode, members: readonly SimulatedNode[]): boolean {
+function hasFault(world: World, node: SimulatedNode, members: readonly SimulatedNode[]): boolean {
   if (node.state !== "running") return true;
   return members.every((other) => other === node || world.link({ from: node.name, to: other.name }).cut !== null);
 }

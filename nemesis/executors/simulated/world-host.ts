@@ -1,16 +1,16 @@
-// A simulated world as the arena of a swarm. It adds scenes, and reads the effect of each fault at once.
+// A simulated world as the host of overlapping faults. It adds scenes, and reads the effect of each fault at once.
 import { diskFaults, linkName, type NodeName, type System } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { ScenePlayer, ServingWatch } from "./play-scenes.js";
-import { strikeNode } from "./injections.js";
+import { injectionAt } from "./injections.js";
 import { linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
 import type { World } from "../../../cluster/simulation/index.js";
 import { definitionOf, type Fault } from "../../faults/index.js";
-import { isChangeOfMembers, type Arena, type BeginStrike, type Moment, type Strike } from "../fault-host.js";
+import { isChangeOfMembers, type FaultHost, type BeginInjection, type Moment, type Injection } from "../fault-host.js";
 import { NodeControl, type NodeControlOptions } from "../../faults/node-control.js";
 import type { ClusterView } from "../../faults/view.js";
 import type { ExecutorRun } from "../contract.js";
-import type { Sight } from "../../faults/watcher.js";
+import type { Observation } from "../../faults/watcher.js";
 
 /** A world acts at once, so one node is back before the next one stops. */
 class WorldControl extends NodeControl {
@@ -19,7 +19,7 @@ class WorldControl extends NodeControl {
   }
 }
 
-export class WorldArena implements Arena {
+export class WorldHost implements FaultHost {
   constructor(
     private readonly world: World,
     private readonly system: Pick<System, "groupOfKey">,
@@ -48,7 +48,7 @@ export class WorldArena implements Arena {
     );
   }
 
-  async play(begin: BeginStrike, signal: AbortSignal): Promise<number> {
+  async play(begin: BeginInjection, signal: AbortSignal): Promise<number> {
     const { plan, schedule, random, groups, subscribe } = this.options;
     const { scenes } = schedule;
     const serving = new ServingWatch((key) => this.system.groupOfKey(key, groups()));
@@ -63,19 +63,19 @@ export class WorldArena implements Arena {
     return typeof trigger.on === "string" && (trigger.do === "cut" || trigger.companions === undefined);
   }
 
-  strikeOf(trigger: Trigger, name: NodeName, moment: Moment): Strike | null {
+  injectionOf(trigger: Trigger, name: NodeName, moment: Moment): Injection | null {
     const { world } = this;
     const node = world.nodeNamed(name);
-    // A node that joins or leaves is struck too.
+    // A node that joins or leaves is a target too.
     const reported = node.node?.inspect()?.group;
     const group = this.options.groups().find((one) => one.members.includes(name) || one.group === reported);
     if (group === undefined) return null;
     const links = linksCutBy(trigger, name, group.members);
-    const isStruck =
+    const hasFault =
       trigger.do === "cut"
         ? links.some((link) => world.link(link).cut !== null)
         : node.state !== "running" || (diskFaults.some((how) => how === trigger.do) && node.disk.troubled !== null);
-    return isStruck ? null : strikeNode(world, name, trigger, { ...moment, group: group.group, links });
+    return hasFault ? null : injectionAt(world, name, trigger, { ...moment, group: group.group, links });
   }
 
   view(spec: Fault): ClusterView {
@@ -108,12 +108,12 @@ export class WorldArena implements Arena {
     return !isOfClocks || nodes.every((node) => this.world.nodeNamed(node).machine.trouble === null);
   }
 
-  see({ action }: Strike): Sight {
+  see({ action }: Injection): Observation {
     return { confirmed: true, evidence: this.#stateOf(action) };
   }
 
   /** The state of a fault's targets in the world. */
-  #stateOf(action: Strike["action"]): JsonValue {
+  #stateOf(action: Injection["action"]): JsonValue {
     const { world } = this;
     if ("links" in action)
       return Object.fromEntries(

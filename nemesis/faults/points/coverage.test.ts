@@ -1,26 +1,26 @@
 import { expect, test } from "vitest";
 import type { InterceptorEvent, Interceptors } from "../../../cluster/index.js";
 import { n1 } from "../../testing/fake-executor.js";
-import { PointLedger, type Occasion } from "./coverage.js";
+import { PointCoverage, type Occasion } from "./coverage.js";
 
-function ledgerOf(seen: Partial<Record<Occasion, readonly string[]>>) {
+function coverageOf(seen: Partial<Record<Occasion, readonly string[]>>) {
   let tell: (event: InterceptorEvent) => void = () => undefined;
   const listen: Interceptors["listen"] = (listener) => {
     tell = listener;
     return () => undefined;
   };
-  const ledger = new PointLedger({ interceptors: { listen } as Interceptors, onEvent: () => undefined });
+  const coverage = new PointCoverage({ interceptors: { listen } as Interceptors, onEvent: () => undefined });
   for (const [occasion, points = []] of Object.entries(seen)) {
-    ledger.enter(n1, occasion as Occasion);
+    coverage.enter(n1, occasion as Occasion);
     for (const point of [...points, ...points, ...points]) tell({ type: "seen", node: n1, point });
   }
   const choose = (occasion: Occasion, count: number, pattern?: string) =>
-    Array.from({ length: count }, () => ledger.choose({ occasion, pattern, manner: "hang" }));
-  return { ledger, choose };
+    Array.from({ length: count }, () => coverage.choose({ occasion, pattern, manner: "hang" }));
+  return { coverage, choose };
 }
 
 test("a point is awaited only on an occasion on which it came", () => {
-  const { choose } = ledgerOf({
+  const { choose } = coverageOf({
     start: ["create lock"],
     serving: ["write wal"],
     "operation compact": ["write wal", "rename db"],
@@ -31,18 +31,18 @@ test("a point is awaited only on an occasion on which it came", () => {
 });
 
 test("in a start, the first call on the file that holds the data comes first", () => {
-  const { choose } = ledgerOf({ serving: ["write wal"], start: ["create pid", "create wal", "write wal"] });
+  const { choose } = coverageOf({ serving: ["write wal"], start: ["create pid", "create wal", "write wal"] });
   expect(choose("start", 3)).toEqual(["create wal", "create pid", "write wal"]);
 });
 
 test("a point that did not come loses its next turns", () => {
-  const { ledger, choose } = ledgerOf({ serving: ["write rare", "write wal"] });
-  ledger.missed("write rare", "serving");
+  const { coverage, choose } = coverageOf({ serving: ["write rare", "write wal"] });
+  coverage.missed("write rare", "serving");
   expect(choose("serving", 4)).toEqual(["write wal", "write wal", "write wal", "write rare"]);
 });
 
 test("only * is special in a pattern, and only a pattern chooses a log line", () => {
-  const { choose } = ledgerOf({ serving: ["log saved", "write a-wal", "write a.wal"] });
+  const { choose } = coverageOf({ serving: ["log saved", "write a-wal", "write a.wal"] });
   expect(choose("serving", 1, "* a.wal")).toEqual(["write a.wal"]);
   expect(choose("serving", 1, "log *")).toEqual(["log saved"]);
   expect(choose("serving", 1, "sync *")).toEqual([null]);

@@ -7,28 +7,28 @@ export type Occasion = "serving" | "start" | `operation ${string}`;
 export interface KnownPoint {
   readonly point: Point;
   /** How often it was reported on each occasion. An interceptor reports a busy point only now and then. */
-  readonly sightings: Map<Occasion, number>;
-  strikes: number;
+  readonly visits: Map<Occasion, number>;
+  injections: number;
 }
 
 export interface Wish {
   /** `*` matches any text. Absent: any point of a file. */
   readonly pattern?: string | undefined;
   readonly occasion: Occasion;
-  /** Tries are counted apart for each manner of striking. */
+  /** Tries are counted apart for each manner of injection. */
   readonly manner: string;
-  /** Points that were struck in other manners wait longer for their turn. */
+  /** Points that were tried in other manners wait longer for their turn. */
   readonly prefersFresh?: boolean;
 }
 
 /** A point that came less often while nodes served is not worth a wait. */
-const leastSightings = 3;
+const minVisits = 3;
 /** A wait in vain counts as so many tries. */
 const triesPerMiss = 3;
 
 export const isOfLog = (point: Point): boolean => point.startsWith("log ");
-const isUsual = ({ sightings }: KnownPoint): boolean => (sightings.get("serving") ?? 0) >= leastSightings;
-const isOnlyOfOperations = ({ sightings }: KnownPoint): boolean => !sightings.has("serving") && !sightings.has("start");
+const isUsual = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
+const isOnlyOfOperations = ({ visits }: KnownPoint): boolean => !visits.has("serving") && !visits.has("start");
 const fileOf = (point: Point): string => point.slice(point.indexOf(" ") + 1);
 
 /** The regular expression of a pattern in which `*` matches any text. */
@@ -42,7 +42,7 @@ function add<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
-export class PointLedger {
+export class PointCoverage {
   /** The ways in which faults have aimed, by their words. */
   readonly aims = new Map<string, { readonly isAtFile: boolean; readonly hasHit: boolean }>();
   readonly #points = new Map<Point, KnownPoint>();
@@ -61,7 +61,7 @@ export class PointLedger {
     cluster.interceptors.listen(({ type, node, point }) => {
       if (type !== "seen") return;
       const [known, occasion] = [this.#known(point), this.#occasions.get(node) ?? "serving"];
-      add(known.sightings, occasion);
+      add(known.visits, occasion);
       this.#watched.get(occasion)?.add(known);
     });
   }
@@ -78,7 +78,7 @@ export class PointLedger {
   }
 
   #known(point: Point): KnownPoint {
-    const known = this.#points.get(point) ?? { point, sightings: new Map(), strikes: 0 };
+    const known = this.#points.get(point) ?? { point, visits: new Map(), injections: 0 };
     this.#points.set(point, known);
     return known;
   }
@@ -107,16 +107,16 @@ export class PointLedger {
     const triesOf = (name: string): number => this.#tries.get(keyOf(name)) ?? 0;
     const missesOf = (point: Point): number => triesPerMiss * (this.#misses.get(`${occasion}, ${point}`) ?? 0);
     const use = new Map<string, number>();
-    for (const { point, sightings } of this.#points.values())
-      use.set(fileOf(point), (use.get(fileOf(point)) ?? 0) + (sightings.get("serving") ?? 0));
-    const strikesOf = (point: Point): number => (prefersFresh ? this.#known(point).strikes : 0);
+    for (const { point, visits } of this.#points.values())
+      use.set(fileOf(point), (use.get(fileOf(point)) ?? 0) + (visits.get("serving") ?? 0));
+    const injectionsOf = (point: Point): number => (prefersFresh ? this.#known(point).injections : 0);
     // The points of an operation take their turns in the order of its steps.
     const weightOf = (point: Point): number =>
       occasion.startsWith("operation") && !isUsual(this.#known(point))
         ? 1
         : Math.log10(10 + (use.get(fileOf(point)) ?? 0));
     const wearOf = (point: Point): number =>
-      (1 + triesOf(fileOf(point)) + strikesOf(point) + missesOf(point)) / weightOf(point);
+      (1 + triesOf(fileOf(point)) + injectionsOf(point) + missesOf(point)) / weightOf(point);
     const [chosen] = this.#comeOn(occasion, pattern).toSorted(
       (one, other) => wearOf(one) - wearOf(other) || triesOf(one) - triesOf(other),
     );
@@ -137,11 +137,11 @@ export class PointLedger {
     add(this.#misses, `${occasion}, ${point}`);
   }
 
-  /** Counts a strike. Null: it met no point. */
-  struck(how: string, pattern: Wish["pattern"], point: Point | null): void {
+  /** Counts an injection. Null: it met no point. */
+  injected(how: string, pattern: Wish["pattern"], point: Point | null): void {
     const words = `${how} at ${pattern ?? "a file"}`;
     const hasHit = point !== null || this.aims.get(words)?.hasHit === true;
     this.aims.set(words, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
-    if (point !== null) this.#known(point).strikes += 1;
+    if (point !== null) this.#known(point).injections += 1;
   }
 }

@@ -1,4 +1,4 @@
-// Waits for one node at a crash point, and brings it to the moment of the strike.
+// Waits for one node at a crash point, and brings it to the moment of the injection.
 import { partOf, type Cluster, type InterceptorOrder, type NodeName, type Point } from "../../../cluster/index.js";
 import type { NodeControl } from "../node-control.js";
 import type { Occasion } from "./coverage.js";
@@ -27,7 +27,7 @@ const operationGapMs = 50;
 
 export const isNamed = (point: string | undefined): point is Point => point?.includes("*") === false;
 
-export class Ambush {
+export class PointWait {
   readonly #over = new AbortController();
   readonly #occasion: Occasion;
 
@@ -42,14 +42,14 @@ export class Ambush {
   }
 
   /**
-   * Calls `strike` at the point, and returns that point. Null: the node did not come, and was struck
+   * Calls `inject` at the point, and returns that point. Null: the node did not come, and got the fault
    * elsewhere. With `starting`, the node must be stopped.
    */
-  async spring(strike: () => Promise<unknown>): Promise<Point | null> {
+  async injectAtPoint(inject: () => Promise<unknown>): Promise<Point | null> {
     try {
       const point = await (this.aim.how === "release" ? this.#holdAndRelease() : this.#hold());
-      await strike();
-      this.control.points.struck(this.aim.how, this.aim.point, point);
+      await inject();
+      this.control.points.injected(this.aim.how, this.aim.point, point);
       return point;
     } finally {
       this.#over.abort();
@@ -138,7 +138,7 @@ export class Ambush {
     }
   }
 
-  /** The strike is meant to break the operation off, so its error says nothing. */
+  /** The fault is meant to break the operation off, so its error says nothing. */
   async #operate(): Promise<void> {
     const { operation } = this.aim;
     if (operation === undefined) return;

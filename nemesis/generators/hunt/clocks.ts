@@ -1,6 +1,6 @@
 // Draws the clock faults of a seed. A system with leases gets only those that it claims to survive.
 import { createRandom, type Random } from "../../../history/index.js";
-import type { SwarmInput } from "./random-faults.js";
+import type { HuntInput } from "./random-faults.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
 
 /** The least offset and drift that a fault may have. */
@@ -15,7 +15,7 @@ type Timed = Pick<BuiltInFault, "at_ms" | "for_ms" | "glitch"> & { readonly targ
  * a lease matters most when its holder is cut off. `boundMs`: how wrong a clock may be; null: any.
  */
 export function drawClocks(
-  input: SwarmInput,
+  input: HuntInput,
   others: readonly BuiltInFault[],
   boundMs: number | null,
 ): readonly BuiltInFault[] {
@@ -70,7 +70,7 @@ function drawKind(random: Random, timed: Timed, mostMs: number): readonly BuiltI
 
 /** Cuts off one leader after another, each for longer than its lease can seem to last. */
 export function drawDuels(
-  { seed, timeLimitMs, electionTimeoutMs }: SwarmInput,
+  { seed, timeLimitMs, electionTimeoutMs }: HuntInput,
   boundMs: number,
 ): readonly BuiltInFault[] {
   const random = createRandom(seed, "duels");

@@ -1,12 +1,12 @@
 // Draws a schedule in which one leader after another gets late answers. Random cuts seldom do that: they
 // must begin while an answer is under way, and end while a read waits.
 import { createRandom } from "../../../history/index.js";
-import { startsOfTurnsMs, type SwarmInput } from "./random-faults.js";
+import { startsOfTurnsMs, type HuntInput } from "./random-faults.js";
 import type { BuiltInFault } from "../../faults/index.js";
 
 /** `leaseMs`: how long an old leader's lease can delay an election. */
 export function drawLateAnswers(
-  { seed, timeLimitMs, electionTimeoutMs }: SwarmInput,
+  { seed, timeLimitMs, electionTimeoutMs }: HuntInput,
   leaseMs: number,
 ): readonly BuiltInFault[] {
   const random = createRandom(seed, "late answers");

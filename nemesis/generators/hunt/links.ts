@@ -1,11 +1,11 @@
-// Draws two schedules that repeat one hard situation of the links. A random swarm seldom reaches either.
+// Draws two schedules that repeat one hard situation of the links. Random faults seldom reach either.
 import { createRandom } from "../../../history/index.js";
-import { startsOfTurnsMs, timedUntil, type SwarmInput } from "./random-faults.js";
+import { startsOfTurnsMs, timedUntil, type HuntInput } from "./random-faults.js";
 import { cutModes } from "../../faults/partitions.js";
 import type { BuiltInFault } from "../../faults/index.js";
 
 /** The times of faults that follow each other through the load; at least one. Lengths are in election timeouts. */
-function turnsOf({ timeLimitMs, electionTimeoutMs }: SwarmInput, lasts: number, rests: number) {
+function turnsOf({ timeLimitMs, electionTimeoutMs }: HuntInput, lasts: number, rests: number) {
   const everyMs = (lasts + rests) * electionTimeoutMs;
   return startsOfTurnsMs(timeLimitMs, electionTimeoutMs / 2, everyMs).map((atMs) =>
     timedUntil(timeLimitMs, atMs, lasts * electionTimeoutMs),
@@ -16,7 +16,7 @@ function turnsOf({ timeLimitMs, electionTimeoutMs }: SwarmInput, lasts: number, 
  * Splits the group into new halves again and again. Each split outlasts an election, so both sides get
  * writes. In some splits the leader has the largest minority, which tests the size of a quorum.
  */
-export function drawSplits(input: SwarmInput): readonly BuiltInFault[] {
+export function drawSplits(input: HuntInput): readonly BuiltInFault[] {
   const random = createRandom(input.seed, "splits");
   return turnsOf(input, 2.4, 0.7).map((timed) => ({
     ...timed,
@@ -32,7 +32,7 @@ export function drawSplits(input: SwarmInput): readonly BuiltInFault[] {
  * Slows the links of one leader after another. With `flakyWorld`, connections end faster than a
  * handshake takes, so the messages of several attempts cross.
  */
-export function drawSlowLeaders(input: SwarmInput): readonly BuiltInFault[] {
+export function drawSlowLeaders(input: HuntInput): readonly BuiltInFault[] {
   const random = createRandom(input.seed, "slow leaders");
   return turnsOf(input, 2.8, 0.3).map((timed) => {
     const latency_ms = Math.ceil(input.electionTimeoutMs * (0.1 + 0.15 * random.unit()));
@@ -42,4 +42,4 @@ export function drawSlowLeaders(input: SwarmInput): readonly BuiltInFault[] {
 }
 
 /** The settings of a world that resets some connection five times in an election timeout. */
-export const flakyWorld = ({ electionTimeoutMs }: SwarmInput) => ({ resetEveryMs: electionTimeoutMs / 5 });
+export const flakyWorld = ({ electionTimeoutMs }: HuntInput) => ({ resetEveryMs: electionTimeoutMs / 5 });

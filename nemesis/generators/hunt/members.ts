@@ -1,7 +1,7 @@
 // Draws the changes of members of a seed, with partitions and triggers around them. A separate
 // random stream keeps the rest of the seed unchanged.
 import { createRandom } from "../../../history/index.js";
-import { logUniform, timedUntil, type SwarmInput } from "./random-faults.js";
+import { logUniform, timedUntil, type HuntInput } from "./random-faults.js";
 import { cutModes } from "../../faults/partitions.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
 import type { Trigger } from "../../triggers.js";
@@ -15,7 +15,7 @@ export function drawSpares(seed: number): number | null {
 }
 
 /** Draws one to four moments for each 10 s. Each has one change or two, and often a partition. */
-export function drawChanges(input: SwarmInput, spares: number): readonly BuiltInFault[] {
+export function drawChanges(input: HuntInput, spares: number): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "members");
   const endMs = timeLimitMs - electionTimeoutMs;
@@ -60,14 +60,14 @@ const triggersMax = 8;
 
 /** Draws triggers that wait for the first messages of a change. `names`: the kinds of those. */
 export function drawChangeTriggers(
-  { seed, electionTimeoutMs }: SwarmInput,
+  { seed, electionTimeoutMs }: HuntInput,
   faults: readonly Fault[],
   names: readonly string[],
 ): readonly Trigger[] {
   const random = createRandom(seed, "member triggers");
   if (names.length === 0) return [];
-  const struck = faults.filter(({ kind }) => kind.startsWith("member-") && random.chance(0.4));
-  return struck.slice(0, triggersMax).map(({ at_ms, for_ms }) => ({
+  const targeted = faults.filter(({ kind }) => kind.startsWith("member-") && random.chance(0.4));
+  return targeted.slice(0, triggersMax).map(({ at_ms, for_ms }) => ({
     on: random.pick(names),
     what: random.pick(["sent", "received"] as const),
     strikes: random.pick(["sender", "receiver"] as const),

@@ -13,7 +13,7 @@ import { drawLateAnswers } from "./late-answers.js";
 import { drawSlowLeaders, drawSplits, flakyWorld } from "./links.js";
 import { drawChanges, drawChangeTriggers, drawSpares } from "./members.js";
 import { drawRests, putRests, restMs } from "./quiet-periods.js";
-import { drawDamage, drawSwarm, leastFaultsOf, longAbsence } from "./random-faults.js";
+import { drawDamage, drawRandomFaults, leastFaultsOf, longAbsence } from "./random-faults.js";
 import { drawScenes } from "./scenes.js";
 import { drawFileTriggers, drawTriggers } from "./triggers.js";
 
@@ -73,7 +73,7 @@ export const hunt = (options: HuntOptions): HuntNemesis => ({
       splits: () => drawSplits(input),
       "flaky-links": () => drawSlowLeaders(input),
     };
-    const main = directed !== null ? directedFaults[directed]() : isAlone ? [] : drawSwarm(input);
+    const main = directed !== null ? directedFaults[directed]() : isAlone ? [] : drawRandomFaults(input);
     const clocks = isAlone && directed !== "duels" ? [] : drawClocks(input, main, boundMs);
     const changes = wantedSpares === null ? [] : drawChanges(input, spares);
     const drawn = putRests([...main, ...damaged, ...clocks, ...changes], rests);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../../history/index.js";
 import { drawRests, putRests, restMs } from "./quiet-periods.js";
-import { drawSwarm } from "./random-faults.js";
+import { drawRandomFaults } from "./random-faults.js";
 
 const at = (at_ms: number, for_ms: number) => ({ at_ms, for_ms });
 
@@ -25,13 +25,13 @@ test("a load of less than half a minute has no rest", () => {
   expect(putRests([at(1, 2)], [])).toEqual([at(1, 2)]);
 });
 
-test("each of 200 one-minute swarms has two rests of ten seconds and at least ten faults", () => {
+test("each of 200 one-minute schedules has two rests of ten seconds and at least ten faults", () => {
   for (let seed = 1; seed <= 200; seed += 1) {
     const rests = drawRests(createRandom(seed, "rests"), 60_000);
     expect(restMs(rests)).toBeGreaterThanOrEqual(20_000);
     const timeLimitMs = 60_000 - restMs(rests);
     const faults = putRests(
-      drawSwarm({ seed, groups: 2, timeLimitMs, electionTimeoutMs: 500, leastFaults: 10 }),
+      drawRandomFaults({ seed, groups: 2, timeLimitMs, electionTimeoutMs: 500, leastFaults: 10 }),
       rests,
     );
     expect(faults.length).toBeGreaterThanOrEqual(10);

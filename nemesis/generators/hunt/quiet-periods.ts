@@ -1,5 +1,5 @@
 // Inserts rests into a long schedule. Under constant faults a store answers little, and some bugs
-// show only after a calm period.
+// show only after a quiet period.
 import type { Random } from "../../../history/index.js";
 import type { Fault } from "../../faults/index.js";
 

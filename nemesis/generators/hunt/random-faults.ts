@@ -1,8 +1,8 @@
-// Draws a swarm: many overlapping faults, which only a simulation can inject and confirm.
+// Draws many overlapping faults, which only a simulation can inject and confirm.
 import { createRandom, type Random } from "../../../history/index.js";
 import type { BuiltInFault, PartitionShape, Target } from "../../faults/index.js";
 
-export interface SwarmInput {
+export interface HuntInput {
   readonly seed: number;
   readonly groups: number;
   readonly timeLimitMs: number;
@@ -39,7 +39,7 @@ export const timedUntil = (endMs: number, atMs: number, lastsMs: number) => ({
 });
 
 /** Draws the schedule. A fault lasts from 0.1 to 20 election timeouts, log-uniformly. */
-export function drawSwarm(input: SwarmInput): readonly BuiltInFault[] {
+export function drawRandomFaults(input: HuntInput): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "swarm");
   const meanGapMs = electionTimeoutMs * 0.4 * 40 ** random.unit();
@@ -85,7 +85,7 @@ export function drawSwarm(input: SwarmInput): readonly BuiltInFault[] {
 }
 
 /** One follower misses nearly the whole load, so that it has the most to catch up with. */
-export function longAbsence({ timeLimitMs }: SwarmInput): readonly BuiltInFault[] {
+export function longAbsence({ timeLimitMs }: HuntInput): readonly BuiltInFault[] {
   const timed = { at_ms: Math.round(0.02 * timeLimitMs), for_ms: Math.ceil(0.9 * timeLimitMs), glitch: true };
   return [{ ...timed, kind: "kill", target: { by: "follower", group: 0 } }];
 }
@@ -98,7 +98,7 @@ const damageChance = 0.3;
  * rest of the seed unchanged.
  */
 export function drawDamage(
-  { seed, groups, timeLimitMs, electionTimeoutMs }: SwarmInput,
+  { seed, groups, timeLimitMs, electionTimeoutMs }: HuntInput,
   hasFiles: boolean,
 ): readonly BuiltInFault[] {
   const random = createRandom(seed, "disk damage");

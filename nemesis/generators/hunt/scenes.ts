@@ -5,7 +5,7 @@ import {
   connectivityCases,
   scenesMax,
   stepActions,
-  struck,
+  stepTargets,
   type ConnectivityScene,
   type HandOverScene,
   type HandOverStep,
@@ -29,12 +29,12 @@ export function drawScenes(random: Random, { groups, timeLimitMs, electionTimeou
   return Array.from({ length: count }, (_, index): Scene => {
     const group = random.integer(0, groups - 1);
     connectivity ??= random.chance(0.45);
-    const place = { group, fromMs: index * partMs, partMs, electionTimeoutMs };
-    return connectivity ? drawConnectivity(random, place) : drawHandOver(random, place);
+    const slot = { group, fromMs: index * partMs, partMs, electionTimeoutMs };
+    return connectivity ? drawConnectivity(random, slot) : drawHandOver(random, slot);
   });
 }
 
-interface ScenePlace {
+interface SceneSlot {
   readonly group: number;
   /** The part of the load that the scene begins in. */
   readonly fromMs: number;
@@ -42,7 +42,7 @@ interface ScenePlace {
   readonly electionTimeoutMs: number;
 }
 
-function drawConnectivity(random: Random, { group, fromMs, partMs, electionTimeoutMs }: ScenePlace): ConnectivityScene {
+function drawConnectivity(random: Random, { group, fromMs, partMs, electionTimeoutMs }: SceneSlot): ConnectivityScene {
   const forMs = Math.round(electionTimeoutMs * (6 + 6 * random.unit()));
   return {
     scene: random.pick(connectivityCases),
@@ -54,10 +54,10 @@ function drawConnectivity(random: Random, { group, fromMs, partMs, electionTimeo
   };
 }
 
-function drawHandOver(random: Random, { group, fromMs, partMs, electionTimeoutMs }: ScenePlace): HandOverScene {
+function drawHandOver(random: Random, { group, fromMs, partMs, electionTimeoutMs }: SceneSlot): HandOverScene {
   const one = random.chance(0.5) ? random.pick(stepActions) : null;
   const drawStep = (): HandOverStep => ({
-    strikes: random.pick(struck),
+    strikes: random.pick(stepTargets),
     do:
       one ??
       random.pickWeighted([

@@ -38,7 +38,7 @@ export function drawTriggers(
   };
   return Array.from({ length: random.integer(1, 3) }, drawOne).flatMap((trigger) => {
     if (!random.chance(0.4)) return [trigger];
-    // A twin strikes the other node of the event, for example a crash and a cut in one round trip.
+    // A twin targets the other node of the event, for example a crash and a cut in one round trip.
     const { do: action, mode, delay_ms, for_ms } = drawOne();
     const strikes = trigger.strikes === "sender" ? ("receiver" as const) : ("sender" as const);
     return [trigger, { ...trigger, strikes, do: action, mode, delay_ms, for_ms }];

@@ -9,8 +9,8 @@ import { majoritySize } from "../../faults/view.js";
 import type { Nemesis } from "../nemesis.js";
 
 /** The system serves for this long before each fault, so that the files have new data. */
-const calmMs = 1_000;
-const paced = { ...pacedFor(1), calm_ms: calmMs } as const;
+const quietMs = 1_000;
+const paced = { ...pacedFor(1), calm_ms: quietMs } as const;
 
 export const damage = {
   name: "damage",
@@ -32,8 +32,8 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
       ...layout,
       minority: minorityOf(layout, limits, random),
     }));
-  if (groups.length === 0) throw new Error("--nemesis damage strikes only a minority: use groups of three or more");
-  const count = countToOutlast("damage", limits, calmMs);
+  if (groups.length === 0) throw new Error("--nemesis damage targets only a minority: use groups of three or more");
+  const count = countToOutlast("damage", limits, quietMs);
   const faults: Fault[] = [];
   for (let round = 0; faults.length < count; round += 1)
     for (const group of groups)
@@ -82,7 +82,7 @@ function restartsOf(
   const away = { ...paced, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };
   const leader = { kind: "terminate", ...away, target: { by: "leader", group } } as const;
   const healthy = { by: "name", nodes: members.filter((node) => !minority.includes(node)) } as const;
-  const rested = { calm_ms: Math.max(calmMs, restMs) };
+  const rested = { calm_ms: Math.max(quietMs, restMs) };
   return round % 2 === 0 && system.electsLeaders !== false
     ? [{ ...leader, ...rested }, leader]
     : [{ kind: "kill", ...away, ...rested, target: healthy }];

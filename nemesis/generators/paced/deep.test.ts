@@ -32,7 +32,7 @@ test("a pause and a partition outlast the lease", () => {
   expect(new Set(long.map(({ kind }) => kind))).toEqual(new Set(["pause", "partition"]));
 });
 
-test("a strike is aimed into each operation of the system", () => {
+test("a fault is aimed into each operation of the system", () => {
   const operations = ["a", "b", "c"].map((name) => ({ name, on: "any" as const }));
   const aimed = deep({ operations }).flatMap((fault) => ("operation" in fault ? fault.operation : []));
   expect(new Set(aimed)).toEqual(new Set(["a", "b", "c"]));

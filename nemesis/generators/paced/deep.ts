@@ -20,7 +20,7 @@ const atOnce = { ...pacedFor(1), droppable: true } as const;
 export const deep = {
   name: "deep",
   description:
-    "Strikes at crash points, into the system's own operations and during recovery, with small thresholds, late and lost answers. Each fault begins as soon as the system has served again. See [deep](deep.md).",
+    "Injects faults at crash points, during the system's own admin actions and during recovery, with small thresholds, late and lost answers. Each fault begins as soon as the system has served again. See [deep](deep.md).",
   timeLimitMs: 180_000,
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
@@ -41,8 +41,8 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
     !(limits.system.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
   const faults: Fault[] = [];
   for (let number = 0; faults.length < count; number += 1) {
-    const [place, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
-    const group = limits.groups[place];
+    const [turn, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
+    const group = limits.groups[turn];
     if (group === undefined) break;
     const round = new Round(limits, group, lap, random.fork(`round ${number}`)).draw();
     const able = round.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
@@ -53,7 +53,7 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   return faults.slice(0, count);
 }
 
-/** Each way of striking once, against one group. */
+/** Each kind of injection once, against one group. */
 class Round {
   readonly #leader: Target;
   readonly #follower: Target;
@@ -93,8 +93,8 @@ class Round {
       ? [{ kind: "left-behind", ...atOnce, target, writes: 300 }]
       : [];
     if (!operations.some(({ name }) => name === "compact")) return snapshot;
-    const strike: Fault = { kind: "kill-after", ...atOnce, target, operation: "compact" };
-    return [...snapshot, ...Array.from({ length: Math.ceil(firstCompactions / (1 + this.number)) }, () => strike)];
+    const kill: Fault = { kind: "kill-after", ...atOnce, target, operation: "compact" };
+    return [...snapshot, ...Array.from({ length: Math.ceil(firstCompactions / (1 + this.number)) }, () => kill)];
   }
 
   /** A system with a lease may serve before it has named a successor. Its leader cannot be replaced until then. */
@@ -103,12 +103,12 @@ class Round {
     return leaseMs === undefined ? atOnce : { ...atOnce, calm_ms: 1.5 * leaseMs };
   }
 
-  /** An election takes longer than a strike, so most strikes spare the leader. */
+  /** An election takes longer than an injection, so most injections avoid the leader. */
   #member(): Target {
     return this.random.chance(0.2) ? this.#leader : this.#follower;
   }
 
-  #strike(how: CrashPoint["how"], more: Partial<CrashPoint> = {}): CrashPoint {
+  #atPoint(how: CrashPoint["how"], more: Partial<CrashPoint> = {}): CrashPoint {
     const release = how === "release" ? { release_ms: this.random.integer(10, 60) } : {};
     return { kind: "crash-point", ...atOnce, target: this.#member(), how, ...release, ...more };
   }
@@ -116,11 +116,11 @@ class Round {
   #atPoints(): readonly Fault[] {
     const { random } = this;
     return [
-      ...(["hang", "hold", "release"] as const).map((how) => this.#strike(how, { skip: random.integer(0, 2) })),
-      this.#strike(random.pick(["EIO", "ENOSPC"] as const)),
+      ...(["hang", "hold", "release"] as const).map((how) => this.#atPoint(how, { skip: random.integer(0, 2) })),
+      this.#atPoint(random.pick(["EIO", "ENOSPC"] as const)),
       // After a kill, the page cache still has what a held sync was to save.
-      this.#strike("hang", { point: "sync *", power_cut: true }),
-      this.#strike("hang", { starting: true, ...(this.number % 2 === 1 ? { point: "log *" } : {}) }),
+      this.#atPoint("hang", { point: "sync *", power_cut: true }),
+      this.#atPoint("hang", { starting: true, ...(this.number % 2 === 1 ? { point: "log *" } : {}) }),
     ];
   }
 
@@ -133,7 +133,7 @@ class Round {
       const ways = needsLeader[on] ? (["hang"] as const) : (["hang", "release", "release"] as const);
       return [
         { kind: "operation", ...this.#withSuccessor(), target, name },
-        ...ways.map((how) => this.#strike(how, { target, operation: name })),
+        ...ways.map((how) => this.#atPoint(how, { target, operation: name })),
       ];
     });
   }
@@ -151,7 +151,7 @@ class Round {
     if (!this.#hasMinority) return [];
     // After a short absence, a node catches up from the log. After a long one, it may need a snapshot.
     const behindMs = this.number % 3 === 2 ? this.random.integer(2_000, 4_000) : this.random.integer(200, 600);
-    return [this.#strike("hold", { target: this.#follower, starting: true, behind_ms: behindMs })];
+    return [this.#atPoint("hold", { target: this.#follower, starting: true, behind_ms: behindMs })];
   }
 
   /** The leader is away until another one has written. If it holds a lease, it gets both kinds of absence. */
@@ -167,13 +167,13 @@ class Round {
     return leaseMs === undefined ? [this.random.pick(both)] : this.random.shuffle(both);
   }
 
-  /** Two slow faults share one place. */
+  /** Two slow faults share one slot. */
   #inTurn(): readonly Fault[] {
     if (this.number % 2 === 1)
       return this.#hasMinority && this.limits.system.electsLeaders !== false
         ? [{ kind: "late-answers", ...this.#withSuccessor(), for_ms: 100, target: this.#leader }]
         : [];
     const around = this.#hasMinority ? { behind_ms: 300 } : {};
-    return [this.#strike("EIO", { target: this.#follower, point: "sync *", power_cut: true, ...around })];
+    return [this.#atPoint("EIO", { target: this.#follower, point: "sync *", power_cut: true, ...around })];
   }
 }

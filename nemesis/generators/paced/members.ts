@@ -11,10 +11,10 @@ import type { Nemesis } from "../nemesis.js";
 
 /** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
 const leastMeanMs = 300;
-/** The time limit does not drop the first faults of a run. They replace the leader, leave one member, and strike amid a change. */
+/** The time limit does not drop the first faults of a run. They replace the leader, leave one member, and come amid a change. */
 const owedFaults = 3;
-/** A system may refuse changes until its members have been connected for a while. An earlier strike would miss the change. */
-const mostCalmMs = 5_000;
+/** A system may refuse changes until its members have been connected for a while. An earlier fault would miss the change. */
+const maxQuietMs = 5_000;
 
 export const members = {
   name: "members",
@@ -61,7 +61,7 @@ function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random):
       kind: random.pick(["member-remove", "member-replace"] as const),
       ...pacedFor(500),
       target: anyone(),
-      calm_ms: Math.min(mostCalmMs, 5 * limits.electionTimeoutMs),
+      calm_ms: Math.min(maxQuietMs, 5 * limits.electionTimeoutMs),
       ...amid,
     }));
   const between = random.shuffle<Fault>([

@@ -7,7 +7,7 @@ import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith } from "../../tes
 
 const limits = { ...limitsOf(3, 3, 1_000), upgradeTo: ["2", "3"], seed: 1, nemesis: "upgrade" };
 
-test("even in a short run, each node takes each step, and a fault strikes each mix of versions", () => {
+test("even in a short run, each node takes each step, and a fault meets each mix of versions", () => {
   const faults = drawn(limits);
   expect(faults.map((one) => (one.kind === "upgrade-node" ? one.to : "!")).join("")).toBe("2!2!23!3!3!");
   expect(new Set(faults.flatMap((one) => (one.kind === "upgrade-node" ? JSON.stringify(one) : []))).size).toBe(6);

@@ -10,7 +10,7 @@ import type { Nemesis } from "../nemesis.js";
 export const upgrade = {
   name: "upgrade",
   description:
-    "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions strike while the versions are mixed. See [upgrades](upgrades.md).",
+    "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions happen while the versions are mixed. See [upgrades](upgrades.md).",
   // Snapshots then pass between the versions.
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawUpgrade(limits, createRandom(seed, "nemesis")) }),
@@ -47,7 +47,7 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
 const absenceMs = ({ system, electionTimeoutMs, timeLimitMs }: ScheduleLimits): number =>
   Math.min(timeLimitMs, 2 * Math.max(system.timing.leaseMs ?? 0, electionTimeoutMs));
 
-/** Makes the versions elect each other, and catch up from each other. The first fault strikes a leader. */
+/** Makes the versions elect each other, and catch up from each other. The first fault targets a leader. */
 function disturbances(
   fresh: NodeName,
   old: readonly NodeName[],

@@ -16,7 +16,7 @@ export interface Round {
   readonly fromMs: number;
   readonly toMs: number;
   /** A guess of the time that the program needs to replace a leader. */
-  readonly beatMs: number;
+  readonly electionMs: number;
   /** The time of one message. */
   readonly hopMs: number;
 }
@@ -33,9 +33,9 @@ type Times = Pick<Fault, "at_ms" | "for_ms" | "glitch">;
 const leader: Target = { by: "leader", group: 0 };
 const latestMessageMs = 3_000;
 
-/** From 0.7 to 1.4 times one of these numbers of beats, in ms. */
-const beats = ({ random, beatMs }: Round, ...counts: readonly number[]): number =>
-  Math.max(1, Math.round(random.pick(counts) * beatMs * (0.7 + 0.7 * random.unit())));
+/** From 0.7 to 1.4 times one of these numbers of election times, in ms. */
+const elections = ({ random, electionMs }: Round, ...counts: readonly number[]): number =>
+  Math.max(1, Math.round(random.pick(counts) * electionMs * (0.7 + 0.7 * random.unit())));
 
 const during = ({ toMs }: Round, atMs: number, forMs: number): Times => ({
   at_ms: atMs,
@@ -108,26 +108,26 @@ export function anyFault(round: Round, kind: string, atMs: number, forMs: number
   const target: Target = isAimed ? leader : { by: "random", count: random.integer(1, nodes) };
   if (kind === "packet-loss") return { kind, ...times, target, percent: random.pick([10, 30, 60]) };
   if (kind !== "latency") return { kind, ...times, target };
-  return slowLinks(times, beats(round, 0.1, 0.5, 1, 3), target);
+  return slowLinks(times, elections(round, 0.1, 0.5, 1, 3), target);
 }
 
 /** Takes the leader away for long enough that the others elect a new one. It spares the links, for triggers. */
 function depose(round: Round, atMs: number): Fault {
-  const [kind, times] = [oneOf(round, "pause", "kill", "power-cut"), during(round, atMs, beats(round, 1.2))];
+  const [kind, times] = [oneOf(round, "pause", "kill", "power-cut"), during(round, atMs, elections(round, 1.2))];
   return kind === undefined ? cutOffLeader(round, times) : { kind, ...times, target: leader };
 }
 
 /** A trigger for the whole round. An election comes first in a run, so its messages have the first places. */
-const onNews = (round: Round, ...places: readonly number[]) =>
+const onRareMessage = (round: Round, ...places: readonly number[]) =>
   ({
-    on: { place: round.random.pick(places), quiet_ms: beats(round, 0.45) },
+    on: { place: round.random.pick(places), quiet_ms: elections(round, 0.45) },
     what: "sent",
     strikes: "sender",
     from_ms: round.fromMs,
     to_ms: round.toMs,
     skips: 0,
     mode: modeOf(round),
-    times: Math.ceil((3 * (round.toMs - round.fromMs)) / round.beatMs),
+    times: Math.ceil((3 * (round.toMs - round.fromMs)) / round.electionMs),
   }) as const;
 
 const hops = ({ random, hopMs }: Round, ...counts: readonly number[]): number => random.pick(counts) * hopMs;
@@ -139,18 +139,18 @@ function storm(round: Round): Drawn {
   const gap = random.pick([0.5, 1, 2]);
   const faults = repeated(
     round,
-    (atMs) => anyFault(round, random.pick(kinds), atMs, beats(round, 0, 0.1, 0.5, 1, 2, 2, 4, 10)),
-    () => beats(round, gap / 4, gap, 2 * gap),
+    (atMs) => anyFault(round, random.pick(kinds), atMs, elections(round, 0, 0.1, 0.5, 1, 2, 2, 4, 10)),
+    () => elections(round, gap / 4, gap, 2 * gap),
   );
   const kind = oneOf(round, "partition", "partition", "pause", "kill", "power-cut");
   if (kind === undefined || random.chance(0.5)) return { faults, triggers: [] };
   const trigger: Trigger = {
-    ...onNews(round, 0, 1, 2, 3, 4, 5, 6, 7, 8),
+    ...onRareMessage(round, 0, 1, 2, 3, 4, 5, 6, 7, 8),
     strikes: random.pick(["sender", "sender", "receiver"]),
     skips: random.integer(0, 2),
     delay_ms: hops(round, 0, 0, 1.5, 4),
     ...(kind === "partition" ? { do: "cut", way: random.pick(["out", "in"] as const) } : { do: kind }),
-    for_ms: beats(round, 0, 0.5, 1, 2),
+    for_ms: elections(round, 0, 0.5, 1, 2),
   };
   return { faults, triggers: [trigger] };
 }
@@ -160,8 +160,8 @@ function flips(round: Round): Drawn {
   if (!round.kinds.includes("partition")) return storm(round);
   const faults = repeated(
     round,
-    (atMs) => cutOffLeader(round, during(round, atMs, beats(round, 1.5, 3, 5))),
-    (last) => last.for_ms + beats(round, 0, 0.3, 1),
+    (atMs) => cutOffLeader(round, during(round, atMs, elections(round, 1.5, 3, 5))),
+    (last) => last.for_ms + elections(round, 0, 0.3, 1),
   );
   return { faults, triggers: [] };
 }
@@ -171,13 +171,13 @@ function flips(round: Round): Drawn {
  * So leaders take turns, and each leaves work half done.
  */
 function handOver(round: Round): Drawn {
-  if (!round.kinds.includes("partition")) return ambush(round);
+  if (!round.kinds.includes("partition")) return restartAfterMessage(round);
   const trigger: Trigger = {
-    ...onNews(round, 2, 3, 3, 3, 3, 4, 5),
+    ...onRareMessage(round, 2, 3, 3, 3, 3, 4, 5),
     delay_ms: hops(round, 0, 1.5, 2.5, 4.5, 6.5, 10, 15, 25),
     do: "cut",
     companions: round.random.integer(0, minorityOf(round) - 1),
-    for_ms: beats(round, 4),
+    for_ms: elections(round, 4),
     until_next: true,
   };
   return { faults: [depose(round, round.fromMs)], triggers: [trigger] };
@@ -187,20 +187,20 @@ function handOver(round: Round): Drawn {
  * Restarts each node just after a rare message, which may have been a promise. The leader restarts too,
  * again and again. Its rivals hear each other late or never, so they ask for the same promise.
  */
-function ambush(round: Round): Drawn {
+function restartAfterMessage(round: Round): Drawn {
   const { random, fromMs, toMs } = round;
   const kind = oneOf(round, "kill", "power-cut");
   if (kind === undefined) return storm(round);
   const restarts = repeated(
     round,
-    (atMs) => ({ kind, ...during(round, atMs, beats(round, 0, 0.2, 0.4)), target: leader }),
-    () => beats(round, 3),
+    (atMs) => ({ kind, ...during(round, atMs, elections(round, 0, 0.2, 0.4)), target: leader }),
+    () => elections(round, 3),
   );
-  const trigger = { ...onNews(round, 1, 2, 2, 2, 2, 3, 4), delay_ms: hops(round, 0, 0.5), do: kind, for_ms: 1 };
+  const trigger = { ...onRareMessage(round, 1, 2, 2, 2, 2, 3, 4), delay_ms: hops(round, 0, 0.5), do: kind, for_ms: 1 };
   const times = during(round, fromMs, toMs - fromMs);
   const apart = random.chance(0.7)
     ? partition(round, times, "quorum-loss", "bridge")
-    : slowLinks(times, beats(round, 0.1, 0.2));
+    : slowLinks(times, elections(round, 0.1, 0.2));
   return { faults: [...(round.kinds.includes(apart.kind) ? [apart] : []), ...restarts], triggers: [trigger] };
 }
 
@@ -211,11 +211,11 @@ function lateAnswers(round: Round): Drawn {
   const changes = repeated(
     round,
     (atMs) => depose(round, atMs),
-    () => beats(round, 5),
+    () => elections(round, 5),
   );
   if (random.chance(0.3))
     return {
-      faults: [slowLinks(during(round, fromMs, toMs - fromMs), beats(round, 0.2, 0.4)), ...changes],
+      faults: [slowLinks(during(round, fromMs, toMs - fromMs), elections(round, 0.2, 0.4)), ...changes],
       triggers: [],
     };
   // The node that has asked hears nothing, until the others have gone on without it.
@@ -224,9 +224,9 @@ function lateAnswers(round: Round): Drawn {
     delay_ms: 0,
     do: "cut",
     mode: "stall",
-    for_ms: beats(round, 1.5, 3, 4),
+    for_ms: elections(round, 1.5, 3, 4),
   } as const;
-  return { faults: changes, triggers: [{ ...onNews(round, 2, 2, 4), ...holds, times: random.pick([1, 1, 3]) }] };
+  return { faults: changes, triggers: [{ ...onRareMessage(round, 2, 2, 4), ...holds, times: random.pick([1, 1, 3]) }] };
 }
 
 /** Some messages are very late, but too few for an election. So a request arrives long after its repetition. */
@@ -234,8 +234,8 @@ function stragglers(round: Round): Drawn {
   if (!round.kinds.includes("latency")) return storm(round);
   const faults = repeated(
     round,
-    (atMs) => slowLinks(during(round, atMs, beats(round, 0.35)), beats(round, 2, 4)),
-    (last) => last.for_ms + beats(round, 0.35),
+    (atMs) => slowLinks(during(round, atMs, elections(round, 0.35)), elections(round, 2, 4)),
+    (last) => last.for_ms + elections(round, 0.35),
   );
   return { faults, triggers: [] };
 }
@@ -268,7 +268,7 @@ export function exile(round: Round): Drawn {
   const away = partition(round, during(round, fromMs, Math.ceil(0.7 * (toMs - fromMs))), "isolate-leader");
   const backMs = fromMs + away.for_ms;
   if (random.chance(0.35)) return { faults: [away, depose(round, backMs - 1)], triggers: [] };
-  const [kind, atMs] = [oneOf(round, "kill", "power-cut"), backMs + beats(round, 0.2, 0.5)];
+  const [kind, atMs] = [oneOf(round, "kill", "power-cut"), backMs + elections(round, 0.2, 0.5)];
   if (kind === undefined || atMs >= toMs || random.chance(0.2)) return { faults: [away], triggers: [] };
   return { faults: [away, { kind, ...during(round, atMs, 1), target: { by: "all" } }], triggers: [] };
 }
@@ -277,13 +277,13 @@ export function exile(round: Round): Drawn {
 const withBlackout =
   (pattern: Pattern): Pattern =>
   (round) => {
-    const { random, nodes, fromMs, toMs, beatMs } = round;
+    const { random, nodes, fromMs, toMs, electionMs } = round;
     const [drawn, kind] = [pattern(round), oneOf(round, "kill", "power-cut")];
     if (kind === undefined || drawn.triggers.length > 0 || random.chance(0.4)) return drawn;
     const blackout: Trigger = {
-      ...onNews(round, 0),
+      ...onRareMessage(round, 0),
       on: { place: random.pick([0, 4, 5, 6]), quiet_ms: 0 },
-      from_ms: Math.max(fromMs, toMs - beatMs),
+      from_ms: Math.max(fromMs, toMs - electionMs),
       delay_ms: hops(round, 1.5, 2.5, 3.5),
       do: kind,
       companions: random.pick([Math.floor(nodes / 2), nodes - 1, nodes - 1]),
@@ -293,6 +293,12 @@ const withBlackout =
     return { ...drawn, triggers: [blackout] };
   };
 
-export const patterns: readonly Pattern[] = [storm, flips, handOver, ambush, lateAnswers, stragglers, absences].map(
-  withBlackout,
-);
+export const patterns: readonly Pattern[] = [
+  storm,
+  flips,
+  handOver,
+  restartAfterMessage,
+  lateAnswers,
+  stragglers,
+  absences,
+].map(withBlackout);

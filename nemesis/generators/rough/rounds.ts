@@ -1,4 +1,4 @@
-// Fills a load with rounds of rough faults. After each round the nodes get calm, to show what it has done to them.
+// Fills a load with rounds of rough faults. After each round the nodes get a quiet period, to show what it has done to them.
 import { createRandom } from "../../../history/index.js";
 import { anyFault, exile, patterns, type Round } from "./patterns.js";
 import { triggersMax } from "../../triggers.js";
@@ -6,7 +6,7 @@ import type { HuntNemesis } from "../nemesis.js";
 import type { Schedule } from "../../schedule.js";
 
 /** The `options` of a schedule that a cluster of programs reads. */
-export const swarmOptions = {
+export const roughOptions = {
   /** If true, a kill becomes a pause until some node keeps state in a file. */
   killsNeedFiles: "kills_need_files",
   /** The kinds of faults without which the run is unknown. */
@@ -17,7 +17,7 @@ export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
   /** Its label in the plan. */
   readonly name: string;
   /** Each round takes one of these that is short enough, or else the first. */
-  readonly beatsMs: readonly [number, ...number[]];
+  readonly electionTimesMs: readonly [number, ...number[]];
   /** The kinds that the user has named. Each is drawn at least once. */
   readonly named: readonly string[];
   /** The last round ends with the load, so no later request helps the nodes to converge. */
@@ -27,12 +27,12 @@ export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
 }
 
 /** The Raft paper suggests election timeouts of up to 300 ms. */
-export const usualBeatMs = 300;
-/** A round with the calm after it. A run of 20 s then has room for every pattern. */
-export const roundBeats = 9.5;
-const calmShare = 0.25;
-/** In a very long run the beats get longer, because a plan holds only so many faults. */
-const beatsAtMost = 4_000;
+export const defaultElectionMs = 300;
+/** A round with the quiet period after it, in election times. A run of 20 s then has room for every pattern. */
+export const electionsPerRound = 9.5;
+const quietShare = 0.25;
+/** In a very long run the election times get longer, because a plan holds only so many faults. */
+const maxElections = 4_000;
 
 export const rough = (options: RoughOptions): HuntNemesis => ({
   name: options.name,
@@ -43,18 +43,19 @@ function drawRough(
   seed: number,
   input: RoughOptions & { readonly nodes: number; readonly timeLimitMs: number },
 ): Schedule {
-  const { timeLimitMs, beatsMs, kinds, named, endsInFault } = input;
+  const { timeLimitMs, electionTimesMs, kinds, named, endsInFault } = input;
   if (kinds.length === 0) return { timing: "timetable", faults: [] };
   const random = createRandom(seed, "rough faults");
   const rounds: Round[] = [];
-  for (let fromMs = Math.round(Math.min(2 * beatsMs[0], timeLimitMs / 5)); fromMs < timeLimitMs;) {
-    const fitting = random.shuffle(beatsMs).find((ms) => 3 * roundBeats * ms <= timeLimitMs) ?? beatsMs[0];
-    const beatMs = Math.max(fitting, timeLimitMs / beatsAtMost);
-    const wantedMs = Math.ceil(Math.max(roundBeats * beatMs, timeLimitMs / triggersMax));
+  for (let fromMs = Math.round(Math.min(2 * electionTimesMs[0], timeLimitMs / 5)); fromMs < timeLimitMs;) {
+    const fitting =
+      random.shuffle(electionTimesMs).find((ms) => 3 * electionsPerRound * ms <= timeLimitMs) ?? electionTimesMs[0];
+    const electionMs = Math.max(fitting, timeLimitMs / maxElections);
+    const wantedMs = Math.ceil(Math.max(electionsPerRound * electionMs, timeLimitMs / triggersMax));
     const isLast = fromMs + 1.5 * wantedMs > timeLimitMs;
     const lengthMs = isLast ? timeLimitMs - fromMs : wantedMs;
-    const toMs = fromMs + (isLast && endsInFault ? lengthMs : Math.ceil(lengthMs * (1 - calmShare)));
-    rounds.push({ ...input, random: random.fork(`round ${rounds.length}`), fromMs, toMs, beatMs });
+    const toMs = fromMs + (isLast && endsInFault ? lengthMs : Math.ceil(lengthMs * (1 - quietShare)));
+    rounds.push({ ...input, random: random.fork(`round ${rounds.length}`), fromMs, toMs, electionMs });
     fromMs += lengthMs;
   }
   const order = input.isPlain === true ? [exile] : random.shuffle(patterns);
@@ -62,12 +63,12 @@ function drawRough(
   const faults = drawn.flatMap((one) => one.faults);
   for (const kind of named.filter((one) => faults.every((fault) => fault.kind !== one))) {
     const round = random.pick(rounds);
-    faults.push(anyFault(round, kind, round.fromMs - 1, Math.ceil(round.beatMs)));
+    faults.push(anyFault(round, kind, round.fromMs - 1, Math.ceil(round.electionMs)));
   }
   return {
     timing: "overlapping",
     faults: faults.toSorted((one, other) => one.at_ms - other.at_ms),
     triggers: drawn.flatMap((one) => one.triggers),
-    options: { [swarmOptions.killsNeedFiles]: kinds.includes("kill") && !named.includes("kill") },
+    options: { [roughOptions.killsNeedFiles]: kinds.includes("kill") && !named.includes("kill") },
   };
 }

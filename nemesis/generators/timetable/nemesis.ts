@@ -1,12 +1,12 @@
 // The nemeses that fill a timetable from fault templates: most presets, and kinds that are asked for by name.
 import { createRandom, type Random } from "../../../history/index.js";
 import { UnsupportedFault } from "../../../cluster/index.js";
-import { kindsOn, type Card } from "./templates.js";
+import { kindsOn, type Template } from "./templates.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { builtInKinds, definitionOf, type Fault } from "../../faults/index.js";
 import { unseatsLeader } from "../../faults/unseats-leader.js";
-import { deckOfKinds, hasCard, keepsLeaders, presets, type Preset } from "./presets.js";
-import { dealSchedule, fitsFewElections } from "./slots.js";
+import { mixOfKinds, hasTemplate, keepsLeaders, presets, type Preset } from "./presets.js";
+import { drawTimetable, fitsFewElections } from "./slots.js";
 import { amplyMs, type Nemesis } from "../nemesis.js";
 
 type Faults = readonly Fault[];
@@ -24,9 +24,9 @@ export function ofKinds(names: readonly string[]): Nemesis {
       // A run without the fault that its author is trying out must not pass for one with it.
       const own = names.filter((kind) => !builtInKinds.has(kind));
       const hasOwn = (drawn: Faults): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
-      const deck = playable(deckOfKinds(names, limits.groups), limits);
+      const mix = supported(mixOfKinds(names, limits.groups), limits);
       const isGood = (drawn: Faults): boolean => drawn.length > 0 && hasOwn(drawn);
-      const drawn = drawUntil(isGood, seed, (random) => dealSchedule(deck, limits, random));
+      const drawn = drawUntil(isGood, seed, (random) => drawTimetable(mix, limits, random));
       // The other kinds must not cover for one that no seed and no time limit would give this cluster.
       const unfit =
         drawn.length === 0
@@ -43,15 +43,15 @@ export function ofKinds(names: readonly string[]): Nemesis {
 }
 
 function canDraw(kind: string, limits: ScheduleLimits): boolean {
-  const [deck, ample] = [
-    playable(deckOfKinds([kind], limits.groups), limits),
+  const [mix, ample] = [
+    supported(mixOfKinds([kind], limits.groups), limits),
     { ...limits, timeLimitMs: amplyMs(limits) },
   ];
   return (
     drawUntil(
       (drawn) => drawn.length > 0,
       0,
-      (random) => dealSchedule(deck, ample, random),
+      (random) => drawTimetable(mix, ample, random),
     ).length > 0
   );
 }
@@ -69,7 +69,7 @@ function drawUntil(isGood: (drawn: Faults) => boolean, seed: number, draw: (rand
 
 const ofPreset = (
   name: string,
-  { description, deck, marks = [], deposes = false, suitsFew, floorsBeyond }: Preset,
+  { description, mix, marks = [], deposes = false, suitsFew, floorsBeyond }: Preset,
 ): Nemesis => ({
   name,
   description,
@@ -86,15 +86,16 @@ const ofPreset = (
     // A system without a leader may have no majority to keep, such as an application and its database.
     const isFew = suitsFew === true && limits.system.electsLeaders === false && large.length === 0;
     const groups = isFew ? limits.groups : large;
-    const fits = (card: Card): boolean => !isFew || (card.essential === true && kindsOn(card).length === 1);
-    // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
+    const fits = (template: Template): boolean =>
+      !isFew || (template.essential === true && kindsOn(template).length === 1);
+    // A few templates may all leave the leader as it is, and such a run is too weak to be valid.
     const isStrong = (drawn: Faults): boolean =>
       deposes && fitsFewElections(limits)
         ? drawn.some((fault) => unseatsLeader(fault, limits.kinds))
         : drawn.length > 0 || name === "none";
     const faults = drawUntil(isStrong, seed, (random) => {
-      const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
-      return dealSchedule(playable(cards.filter(fits), limits), { ...limits, groups }, random);
+      const templates = typeof mix === "function" ? mix(random.fork("features"), able) : mix;
+      return drawTimetable(supported(templates.filter(fits), limits), { ...limits, groups }, random);
     });
     return { timing: "timetable", faults };
   },
@@ -111,17 +112,17 @@ export function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits)
   return reasons.length === 0 ? null : [...new Set(reasons)].join("; ");
 }
 
-const playable = (deck: readonly Card[], limits: ScheduleLimits): readonly Card[] =>
-  deck.filter(
-    (card) =>
-      kindsOn(card).every((kind) => whyUnable(kind, limits) === null) &&
-      (card.needs ?? []).every((name) => limits.capabilities[name].able),
+const supported = (mix: readonly Template[], limits: ScheduleLimits): readonly Template[] =>
+  mix.filter(
+    (template) =>
+      kindsOn(template).every((kind) => whyUnable(kind, limits) === null) &&
+      (template.needs ?? []).every((name) => limits.capabilities[name].able),
   );
 
 /** Throws an Error with one sentence for each of the kinds that no schedule would contain. */
 function demand(kinds: readonly string[], limits: ScheduleLimits): void {
   const missing = kinds.flatMap((kind) => {
-    const isDrawn = hasCard(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
+    const isDrawn = hasTemplate(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
     const unable = whyUnable(kind, limits);
     if (unable !== null) return `${kind}: the cluster cannot do it: ${unable}`;
     return isDrawn ? [] : `${kind}: this kind is never drawn; list it under faults in a plan file`;

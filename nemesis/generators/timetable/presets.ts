@@ -1,46 +1,50 @@
-// A preset is a deck of cards, and says which floors of test strength its faults cannot reach.
+// A preset is a mix of fault templates, and says which floors of test strength its faults cannot reach.
 import type { CutMode, GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../history/index.js";
-import { again, kindsOn, one, type Card, type Play } from "./templates.js";
+import { again, kindsOn, one, type Template, type DrawFaults } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { PartitionShape } from "../../faults/index.js";
 import type { FloorsBeyond } from "../../../checker/index.js";
 import * as sequence from "./sequences.js";
-import { drawEnabled, variedCards } from "./varied.js";
+import { drawEnabled, variedTemplates } from "./varied.js";
 
 export interface Preset {
   readonly description: string;
-  /** `able`: the kinds that the cluster can do. Schedules depend on the order of the cards. */
-  readonly deck: readonly Card[] | ((random: Random, able: readonly FaultDefinition[]) => readonly Card[]);
+  /** `able`: the kinds that the cluster can do. Schedules depend on the order of the templates. */
+  readonly mix: readonly Template[] | ((random: Random, able: readonly FaultDefinition[]) => readonly Template[]);
   /** It must not quietly go without these kinds, which set it apart. */
   readonly marks?: readonly string[];
   /** Even if slow elections leave room for only a few faults, one of them deposes a leader. */
   readonly deposes?: boolean;
-  /** Its essential cards of one kind also suit one or two nodes without a leader. */
+  /** Its essential templates of one kind also suit one or two nodes without a leader. */
   readonly suitsFew?: true;
   readonly floorsBeyond: FloorsBeyond;
 }
 
-const always = (card: Card): Card => ({ ...card, essential: true });
-const strike = (kind: string, ...roles: readonly Role[]): Card => one(kind, { roles });
-const cut = (shapes: readonly PartitionShape[], ...modes: readonly CutMode[]): Card =>
+const always = (template: Template): Template => ({ ...template, essential: true });
+const aimedAt = (kind: string, ...roles: readonly Role[]): Template => one(kind, { roles });
+const cut = (shapes: readonly PartitionShape[], ...modes: readonly CutMode[]): Template =>
   one("partition", modes.length === 0 ? { shapes } : { shapes, modes });
-const several = (play: Play, kind: string, ...others: readonly string[]): Card => ({ kind, with: others, play });
+const several = (draw: DrawFaults, kind: string, ...others: readonly string[]): Template => ({
+  kind,
+  with: others,
+  draw,
+});
 
 const leftBehind = several(sequence.leftBehind, "partition", "kill");
 const twoElections = several(sequence.twoElections, "partition", "pause", "kill");
 const restartsAfterPromise = several(sequence.restartsAfterPromise, "partition", "kill");
-const onSlowLinks = (play: Play, other: string): Card => ({
-  ...several(play, "latency", other),
+const onSlowLinks = (draw: DrawFaults, other: string): Template => ({
+  ...several(draw, "latency", other),
   needs: ["count-lost-bytes"],
 });
 
 /**
- * Most bugs show when a leader is cut off, paused or killed, so `standard` deals these cards first.
+ * Most bugs show when a leader is cut off, paused or killed, so `standard` draws these templates first.
  * `stall` delivers a deposed leader's messages late. With `drop` it takes longest to notice that it
  * is deposed.
  */
-const cuts: readonly Card[] = [
+const cuts: readonly Template[] = [
   { ...always(cut(["isolate-leader"], "stall")), late: true },
   always(cut(["isolate-leader"], "drop")),
   cut(["isolate-one", "isolate-leader"], "reset"),
@@ -48,37 +52,37 @@ const cuts: readonly Card[] = [
   cut(["majorities-ring"]),
   cut(["one-way-in", "one-way-out"]),
 ];
-const stops: readonly Card[] = [
-  always(strike("kill", "leader")),
-  strike("kill", "minority", "follower"),
-  always(strike("pause", "leader")),
-  strike("pause", "minority", "follower"),
+const stops: readonly Template[] = [
+  always(aimedAt("kill", "leader")),
+  aimedAt("kill", "minority", "follower"),
+  always(aimedAt("pause", "leader")),
+  aimedAt("pause", "minority", "follower"),
 ];
-const crashes = [...stops, strike("terminate", "leader", "minority")];
-const mixed: readonly Card[] = [
+const crashes = [...stops, aimedAt("terminate", "leader", "minority")];
+const mixed: readonly Template[] = [
   ...[leftBehind, twoElections, restartsAfterPromise].map(always),
   // On a slow link clients retry and both attempts arrive: the hardest test of deduplication.
   always(onSlowLinks(sequence.slowAndCutShort, "limit-data")),
   onSlowLinks(sequence.slowAndRestarted, "kill"),
-  { kind: "partition", play: sequence.briefResets, closing: true },
-  { kind: "limit-data", play: sequence.shortLives, closing: true },
+  { kind: "partition", draw: sequence.briefResets, closing: true },
+  { kind: "limit-data", draw: sequence.shortLives, closing: true },
   one("latency"),
 ];
 /** With a one-way cut only some nodes follow the leader. Slow or narrow links fill buffers. */
-const links: readonly Card[] = [
+const links: readonly Template[] = [
   always(cut(["one-way-out"], "drop", "stall")),
   always(cut(["one-way-in"], "drop", "stall")),
   always(several(sequence.swizzle, "partition")),
   always(one("bandwidth")),
-  strike("latency", "leader"),
-  strike("latency", "follower"),
+  aimedAt("latency", "leader"),
+  aimedAt("latency", "follower"),
   ...["limit-data", "slicing", "reset"].map((kind) => one(kind)),
 ];
-const gentle: readonly Card[] = [
-  ...["kill", "pause"].map((kind) => always(strike(kind, "follower"))),
-  ...["terminate", "latency"].map((kind) => strike(kind, "follower")),
+const gentle: readonly Template[] = [
+  ...["kill", "pause"].map((kind) => always(aimedAt(kind, "follower"))),
+  ...["terminate", "latency"].map((kind) => aimedAt(kind, "follower")),
 ];
-const elections: readonly Card[] = [
+const elections: readonly Template[] = [
   always(several(sequence.restartsBetweenTwoLeaders, "partition", "kill")),
   always(several(sequence.leaderDiesAmidWrites, "kill", "duplicate-requests")),
   always(onSlowLinks(sequence.slowAndRestarted, "kill")),
@@ -86,21 +90,21 @@ const elections: readonly Card[] = [
   leftBehind,
   twoElections,
 ];
-const brutal: readonly Card[] = [
+const brutal: readonly Template[] = [
   always(again(cut(["isolate-leader"]))),
-  always(again(strike("kill", "leader"))),
+  always(again(aimedAt("kill", "leader"))),
   always(cut(["quorum-loss", "constrained-election", "chained"])),
   always(cut(["isolate-leader"], "stall", "drop")),
   cut(["random-graph", "random-halves", "bridge", "minority-third", "majorities-ring"]),
   several(sequence.rollingRestart, "kill"),
-  strike("kill", "majority"),
-  strike("pause", "majority", "leader"),
-  ...["bandwidth", "limit-data", "slicing", "reset", "latency"].map((kind) => strike(kind, "leader")),
+  aimedAt("kill", "majority"),
+  aimedAt("pause", "majority", "leader"),
+  ...["bandwidth", "limit-data", "slicing", "reset", "latency"].map((kind) => aimedAt(kind, "leader")),
   ...["client-death", "duplicate-requests", "retry-storm"].map((kind) => one(kind)),
 ];
-const powerCut = (...how: Parameters<typeof sequence.powerCut>): Card =>
+const powerCut = (...how: Parameters<typeof sequence.powerCut>): Template =>
   several(sequence.powerCut(...how), "power-cut");
-const powerCuts: readonly Card[] = [
+const powerCuts: readonly Template[] = [
   ...[powerCut("follower", "works"), powerCut("all", "works"), powerCut("follower", "hangs")].map(always),
   powerCut("leader", "works"),
   powerCut("all", "hangs"),
@@ -116,7 +120,7 @@ const mayKeepLeaders = keepsLeaders("a seed may draw no fault that deposes a lea
 export const presets = {
   none: {
     description: "No faults, for control runs.",
-    deck: [],
+    mix: [],
     floorsBeyond: {
       exposing_reads_near_faults: broken,
       in_flight_at_fault: broken,
@@ -127,27 +131,27 @@ export const presets = {
   },
   gentle: {
     description: "One follower at a time is killed, stopped, paused or slow. A group should hardly notice.",
-    deck: gentle,
+    mix: gentle,
     suitsFew: true,
     floorsBeyond: { ...keepsLeaders("only followers are disturbed"), ...noLinkIsCut },
   },
-  partitions: { description: "Only the partitions of `standard`.", deck: cuts, suitsFew: true, floorsBeyond: {} },
+  partitions: { description: "Only the partitions of `standard`.", mix: cuts, suitsFew: true, floorsBeyond: {} },
   crashes: {
     description: "Only the kills and pauses of `standard`, and the system's own stop signal.",
-    deck: crashes,
+    mix: crashes,
     suitsFew: true,
     floorsBeyond: { sent_to_deposed: "a killed leader cannot receive requests", ...noLinkIsCut },
   },
   links: {
     description:
       "Faults of links only: slow, narrow and broken links of a leader, nodes that hear no other or are not heard, and nodes that are cut off one by one.",
-    deck: links,
+    mix: links,
     floorsBeyond: {},
   },
   standard: {
     description:
       "Kills, pauses, partitions and latency. Long runs contain sequences around elections, such as a leader that misses two. A group loses its majority only for moments.",
-    deck: [...cuts, ...stops, ...mixed],
+    mix: [...cuts, ...stops, ...mixed],
     deposes: true,
     suitsFew: true,
     floorsBeyond: {},
@@ -155,50 +159,53 @@ export const presets = {
   varied: {
     description:
       "Each seed chooses a few kinds, modes, shapes and targets, and how severe they are. Many seeds together cover combinations that no fixed preset has (swarm testing).",
-    deck: (random, able) => variedCards(drawEnabled(random, able)),
+    mix: (random, able) => variedTemplates(drawEnabled(random, able)),
     floorsBeyond: keepsLeaders("a seed may disable all faults that depose leaders"),
   },
   elections: {
     description:
       "Sequences around elections: for example, a leader dies during writes and comes back without the nodes that know them, or a node restarts after a promise.",
-    deck: elections,
+    mix: elections,
     floorsBeyond: {},
   },
   brutal: {
     description:
       "Flapping links, crash loops, lost majorities, partial connectivity, very slow or breaking connections, and clients that die or repeat requests.",
-    deck: brutal,
+    mix: brutal,
     floorsBeyond: {},
   },
   all: {
     description:
       "The faults of all presets except `varied`, `members`, `upgrade`, `damage` and `deep`, and [power cuts](durability.md#power-cuts). It suits long runs.",
-    deck: [...cuts, ...crashes, ...mixed, ...links, ...gentle, ...elections, ...brutal, ...powerCuts],
+    mix: [...cuts, ...crashes, ...mixed, ...links, ...gentle, ...elections, ...brutal, ...powerCuts],
     marks: ["power-cut"],
     floorsBeyond: mayKeepLeaders,
   },
 } as const satisfies Readonly<Record<string, Preset>>;
 
-/** The cards of the other presets take a group's majority, or repeat these. */
+/** The templates of the other presets take a group's majority, or repeat these. */
 const byKind = [...cuts, ...crashes, ...mixed, ...powerCuts];
-const cardsOf = (kinds: readonly string[]): readonly Card[] =>
-  byKind.filter((card) => kindsOn(card).every((kind) => kinds.includes(kind)));
+const templatesOf = (kinds: readonly string[]): readonly Template[] =>
+  byKind.filter((template) => kindsOn(template).every((kind) => kinds.includes(kind)));
 
-/** Whether a preset plays the kind alone, at any place of a schedule. */
-export const hasCard = (kind: string): boolean => cardsOf([kind]).some(({ closing }) => closing !== true);
+/** Whether a preset draws the kind alone, in any slot of a schedule. */
+export const hasTemplate = (kind: string): boolean => templatesOf([kind]).some(({ closing }) => closing !== true);
 
-/** Groups of one or two get no other cards. */
-const hasEssentialCard = (kind: string): boolean => cardsOf([kind]).some(({ essential }) => essential === true);
+/** Groups of one or two get no other templates. */
+const hasEssentialTemplate = (kind: string): boolean => templatesOf([kind]).some(({ essential }) => essential === true);
 
 /** No majority; a small group has no minority, and perhaps no follower. */
 const namedRoles: readonly Role[] = ["leader", "follower", "minority"];
 
-/** The deck of kinds that were asked for by name: their cards in presets, and a plain one for each other kind. */
-export const deckOfKinds = (kinds: readonly string[], groups: readonly GroupLayout[]): readonly Card[] => [
-  ...cardsOf(kinds),
+/** The mix of kinds that were asked for by name: their templates in presets, and a plain one for each other kind. */
+export const mixOfKinds = (kinds: readonly string[], groups: readonly GroupLayout[]): readonly Template[] => [
+  ...templatesOf(kinds),
   ...kinds
-    .filter((kind) => !hasCard(kind) || (groups.every(({ members }) => members.length < 3) && !hasEssentialCard(kind)))
+    .filter(
+      (kind) =>
+        !hasTemplate(kind) || (groups.every(({ members }) => members.length < 3) && !hasEssentialTemplate(kind)),
+    )
     .map((kind) =>
-      always(several((place) => strike(kind, ...namedRoles.slice(0, place.members.length)).play(place), kind)),
+      always(several((slot) => aimedAt(kind, ...namedRoles.slice(0, slot.members.length)).draw(slot), kind)),
     ),
 ];

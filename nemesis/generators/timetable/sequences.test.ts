@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
 import { createRandom } from "../../../history/index.js";
 import { builtInKinds, type Fault } from "../../faults/index.js";
-import type { Place } from "./templates.js";
+import type { Slot } from "./templates.js";
 import {
   leaderDiesAmidWrites,
   leftBehind,
@@ -14,7 +14,7 @@ import {
   twoElections,
 } from "./sequences.js";
 
-const places: readonly Place[] = [3, 5].flatMap((count) =>
+const slots: readonly Slot[] = [3, 5].flatMap((count) =>
   Array.from({ length: 50 }, (_, seed) => ({
     kinds: builtInKinds,
     group: 0,
@@ -38,28 +38,28 @@ describe.each([
   ["restartsAfterPromise", restartsAfterPromise],
   ["restartsBetweenTwoLeaders", restartsBetweenTwoLeaders],
 ])("%s", (_, draw) => {
-  test("stays in its place", () => {
-    for (const place of places)
-      for (const fault of draw(place)) {
-        expect(fault.at_ms).toBeGreaterThanOrEqual(place.atMs);
-        expect(endOf(fault)).toBeLessThanOrEqual(place.atMs + place.forMs + 1_200);
+  test("stays in its slot", () => {
+    for (const slot of slots)
+      for (const fault of draw(slot)) {
+        expect(fault.at_ms).toBeGreaterThanOrEqual(slot.atMs);
+        expect(endOf(fault)).toBeLessThanOrEqual(slot.atMs + slot.forMs + 1_200);
       }
   });
 });
 
 test("the lagging node returns while enough others are down that a majority needs it", () => {
-  for (const place of places) {
-    const [cut, away, back] = leftBehind(place);
+  for (const slot of slots) {
+    const [cut, away, back] = leftBehind(slot);
     if (cut === undefined || away === undefined || back === undefined) throw new Error("it has three faults");
     const links = "links" in cut ? cut.links : [];
-    const others = place.members.length - 1;
+    const others = slot.members.length - 1;
     expect(links).toHaveLength(2 * others);
-    const behind = place.members.filter((node) => ![...namesOf(away), ...namesOf(back)].includes(node));
+    const behind = slot.members.filter((node) => ![...namesOf(away), ...namesOf(back)].includes(node));
     expect(behind).toHaveLength(1);
     expect(links.every((link) => link.split(">").includes(behind[0] ?? ""))).toBe(true);
     // A majority with the one left behind, and none without.
-    expect(namesOf(back).length + 1).toBeGreaterThan(place.members.length / 2);
-    expect(namesOf(back).length).toBeLessThan(place.members.length / 2);
+    expect(namesOf(back).length + 1).toBeGreaterThan(slot.members.length / 2);
+    expect(namesOf(back).length).toBeLessThan(slot.members.length / 2);
     expect(away.at_ms).toBe(back.at_ms);
     expect(endOf(back)).toBeLessThan(endOf(cut));
     expect(endOf(away)).toBeGreaterThan(endOf(cut) + 500);
@@ -67,8 +67,8 @@ test("the lagging node returns while enough others are down that a majority need
 });
 
 test("the leader stays cut off while the others pause and elect twice", () => {
-  for (const place of places) {
-    const [cut, held, lost] = twoElections(place);
+  for (const slot of slots) {
+    const [cut, held, lost] = twoElections(slot);
     if (cut === undefined || held === undefined || lost === undefined) throw new Error("it has three faults");
     expect("shape" in cut && cut.shape).toBe("isolate-leader");
     expect([held.kind, lost.kind]).toEqual(["pause", "kill"]);
@@ -80,8 +80,8 @@ test("the leader stays cut off while the others pause and elect twice", () => {
 });
 
 test("a node with slow links restarts twice, after clients had time to retry", () => {
-  for (const place of places) {
-    const [slow, ...restarts] = slowAndRestarted(place);
+  for (const slot of slots) {
+    const [slow, ...restarts] = slowAndRestarted(slot);
     if (slow === undefined) throw new Error("it has three faults");
     expect(slow.kind).toBe("latency");
     expect(restarts.map(({ kind }) => kind)).toEqual(["kill", "kill"]);
@@ -94,8 +94,8 @@ test("a node with slow links restarts twice, after clients had time to retry", (
 });
 
 test("the leader dies before its informed followers, and returns with the others", () => {
-  for (const place of places) {
-    const [down, writes, leader, informed] = leaderDiesAmidWrites(place);
+  for (const slot of slots) {
+    const [down, writes, leader, informed] = leaderDiesAmidWrites(slot);
     if (down === undefined || writes === undefined || leader === undefined || informed === undefined)
       throw new Error("it has four faults");
     expect(namesOf(leader)).toEqual(["role-1-of-0"]);
@@ -106,16 +106,16 @@ test("the leader dies before its informed followers, and returns with the others
     expect(endOf(down)).toBeLessThanOrEqual(endOf(leader));
     expect(endOf(informed)).toBeGreaterThan(endOf(leader) + 1_000);
     // A majority with the leader, both before and after.
-    const half = place.members.length / 2;
+    const half = slot.members.length / 2;
     expect(namesOf(informed).length + 1).toBeGreaterThan(half);
     expect(namesOf(down).length + 1).toBeGreaterThan(half);
-    expect(new Set([leader, informed, down].flatMap(namesOf)).size).toBe(place.members.length);
+    expect(new Set([leader, informed, down].flatMap(namesOf)).size).toBe(slot.members.length);
   }
 });
 
 test("a node that restarts between two leaders reaches the old one first", () => {
-  for (const place of places) {
-    const [oldToBetween, oldToRest, said, answered, restart] = restartsBetweenTwoLeaders(place);
+  for (const slot of slots) {
+    const [oldToBetween, oldToRest, said, answered, restart] = restartsBetweenTwoLeaders(slot);
     if (
       oldToBetween === undefined ||
       oldToRest === undefined ||
@@ -133,8 +133,8 @@ test("a node that restarts between two leaders reaches the old one first", () =>
 });
 
 test("a node that made a promise is cut off both ways before it restarts", () => {
-  for (const place of places) {
-    const [unheard, leader, deaf, restart] = restartsAfterPromise(place);
+  for (const slot of slots) {
+    const [unheard, leader, deaf, restart] = restartsAfterPromise(slot);
     if (unheard === undefined || leader === undefined || deaf === undefined || restart === undefined)
       throw new Error("it has four faults");
     expect(namesOf(leader)).toEqual(["role-1-of-0"]);

@@ -1,6 +1,6 @@
-// Cards that play several faults in a fixed order on one group. Independent draws would hardly ever
+// Templates that draw several faults in a fixed order on one group. Independent draws would hardly ever
 // produce these combinations. In most of them the group briefly loses its majority.
-import type { Place, Play } from "./templates.js";
+import type { Slot, DrawFaults } from "./templates.js";
 import { repeated, rolling, swizzled } from "../../compositions.js";
 import type { Fault } from "../../faults/index.js";
 import { cutModes } from "../../faults/partitions.js";
@@ -8,7 +8,7 @@ import { roleName } from "../../faults/roles.js";
 
 /** Much shorter than an election timeout, so that the restart matters and the downtime does not. */
 const briefMs = 50;
-/** How much of a place's reserve for confirmations a sequence may use. */
+/** How much of a slot's reserve for confirmations a sequence may use. */
 const tailMs = 900;
 
 /** About how long two reconnected nodes need to elect a leader. */
@@ -27,7 +27,7 @@ const minorityOf = (members: number): number => Math.ceil(members / 2) - 1;
  * just enough return to form a majority with it. It wins half of these elections, and must learn
  * all decisions from the others' promises.
  */
-export function leftBehind({ members, atMs, forMs, random }: Place): readonly Fault[] {
+export function leftBehind({ members, atMs, forMs, random }: Slot): readonly Fault[] {
   const [behind, ...others] = random.shuffle(members);
   if (behind === undefined) return [];
   const away = others.slice(0, minorityOf(members.length));
@@ -45,13 +45,13 @@ export function leftBehind({ members, atMs, forMs, random }: Place): readonly Fa
  * off, the others are paused, so its log grows longer than theirs. Then they elect a leader, that
  * leader restarts, and they elect again.
  */
-export function twoElections({ group, atMs, forMs }: Place): readonly Fault[] {
+export function twoElections({ group, atMs, forMs }: Slot): readonly Fault[] {
   const heldMs = Math.round(forMs * 0.5);
-  const strikes = { at_ms: atMs + heldAfterMs + heldMs + electionsMs, for_ms: briefMs, glitch: true } as const;
+  const restart = { at_ms: atMs + heldAfterMs + heldMs + electionsMs, for_ms: briefMs, glitch: true } as const;
   return [
     { ...isolation(group, "drop"), at_ms: atMs, for_ms: forMs + tailMs, glitch: true },
     { kind: "pause", target: { by: "followers", group }, at_ms: atMs + heldAfterMs, for_ms: heldMs, glitch: true },
-    { kind: "kill", target: { by: "leader", group }, ...strikes },
+    { kind: "kill", target: { by: "leader", group }, ...restart },
   ];
 }
 
@@ -59,7 +59,7 @@ export function twoElections({ group, atMs, forMs }: Place): readonly Fault[] {
  * Restarts a node with slow links twice. Its messages cross those of its peers, so several
  * catch-ups overlap. Before that, clients retry and both attempts arrive.
  */
-export function slowAndRestarted({ members, atMs, shortestMs = 0, random }: Place): readonly Fault[] {
+export function slowAndRestarted({ members, atMs, shortestMs = 0, random }: Slot): readonly Fault[] {
   const nodes = [random.pick(members)];
   // The second stop comes about three link delays later, while the first catch-up still arrives.
   const [firstMs, secondMs] = [800, 1_350];
@@ -81,7 +81,7 @@ export function slowAndRestarted({ members, atMs, shortestMs = 0, random }: Plac
  * Slows a follower's links and keeps ending the connections on which it sends. It starts over each
  * time, while the answers to its earlier requests are still under way.
  */
-export function slowAndCutShort({ group, atMs, forMs, random }: Place): readonly Fault[] {
+export function slowAndCutShort({ group, atMs, forMs, random }: Slot): readonly Fault[] {
   return [
     {
       kind: "latency",
@@ -101,19 +101,19 @@ export function slowAndCutShort({ group, atMs, forMs, random }: Place): readonly
  * Restarts a follower just after it promised to follow a new leader. It can receive but not send,
  * and has accepted nothing under that promise. It must remember the promise anyway.
  */
-export function restartsAfterPromise(place: Place): readonly Fault[] {
-  const { forMs } = place;
-  const { leader, few, rest } = castOf(place);
+export function restartsAfterPromise(slot: Slot): readonly Fault[] {
+  const { forMs } = slot;
+  const { leader, few, rest } = castOf(slot);
   if (few.length === 0) return [];
   const others = [leader, ...rest];
   const toTheEnd = (links: readonly string[], afterMs: number): Fault =>
-    cut(place, "drop", links, afterMs, forMs + tailMs - afterMs);
+    cut(slot, "drop", links, afterMs, forMs + tailMs - afterMs);
   return [
     toTheEnd(linksOf(few, others), 0),
-    kill(place, [leader], heldAfterMs),
+    kill(slot, [leader], heldAfterMs),
     // Messages after the restart would renew the promise and hide what the node remembered.
     toTheEnd(linksOf(others, few), forMs - 300),
-    kill(place, few, forMs),
+    kill(slot, few, forMs),
   ];
 }
 
@@ -124,7 +124,7 @@ export function restartsAfterPromise(place: Place): readonly Fault[] {
  */
 export const powerCut =
   (by: "all" | "leader" | "follower", disk: "works" | "hangs") =>
-  ({ group, members, atMs, forMs }: Place): readonly Fault[] => [
+  ({ group, members, atMs, forMs }: Slot): readonly Fault[] => [
     {
       kind: "power-cut",
       ...(by === "all" || minorityOf(members.length) === 0
@@ -137,7 +137,7 @@ export const powerCut =
   ];
 
 /** The start of a sequence, and its series if it has one. */
-type Part = Pick<Place, "atMs"> & Partial<Pick<Place, "series">>;
+type Part = Pick<Slot, "atMs"> & Partial<Pick<Slot, "series">>;
 
 const partOf = ({ atMs, series }: Part, afterMs: number, forMs: number) => ({
   at_ms: atMs + afterMs,
@@ -169,7 +169,7 @@ const bothWays = (some: readonly string[], others: readonly string[]): readonly 
 ];
 
 /** Splits the roles into the leader, a minority, and the rest (a majority with the leader). */
-function castOf({ group, members }: Place): { leader: string; few: readonly string[]; rest: readonly string[] } {
+function castOf({ group, members }: Slot): { leader: string; few: readonly string[]; rest: readonly string[] } {
   const [leader = "", ...others] = members.map((_, index) => roleName({ group, place: index + 1 }));
   const few = others.slice(0, minorityOf(members.length));
   return { leader, few, rest: others.slice(few.length) };
@@ -179,16 +179,16 @@ function castOf({ group, members }: Place): { leader: string; few: readonly stri
  * Kills a leader under heavy duplicate writes, so that its disk lags behind what it sent. The
  * informed followers die next. The leader returns with the nodes that were down and know less.
  */
-export function leaderDiesAmidWrites(place: Place): readonly Fault[] {
-  const { leader, few: informed, rest: down } = castOf(place);
+export function leaderDiesAmidWrites(slot: Slot): readonly Fault[] {
+  const { leader, few: informed, rest: down } = castOf(slot);
   if (informed.length === 0) return [];
   const diesMs = 650;
   const repeated = { target: { by: "name", nodes: [leader] }, copies: 20, every_ms: 1 } as const;
   return [
-    kill(place, down, 0, diesMs),
-    { kind: "duplicate-requests", ...repeated, ...partOf(place, 100, 700) },
-    kill(place, [leader], diesMs),
-    kill(place, informed, diesMs + 60, place.forMs + tailMs - diesMs),
+    kill(slot, down, 0, diesMs),
+    { kind: "duplicate-requests", ...repeated, ...partOf(slot, 100, 700) },
+    kill(slot, [leader], diesMs),
+    kill(slot, informed, diesMs + 60, slot.forMs + tailMs - diesMs),
   ];
 }
 
@@ -196,15 +196,15 @@ export function leaderDiesAmidWrites(place: Place): readonly Fault[] {
  * Makes a node promise to follow a new leader, restart, and then hear the old leader first. Its
  * messages stall just before the old leader is missed. They are released once no answer can arrive.
  */
-export function restartsBetweenTwoLeaders(place: Place): readonly Fault[] {
-  const { leader, few: between, rest } = castOf(place);
+export function restartsBetweenTwoLeaders(slot: Slot): readonly Fault[] {
+  const { leader, few: between, rest } = castOf(slot);
   if (between.length === 0) return [];
   return [
-    cut(place, "drop", bothWays([leader], between), 0, 800),
-    cut(place, "drop", bothWays([leader], rest), 0, 1_500),
-    cut(place, "stall", linksOf(between, rest), 240, 200),
-    cut(place, "drop", linksOf(rest, between), 425, 1_400),
-    kill(place, between, 450),
+    cut(slot, "drop", bothWays([leader], between), 0, 800),
+    cut(slot, "drop", bothWays([leader], rest), 0, 1_500),
+    cut(slot, "stall", linksOf(between, rest), 240, 200),
+    cut(slot, "drop", linksOf(rest, between), 425, 1_400),
+    kill(slot, between, 450),
   ];
 }
 
@@ -213,18 +213,18 @@ export function restartsBetweenTwoLeaders(place: Place): readonly Fault[] {
  * must notice that by themselves. No fault follows, because an election could hide that they did
  * not.
  */
-export const briefResets: Play = ({ group, random, atMs, series }) => {
+export const briefResets: DrawFaults = ({ group, random, atMs, series }) => {
   const timing = { at_ms: atMs, on_ms: random.integer(5, 20), off_ms: random.integer(400, 700), times: 3 };
   return repeated(timing, () => isolation(group, "reset"), series);
 };
 
 /** Loses messages like `briefResets`: a connection ends after at most a second of traffic. */
-export const shortLives: Play = ({ group, random, atMs: at_ms, forMs: for_ms }) => [
+export const shortLives: DrawFaults = ({ group, random, atMs: at_ms, forMs: for_ms }) => [
   { kind: "limit-data", target: { by: "leader", group }, limit_bytes: random.integer(1_500, 2_500), at_ms, for_ms },
 ];
 
 /** Restarts every member in turn, in random order. */
-export const rollingRestart: Play = ({ members, random, atMs, series }) => {
+export const rollingRestart: DrawFaults = ({ members, random, atMs, series }) => {
   const kind = random.pick(["kill", "terminate"] as const);
   const timing = { at_ms: atMs, on_ms: random.integer(100, 300), off_ms: random.integer(100, 300) };
   return rolling({ kind, nodes: random.shuffle(members), ...timing }, series);
@@ -234,7 +234,7 @@ export const rollingRestart: Play = ({ members, random, atMs, series }) => {
  * Cuts off two members one after the other, and reconnects them in random order. A group of three
  * has no majority while both are cut off.
  */
-export const swizzle: Play = ({ members, random, atMs, forMs }) => {
+export const swizzle: DrawFaults = ({ members, random, atMs, forMs }) => {
   const nodes = random.shuffle(members).slice(0, 2);
   const stepMs = Math.floor(forMs / 5);
   const timing = { at_ms: atMs, step_ms: stepMs, hold_ms: 2 * stepMs };

@@ -44,7 +44,7 @@ describe("a drawn schedule", () => {
         if (fault.glitch !== true) expect(fault.for_ms).toBeGreaterThanOrEqual(10_000);
   });
 
-  test("deposes a leader even if slow elections leave room for only two cards", () => {
+  test("deposes a leader even if slow elections leave room for only two templates", () => {
     const slow = { ...limitsOf(3, 3, 50_000), electionTimeoutMs: 5_000 };
     expect(seeds.filter((seed) => !draw(seed, slow).some((fault) => unseatsLeader(fault, builtInKinds)))).toEqual([]);
   });
@@ -265,7 +265,7 @@ describe("a drawn schedule", () => {
   test.each([
     [1, ["kill", "pause"]],
     [2, ["kill", "partition", "pause"]],
-  ])("of the standard preset strikes %i nodes without a leader with %j", (nodes, kinds) => {
+  ])("of the standard preset targets %i nodes without a leader with %j", (nodes, kinds) => {
     const limits = { ...limitsOf(nodes, nodes), system: systemWith({ electsLeaders: false }) };
     const schedules = seeds.slice(0, 5).map((seed) => drawn({ ...limits, seed, nemesis: "standard" }));
     expect(schedules.flatMap((faults) => problemsOf(faults, limits))).toEqual([]);

@@ -1,6 +1,6 @@
-// Deals cards into a schedule. All choices come from one random stream, so the seed determines the schedule.
+// Draws fault templates into the slots of a timetable. All choices come from one random stream, so the seed determines the schedule.
 import type { Random } from "../../../history/index.js";
-import type { Card, Place } from "./templates.js";
+import type { Template, Slot } from "./templates.js";
 import {
   confirmationMs,
   lastFaultBeforeEndMs,
@@ -11,24 +11,24 @@ import {
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 
-/** Deals `count` cards. Each hand has the essential cards and some others, shuffled. */
-function deal(deck: readonly Card[], count: number, random: Random): Card[] {
-  const played: Card[] = [];
-  const essential = deck.filter((card) => card.essential === true);
-  let others: readonly Card[] = [];
-  while (deck.length > 0 && played.length < count) {
-    const size = Math.min(count - played.length, Math.max(essential.length * 2, 1));
-    const hand = random.shuffle(essential).slice(0, size);
-    while (hand.length < size) {
-      if (others.length === 0) others = random.shuffle(deck.filter((card) => card.essential !== true));
-      if (others.length === 0) others = random.shuffle(deck);
-      const [card, ...rest] = others;
-      if (card !== undefined) hand.push(card);
+/** Draws `count` templates. Each batch has the essential templates and some others, shuffled. */
+function drawTemplates(mix: readonly Template[], count: number, random: Random): Template[] {
+  const chosen: Template[] = [];
+  const essential = mix.filter((template) => template.essential === true);
+  let others: readonly Template[] = [];
+  while (mix.length > 0 && chosen.length < count) {
+    const size = Math.min(count - chosen.length, Math.max(essential.length * 2, 1));
+    const batch = random.shuffle(essential).slice(0, size);
+    while (batch.length < size) {
+      if (others.length === 0) others = random.shuffle(mix.filter((template) => template.essential !== true));
+      if (others.length === 0) others = random.shuffle(mix);
+      const [template, ...rest] = others;
+      if (template !== undefined) batch.push(template);
       others = rest;
     }
-    played.push(...random.shuffle(hand));
+    chosen.push(...random.shuffle(batch));
   }
-  return played;
+  return chosen;
 }
 
 /** Load before the first fault, so that leaders are known and every key has been written. */
@@ -37,19 +37,19 @@ const firstFaultAfterMs = 800;
 /** Chance that a lane of more than four faults drops one, which gives the others more time. */
 const sparseLane = 0.3;
 
-/** A group needs this many faults to get a closing card. */
+/** A group needs this many faults to get a closing template. */
 const leastForClosing = 5;
 
-interface Slot {
+interface SlotTimes {
   readonly atMs: number;
   readonly forMs: number;
 }
 
 /**
- * Draws as many places as fit into one lane. Spare time goes at random to its start, the lengths
+ * Draws as many slots as fit into one lane. The time that is left goes at random to its start, the lengths
  * and the gaps. Lanes are staggered, so that groups are not disturbed in step.
  */
-function drawPlaces(input: ScheduleLimits, lane: number, lanes: number, random: Random): readonly Slot[] {
+function drawSlots(input: ScheduleLimits, lane: number, lanes: number, random: Random): readonly SlotTimes[] {
   // A leader that is back before another one leads was never deposed.
   const faultMs = Math.max(shortestFaultMs(input), 2 * input.electionTimeoutMs);
   const gapMs = shortestGapMs(input);
@@ -63,23 +63,23 @@ function drawPlaces(input: ScheduleLimits, lane: number, lanes: number, random: 
   const offsetMs = random.integer(Math.floor(lane * staggerMs), Math.floor((lane + 1) * staggerMs));
   spareMs -= offsetMs;
   let atMs = firstFaultAfterMs + offsetMs;
-  const places: Slot[] = [];
-  for (let place = 0; place < count; place += 1) {
-    // Take at most a fair share, so that early places leave time for later ones.
+  const slots: SlotTimes[] = [];
+  for (let slot = 0; slot < count; slot += 1) {
+    // Take at most a fair share, so that early slots leave time for later ones.
     const take = (): number => {
-      const shareMs = Math.floor(spareMs / (count - place));
+      const shareMs = Math.floor(spareMs / (count - slot));
       const takenMs = random.integer(0, shareMs);
       spareMs -= takenMs;
       return takenMs;
     };
     const forMs = faultMs + take();
-    places.push({ atMs, forMs });
+    slots.push({ atMs, forMs });
     atMs += forMs + confirmationMs + gapMs + take();
   }
-  return places;
+  return slots;
 }
 
-/** Whether elections are so slow that a group gets only some of the essential cards. */
+/** Whether elections are so slow that a group gets only some of the essential templates. */
 export const fitsFewElections = (limits: Pick<ScheduleLimits, "timeLimitMs" | "electionTimeoutMs">): boolean =>
   limits.electionTimeoutMs >= 1_000 && limits.timeLimitMs < 40 * limits.electionTimeoutMs;
 
@@ -87,12 +87,12 @@ export const fitsFewElections = (limits: Pick<ScheduleLimits, "timeLimitMs" | "e
  * Draws a schedule that `checkSchedule` accepts, ordered by `at_ms`. Each group is a lane:
  * disturbances overlap only across groups.
  */
-export function dealSchedule(deck: readonly Card[], input: ScheduleLimits, random: Random): readonly Fault[] {
+export function drawTimetable(mix: readonly Template[], input: ScheduleLimits, random: Random): readonly Fault[] {
   const { groups: lanes, kinds } = input;
-  const places = lanes
+  const slots = lanes
     .flatMap(({ group, members, spares }, lane) =>
-      drawPlaces(input, lane, lanes.length, random.fork(`places ${group}`)).map((place) => ({
-        ...place,
+      drawSlots(input, lane, lanes.length, random.fork(`places ${group}`)).map((slot) => ({
+        ...slot,
         group,
         members,
         spares,
@@ -102,59 +102,59 @@ export function dealSchedule(deck: readonly Card[], input: ScheduleLimits, rando
       })),
     )
     .sort((one, other) => one.atMs - other.atMs || one.group - other.group);
-  const faults = cardsOf(deck, places, random).flatMap((card, index) => {
-    const place = places[index];
-    if (card === undefined || place === undefined || !fits(card, place)) return [];
-    const drawn = card.play({ ...place, random: random.fork(`draw ${index}`), series: `series ${index}` });
-    const able = drawn.filter(({ kind }) => kind !== "member-add" || place.spares !== undefined);
-    return input.system.electsLeaders === false ? withoutLeader(able, place, random.fork(`stand-in ${index}`)) : able;
+  const faults = templatesOf(mix, slots, random).flatMap((template, index) => {
+    const slot = slots[index];
+    if (template === undefined || slot === undefined || !fits(template, slot)) return [];
+    const drawn = template.draw({ ...slot, random: random.fork(`draw ${index}`), series: `series ${index}` });
+    const able = drawn.filter(({ kind }) => kind !== "member-add" || slot.spares !== undefined);
+    return input.system.electsLeaders === false ? withoutLeader(able, slot, random.fork(`stand-in ${index}`)) : able;
   });
   return faults.sort((one, other) => one.at_ms - other.at_ms);
 }
 
 /**
- * Chooses a card for each place. One group ends with the late card, the others with closing cards.
- * A single group ends with the late card half of the time.
+ * Chooses a template for each slot. One group ends with the late template, the others with closing templates.
+ * A single group ends with the late template half of the time.
  */
-function cardsOf(
-  deck: readonly Card[],
-  places: readonly { readonly group: number }[],
+function templatesOf(
+  mix: readonly Template[],
+  slots: readonly { readonly group: number }[],
   random: Random,
-): readonly (Card | undefined)[] {
-  const closing = deck.filter((card) => card.closing === true);
-  const last = closing.length === 0 ? [] : lastPlaces(places);
-  const lateAt = deck.some((card) => card.late === true)
+): readonly (Template | undefined)[] {
+  const closing = mix.filter((template) => template.closing === true);
+  const last = closing.length === 0 ? [] : lastSlots(slots);
+  const lateAt = mix.some((template) => template.late === true)
     ? last[random.fork("late").integer(0, Math.max(1, last.length - 1))]
     : undefined;
-  const dealt = deal(
-    deck.filter((card) => card.closing !== true),
-    places.length - last.length + (lateAt === undefined ? 0 : 1),
+  const drawn = drawTemplates(
+    mix.filter((template) => template.closing !== true),
+    slots.length - last.length + (lateAt === undefined ? 0 : 1),
     random.fork("cards"),
   );
-  const played = lateLast(dealt);
-  const late = lateAt === undefined ? undefined : played.pop();
-  // Groups take turns, so that a schedule has as many different closing cards as possible.
+  const chosen = lateLast(drawn);
+  const late = lateAt === undefined ? undefined : chosen.pop();
+  // Groups take turns, so that a schedule has as many different closing templates as possible.
   const turn = random.fork("last").integer(0, Math.max(0, closing.length - 1));
-  return places.map(({ group }, index) => {
+  return slots.map(({ group }, index) => {
     if (index === lateAt) return late;
-    return last.includes(index) ? closing[(turn + group) % closing.length] : played.shift();
+    return last.includes(index) ? closing[(turn + group) % closing.length] : chosen.shift();
   });
 }
 
-/** Moves the last late card to the end. */
-function lateLast(dealt: readonly Card[]): Card[] {
-  const at = dealt.findLastIndex((card) => card.late === true);
-  return at < 0 ? [...dealt] : [...dealt.slice(0, at), ...dealt.slice(at + 1), ...dealt.slice(at, at + 1)];
+/** Moves the last late template to the end. */
+function lateLast(drawn: readonly Template[]): Template[] {
+  const at = drawn.findLastIndex((template) => template.late === true);
+  return at < 0 ? [...drawn] : [...drawn.slice(0, at), ...drawn.slice(at + 1), ...drawn.slice(at, at + 1)];
 }
 
-/** The index of the last place of each group that has enough places. */
-function lastPlaces(places: readonly { readonly group: number }[]): readonly number[] {
+/** The index of the last slot of each group that has enough slots. */
+function lastSlots(slots: readonly { readonly group: number }[]): readonly number[] {
   const byGroup = new Map<number, number[]>();
-  for (const [index, { group }] of places.entries()) byGroup.set(group, [...(byGroup.get(group) ?? []), index]);
+  for (const [index, { group }] of slots.entries()) byGroup.set(group, [...(byGroup.get(group) ?? []), index]);
   return [...byGroup.values()].flatMap((own) => (own.length < leastForClosing ? [] : own.slice(-1)));
 }
 
-/** Groups of one or two get only essential cards, and link faults need a second node. */
-function fits({ kind, essential }: Card, { members, kinds }: Pick<Place, "members" | "kinds">): boolean {
+/** Groups of one or two get only essential templates, and link faults need a second node. */
+function fits({ kind, essential }: Template, { members, kinds }: Pick<Slot, "members" | "kinds">): boolean {
   return members.length >= 3 || (essential === true && (members.length === 2 || kinds.get(kind)?.layer !== "links"));
 }

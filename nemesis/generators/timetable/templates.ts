@@ -1,4 +1,4 @@
-// A card draws one disturbance of one group. Each kind says how its fields are drawn, so a card only
+// A fault template draws one disturbance of one group. Each kind says how its fields are drawn, so a template only
 // chooses the kinds, their times, and the features that they may draw from.
 import type { CapabilityName, NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../history/index.js";
@@ -9,11 +9,11 @@ import { definitionOf, type Fault, type FaultKinds, type PartitionShape } from "
 import { partitionShapes } from "../../faults/partition-shapes.js";
 import { cutModes } from "../../faults/partitions.js";
 
-/** Where in a schedule a card is played. */
-export interface Place {
+/** The part of a timetable that one template fills. */
+export interface Slot {
   readonly kinds: FaultKinds;
   readonly operations?: Draw["operations"] | undefined;
-  /** The lane that it is played on. */
+  /** The group that it disturbs. */
   readonly group: number;
   readonly members: readonly NodeName[];
   readonly atMs: number;
@@ -25,24 +25,24 @@ export interface Place {
   readonly series: string;
 }
 
-export type Play = (place: Place) => readonly Fault[];
+export type DrawFaults = (slot: Slot) => readonly Fault[];
 
-export interface Card {
+export interface Template {
   readonly kind: string;
-  readonly play: Play;
-  /** Dealt in every schedule that has room; the others take turns. */
+  readonly draw: DrawFaults;
+  /** Drawn for every schedule that has room; the others take turns. */
   readonly essential?: true;
-  /** Played only as a group's last card, and only if the group has at least five. */
+  /** Drawn only as a group's last template, and only if the group has at least five. */
   readonly closing?: true;
-  /** Played last in one group if possible, because a later election would repair its damage. */
+  /** Drawn last in one group if possible, because a later election would repair its damage. */
   readonly late?: true;
-  /** Other kinds that it plays. */
+  /** Other kinds that it draws. */
   readonly with?: readonly string[];
   /** What a cluster must be able to do besides what the kinds need. */
   readonly needs?: readonly CapabilityName[];
 }
 
-export const kindsOn = (card: Card): readonly string[] => [card.kind, ...(card.with ?? [])];
+export const kindsOn = (template: Template): readonly string[] => [template.kind, ...(template.with ?? [])];
 
 /** What a kind may draw from. By default: all modes, shapes and values, and one node as the target. */
 export interface Features {
@@ -56,7 +56,7 @@ export interface Features {
 /** How far one fault may differ from the roughness. */
 const spread = 0.2;
 
-function drawOf({ group, members, random, operations = [] }: Place, features: Features): Draw {
+function drawOf({ group, members, random, operations = [] }: Slot, features: Features): Draw {
   const { modes = cutModes, shapes = partitionShapes, roles = oneNode, roughness } = features;
   const choose = <T>(items: readonly T[]): T => (items.length === 1 ? items[0] : undefined) ?? random.pick(items);
   return {
@@ -78,13 +78,13 @@ function drawOf({ group, members, random, operations = [] }: Place, features: Fe
   };
 }
 
-/** One fault, as its kind draws it, that fills the whole place. */
-export const one = (kind: string, features: Features = {}): Card => ({
+/** One fault, as its kind draws it, that fills the whole slot. */
+export const one = (kind: string, features: Features = {}): Template => ({
   kind,
-  play: (place) => {
-    const fields = definitionOf({ kind }, place.kinds).draw?.(drawOf(place, features));
+  draw: (slot) => {
+    const fields = definitionOf({ kind }, slot.kinds).draw?.(drawOf(slot, features));
     // The fields are those of the kind, which the compiler does not know here.
-    return fields === undefined ? [] : [{ kind, ...fields, at_ms: place.atMs, for_ms: place.forMs } as Fault];
+    return fields === undefined ? [] : [{ kind, ...fields, at_ms: slot.atMs, for_ms: slot.forMs } as Fault];
   },
 });
 
@@ -92,14 +92,14 @@ export const one = (kind: string, features: Features = {}): Card => ({
 const repeatAllowanceMs = 900;
 const mostRepeats = 5;
 
-/** Repeats the fault of a card at the same targets, as often as fits into the place and its reserve. */
-export const again = (card: Card): Card => ({
-  ...card,
-  play: (place) => {
-    const { random, atMs, forMs, series } = place;
+/** Repeats the fault of a template at the same targets, as often as fits into the slot and its reserve. */
+export const again = (template: Template): Template => ({
+  ...template,
+  draw: (slot) => {
+    const { random, atMs, forMs, series } = slot;
     const [onMs, offMs] = [random.integer(150, 400), random.integer(150, 400)];
     const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
     const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(mostRepeats, Math.max(2, room)) };
-    return card.play(place).flatMap((fault) => repeated(timing, () => fault, series));
+    return template.draw(slot).flatMap((fault) => repeated(timing, () => fault, series));
   },
 });

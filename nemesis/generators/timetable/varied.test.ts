@@ -6,7 +6,7 @@ import { createRandom } from "../../../history/index.js";
 import { builtInKinds, type Fault } from "../../faults/index.js";
 import { drawn, systemWith } from "../../testing/schedule-limits.js";
 import { allCapabilities } from "../../testing/fake-cluster.js";
-import { drawEnabled, isVaried, variedCards } from "./varied.js";
+import { drawEnabled, isVaried, variedTemplates } from "./varied.js";
 
 const varied = [...builtInKinds.values()].filter(isVaried);
 const variedKinds = varied.map(({ kind }) => kind);
@@ -64,10 +64,10 @@ test("a seed never draws modes, shapes or kinds that it disabled", () => {
   for (const seed of seeds.slice(0, 100)) {
     const able = varied.filter(({ kind }) => ["partition", "kill", "pause"].includes(kind));
     const features = drawEnabled(createRandom(seed, "features"), able);
-    for (const [index, card] of variedCards(features).entries())
-      for (let play = 0; play < 10; play += 1) {
-        const random = createRandom(seed, `${index} ${play}`);
-        for (const fault of card.play({
+    for (const [index, template] of variedTemplates(features).entries())
+      for (let draw = 0; draw < 10; draw += 1) {
+        const random = createRandom(seed, `${index} ${draw}`);
+        for (const fault of template.draw({
           kinds: builtInKinds,
           group: 0,
           members,

@@ -2,7 +2,7 @@
 // leader. So each seed first enables some kinds, modes, shapes and targets, and draws only those.
 // This is swarm testing, after A. Groce, C. Zhang, E. Eide, Y. Chen and J. Regehr (ISSTA 2012).
 import type { Random } from "../../../history/index.js";
-import { again, one, type Card, type Features, type Place } from "./templates.js";
+import { again, one, type Template, type Features, type Slot } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { Fault } from "../../faults/index.js";
 import { partitionShapes } from "../../faults/partition-shapes.js";
@@ -17,7 +17,7 @@ export interface Enabled extends Required<Features> {
   /** Chance that a fault flaps. */
   readonly comesAndGoes: number;
   /** Chance that nodes are also stopped during a partition. */
-  readonly struckWhileCut: number;
+  readonly stopsWhileCut: number;
 }
 
 /** Draws a non-empty subset. */
@@ -42,30 +42,30 @@ export function drawEnabled(random: Random, able: readonly FaultDefinition[]): E
     roles: someOf(random.fork("roles"), roles),
     roughness: random.fork("roughness").unit(),
     comesAndGoes: random.fork("comes and goes").pick([0, 0, 0.5]),
-    struckWhileCut: random.fork("struck while cut").pick([0, 0.5]),
+    stopsWhileCut: random.fork("struck while cut").pick([0, 0.5]),
   };
 }
 
 const stops = ["kill", "terminate", "pause"] as const;
 /** Long enough for a cut to be seen on most links, too short for another leader. */
-const struckAfterMs = 300;
+const stopAfterMs = 300;
 
 /** Stops a random minority during a cut. It does not aim at the leader, which may be unknown. */
-function strikeWhileCut({ group, random, atMs, forMs }: Place, { kinds }: Enabled): readonly Fault[] {
+function stopWhileCut({ group, random, atMs, forMs }: Slot, { kinds }: Enabled): readonly Fault[] {
   const on = stops.filter((stop) => kinds.some(({ kind }) => kind === stop));
   if (on.length === 0) return [];
-  const timed = { at_ms: atMs + struckAfterMs, for_ms: Math.round(forMs / 2), glitch: true };
+  const timed = { at_ms: atMs + stopAfterMs, for_ms: Math.round(forMs / 2), glitch: true };
   return [{ kind: random.pick(on), target: { by: "minority", group }, ...timed }];
 }
 
-/** One card for each enabled kind. */
-export const variedCards = (enabled: Enabled): readonly Card[] =>
+/** One template for each enabled kind. */
+export const variedTemplates = (enabled: Enabled): readonly Template[] =>
   enabled.kinds.map(({ kind, comesAndGoes }) => ({
     kind,
-    play: (place) => {
-      const card = one(kind, enabled);
-      if (comesAndGoes === true && place.random.chance(enabled.comesAndGoes)) return again(card).play(place);
-      const isStruck = kind === "partition" && place.random.chance(enabled.struckWhileCut);
-      return [...card.play(place), ...(isStruck ? strikeWhileCut(place, enabled) : [])];
+    draw: (slot) => {
+      const template = one(kind, enabled);
+      if (comesAndGoes === true && slot.random.chance(enabled.comesAndGoes)) return again(template).draw(slot);
+      const isStopped = kind === "partition" && slot.random.chance(enabled.stopsWhileCut);
+      return [...template.draw(slot), ...(isStopped ? stopWhileCut(slot, enabled) : [])];
     },
   }));
