@@ -24,7 +24,7 @@ test("a drawn schedule is redrawn, and the user's schedule stays", async () => {
   expect((await plansLike(own, here))(6).nemesis.faults).toEqual(own.nemesis.faults);
 });
 
-test("the neighbours of a replay file are whole runs of a hunt, without the planted bug", async () => {
+test("the neighbours of a replay file are whole runs of a hunt, without the mutant", async () => {
   const { plan, signature } = readRepro("system/store/regressions/m15");
   expect(signature).toEqual({ classes: ["stale read"] });
   const here = await around();

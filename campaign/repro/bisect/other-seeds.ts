@@ -10,7 +10,7 @@ import { backendNamed, deterministicOf, isSimulated, nemesisNamed, withKnownBad 
 export const lenientFloors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
 /**
- * Gives the plan of a seed on this system, or for null the recorded plan itself, without a planted bug.
+ * Gives the plan of a seed on this system, or for null the recorded plan itself, without a mutant.
  * Rejects if the system cannot run the recorded plan.
  */
 export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {

@@ -61,7 +61,7 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
   return { from, executable };
 }
 
-test("runs on a cluster hold while all of them are valid and one of the known-bad build's is detected", async () => {
+test("runs on a cluster pass while all of them are valid and one of the known-bad build's is detected", async () => {
   const { from, executable } = cluster((seed, isBad) => (isBad && seed !== 5 ? "violated" : "valid"));
   const add = adding(from, { executable });
   expect((await addRegression(add)).regression).toMatchObject({
@@ -111,7 +111,7 @@ test.each([
 });
 
 if (isNightly)
-  test("the baseline decides whether a cost holds, is slower, or is undecided", async () => {
+  test("the baseline decides whether a cost passes, is slower, or is undecided", async () => {
     const found = readRegressions("system/store/regressions").find(({ name }) => name === "accept-after-own-fsync");
     if (found?.kind !== "performance") throw new Error("the regression is gone");
     const regression = { ...found, seeds: found.seeds.slice(-1) };

@@ -52,14 +52,14 @@ async function performed(regression: Regression): Promise<CiResult> {
 }
 const same = (path: string): string => path;
 
-test("there is a regression for each planted bug", () => {
+test("there is a regression for each mutant", () => {
   const bugs = [...mutants.values()].filter(({ kind }) => kind !== "control").map(({ id }) => id);
   const guarded = readRegressions("system/store/regressions").map((one) => ("known_bad" in one ? one.known_bad : null));
   expect(bugs.length).toBeGreaterThanOrEqual(23);
   expect(guarded).toEqual(expect.arrayContaining(bugs));
 });
 
-test("a regression holds while the system passes and its known-bad build fails", async () => {
+test("a regression passes while the system passes and its known-bad build fails", async () => {
   const result = await performed(m13());
   expect(result.outcome).toEqual({ kind: "passed", why: "M13 is still detected" });
   expect(exitCodeOfCi([result])).toBe(0);
