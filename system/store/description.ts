@@ -60,8 +60,6 @@ export async function storeSystem(
     filesToCollect: ["node.json"],
     wipedNodeMayRejoin: false,
     refusesWipedNodes: true,
-    // No `survivesRollBack`: an acceptor that forgets its promises may help to decide twice. An old
-    // copy of the disk has the same identity, so peers cannot detect it.
     dataFiles: ["*.wal", "*.snapshot", "*durable", "node.json"],
     damagePromise: {
       sentence: "A node with a damaged file loses nothing, or refuses to start.",
