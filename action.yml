@@ -11,13 +11,13 @@ inputs:
     description: A plan file that names your system. The other inputs override it.
     default: ""
   run:
-    description: Further words for `minos run`, e.g. "--time-limit 30s --set READS=consistent" or "--system ./system.mts".
+    description: Further arguments for `minos run`, e.g. "--time-limit 30s --set READS=consistent" or "--system ./system.mts".
     default: ""
   seeds:
     description: Makes a campaign of these seeds instead of one run, e.g. "1..5".
     default: ""
   hunt:
-    description: Words for `minos hunt`, if your system can be simulated, e.g. "--system ./system.mts --search-time 60s".
+    description: Arguments for `minos hunt`, if your system can be simulated, e.g. "--system ./system.mts --search-time 60s".
     default: ""
   regressions:
     description: The folder of regressions; empty for none. The default folder need not exist.
@@ -33,7 +33,7 @@ inputs:
     default: npx --no-install minos
 outputs:
   exit-code:
-    description: 0 all hold, 1 a violation, 2 something is unknown, 254 a wrong word, 255 a crash.
+    description: 0 all hold, 1 a violation, 2 something is unknown, 254 bad usage, 255 a crash.
     value: ${{ steps.minos.outputs.exit-code }}
   junit:
     description: A pattern for the JUnit files, one for each part.
@@ -60,7 +60,7 @@ runs:
         MINOS_ACTION_COMMAND: ${{ inputs.minos }}
       run: |
         # What the action does: regressions, a search in simulation, real runs; each that is asked for, whatever the one before found. Its exit
-        # code is the worst: a violation before a crash or a wrong word before unknown. Words are split at white space and given on as they are.
+        # code is the worst: a violation before a crash or bad usage before unknown. Arguments are split at white space and given on as they are.
         # GitHub ends a step at the first failure; here all parts run.
         set +e -uo pipefail
 
@@ -83,14 +83,14 @@ runs:
         rm -f -- "$reports"/{ci,hunt,run,campaign}.{junit.xml,sarif}
         IFS=$' \t\r\n'
         read -d '' -ra minos <<<"${MINOS_ACTION_COMMAND:-npx --no-install minos}"
-        read -d '' -ra hunt_words <<<"${MINOS_ACTION_HUNT:-}"
-        read -d '' -ra run_words <<<"${MINOS_ACTION_RUN:-}"
+        read -d '' -ra hunt_args <<<"${MINOS_ACTION_HUNT:-}"
+        read -d '' -ra run_args <<<"${MINOS_ACTION_RUN:-}"
 
-        # An input is one word, whatever it holds. Only the white space around it goes.
+        # An input is one argument, whatever it holds. Only the white space around it goes.
         add_input() {
           local value
           read -d '' -r value <<<"$2"
-          if [ -n "$value" ]; then run_words+=("$1" "$value"); fi
+          if [ -n "$value" ]; then run_args+=("$1" "$value"); fi
         }
         add_input --plan "${MINOS_ACTION_PLAN:-}"
         add_input --compose "${MINOS_ACTION_COMPOSE:-}"
@@ -98,10 +98,10 @@ runs:
         add_input --seeds "${MINOS_ACTION_SEEDS:-}"
         if [ "$regressions" = regressions ] && [ ! -e regressions ]; then regressions=; fi
 
-        if [ -z "$regressions" ] && [ ${#hunt_words[@]} -eq 0 ] && [ ${#run_words[@]} -eq 0 ]; then
+        if [ -z "$regressions" ] && [ ${#hunt_args[@]} -eq 0 ] && [ ${#run_args[@]} -eq 0 ]; then
           refuse 'nothing names a system to test. Under "with", write "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'
         fi
-        if [ ${#hunt_words[@]} -gt 0 ] && [[ " ${hunt_words[*]}" != *" --system"[\ =]* ]]; then
+        if [ ${#hunt_args[@]} -gt 0 ] && [[ " ${hunt_args[*]}" != *" --system"[\ =]* ]]; then
           refuse 'the input hunt names no system to test. Add "--system ./system.mts", or remove the input (docs/ci.md)'
         fi
         worst=0
@@ -121,7 +121,7 @@ runs:
         }
 
         # A command can end with 0 and test nothing, as with --help. It then leaves no results.
-        demand_results() {
+        require_results() {
           if [ -e "$reports/$1.junit.xml" ] || [ -e "$reports/$1.sarif" ]; then return; fi
           echo "::error title=minos $1::it ended without a verdict, so nothing was tested; check the inputs run, hunt and minos"
           note 254
@@ -143,7 +143,7 @@ runs:
             said=$(head -n 12 "$results/$part.txt" | tr -d '\r' | sed 's/%/%25/g; s/^/%0A/' | tr -d '\n')
             echo "::error title=minos $part::exit code $code; see the job's summary and the folder $results$said"
           else
-            demand_results "$part"
+            require_results "$part"
           fi
         }
 
@@ -151,12 +151,12 @@ runs:
           "${minos[@]}" ci --junit "$reports/ci.junit.xml" --sarif "$reports/ci.sarif" --regressions "$regressions" \
             ${budget:+--budget "$budget"} --results "$results"
           code=$?
-          if [ "$code" -eq 0 ]; then demand_results ci; else note "$code"; fi
+          if [ "$code" -eq 0 ]; then require_results ci; else note "$code"; fi
         fi
-        if [ ${#hunt_words[@]} -gt 0 ]; then perform hunt "${hunt_words[@]}"; fi
-        if [ ${#run_words[@]} -gt 0 ]; then
+        if [ ${#hunt_args[@]} -gt 0 ]; then perform hunt "${hunt_args[@]}"; fi
+        if [ ${#run_args[@]} -gt 0 ]; then
           if [[ ${MINOS_ACTION_SEEDS:-} == *[![:space:]]* ]]; then part=campaign; else part=run; fi
-          perform "$part" --require-system "${run_words[@]}"
+          perform "$part" --require-system "${run_args[@]}"
         fi
 
         if [ -n "${GITHUB_OUTPUT:-}" ]; then

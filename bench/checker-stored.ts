@@ -29,12 +29,12 @@ export function judgeStoredRuns(folder: string): readonly string[] {
     shown(Math.max(...ms)),
   ];
   const head = ["runs", "operations", "valid / invalid", "unknown", "time, sum", "slowest"];
-  const doubtful = all.filter(({ verdict }) => verdict === "unknown" || verdict === "unreadable");
+  const uncertain = all.filter(({ verdict }) => verdict === "unknown" || verdict === "unreadable");
   return [
-    "Each history is judged once with the default budget. Times exclude reading the file. Runs with a planted bug may be invalid.",
+    "Each history is judged once with the default budget. Times exclude reading the file. Runs with a mutant may be invalid.",
     "",
     ...table(head, [row]),
-    ...doubtful.map(({ path, verdict, reason }) => `- ${path}: ${verdict}, ${reason ?? "for no reason"}`),
+    ...uncertain.map(({ path, verdict, reason }) => `- ${path}: ${verdict}, ${reason ?? "for no reason"}`),
   ];
 }
 

@@ -99,8 +99,8 @@ async function recordedSection(porcupine: Porcupine | null): Promise<readonly st
     const ratios = theirs.map((ms, index) => ms / (ours[index] ?? Number.NaN));
     const slowest = theirs.indexOf(Math.max(...theirs));
     rows.push(row(`Porcupine's slowest log (${etcdNames[slowest] ?? ""})`, ours[slowest] ?? 0, theirs[slowest] ?? 0));
-    const least = ratios.indexOf(Math.min(...ratios));
-    rows.push(row(`the log with the least ratio (${etcdNames[least] ?? ""})`, ours[least] ?? 0, theirs[least] ?? 0));
+    const min = ratios.indexOf(Math.min(...ratios));
+    rows.push(row(`the log with the lowest ratio (${etcdNames[min] ?? ""})`, ours[min] ?? 0, theirs[min] ?? 0));
     const slower = ratios.filter((ratio) => ratio < 1).length;
     rows.push(["logs slower than Porcupine", String(slower), "", ""]);
     const [work, peer] = ["[linearizability](#recorded-histories) of 52 etcd logs", "Porcupine"];
@@ -232,16 +232,16 @@ function sizes(): readonly number[] {
 
 async function largeSection(): Promise<readonly string[]> {
   const rows: string[][] = [];
-  let least = Infinity;
-  let most = 0;
+  let min = Infinity;
+  let max = 0;
   for (const operations of sizes()) {
     progress(`one key, ${operations} operations`);
     const options = { seed: 1, operations, clients: 32, values: "unique", unknownShare: 0.01 } as const;
     const turns = operations < 100_000 ? 41 : operations > 1_000_000 ? 5 : 11;
     const answer = await inChild<LargeAnswer>({ task: "large", options, repeat: turns }, 16_384);
     const ms = median(answer.ms);
-    least = Math.min(least, ms / operations);
-    most = Math.max(most, ms / operations);
+    min = Math.min(min, ms / operations);
+    max = Math.max(max, ms / operations);
     rows.push([
       operations.toLocaleString("en"),
       `${String(answer.valid)}, ${answer.engine ?? ""}`,
@@ -259,7 +259,7 @@ async function largeSection(): Promise<readonly string[]> {
     "Times run from operations in memory to a verified linearization. Memory is the growth of the resident set during the first check.",
     "",
     ...table(["operations", "verdict", "median", "first", "each", "sorting as many doubles", "memory"], rows),
-    `Ratio of the highest to the lowest time per operation: ${(most / least).toFixed(2)}.`,
+    `Ratio of the highest to the lowest time per operation: ${(max / min).toFixed(2)}.`,
     "",
   ];
 }

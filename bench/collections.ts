@@ -108,8 +108,8 @@ const tellTime = `data:text/javascript,process.on("exit",()=>console.error("used
 
 function measure(path: string, model: string): { readonly seconds: number; readonly verdict: string } {
   const main = join(packageInfo().root, "dist/cli/main.js");
-  const words = ["--import", tellTime, main, "check", path, "--model", model, "--checker-time", "10m", "--json"];
-  const { stdout, stderr } = spawnSync(process.execPath, words, {
+  const args = ["--import", tellTime, main, "check", path, "--model", model, "--checker-time", "10m", "--json"];
+  const { stdout, stderr } = spawnSync(process.execPath, args, {
     encoding: "utf8",
     maxBuffer: 2 ** 28,
     timeout: 900_000,
@@ -118,7 +118,7 @@ function measure(path: string, model: string): { readonly seconds: number; reado
     .results;
   if (result?.valid !== true) throw new Error(`a correct ${model} is not valid: ${result?.error ?? result?.summary}`);
   const isWhole = result.checkers?.every(({ proved }) => proved === undefined) === true;
-  const used = [...stderr.matchAll(/^used (\d+)$/gm)].reduce((most, [, time]) => Math.max(most, Number(time)), 0);
+  const used = [...stderr.matchAll(/^used (\d+)$/gm)].reduce((max, [, time]) => Math.max(max, Number(time)), 0);
   return { seconds: used / 1e6, verdict: isWhole ? "linearizable" : "within its bounds" };
 }
 

@@ -20,8 +20,8 @@ const clients = { consul: "./client", valkey: ".venv/bin/python client.py", "app
 const limitMs = 300_000;
 
 function upMs(cwd: string): number {
-  const compose = (...words: string[]) =>
-    spawnSync("docker", ["compose", "--project-name", "minos-bench", ...words], {
+  const compose = (...args: string[]) =>
+    spawnSync("docker", ["compose", "--project-name", "minos-bench", ...args], {
       cwd,
       encoding: "utf8",
       timeout: limitMs,
@@ -36,17 +36,21 @@ function upMs(cwd: string): number {
 }
 
 function firstOperationMs(cwd: string, client: string): number {
-  const store = mkdtempSync(join(tmpdir(), "minos-bench-"));
-  const words = ["run", "--compose", "compose.yaml", "--client", client, "--nemesis", "none", "--time-limit", "1s"];
+  const resultsFolder = mkdtempSync(join(tmpdir(), "minos-bench-"));
+  const args = ["run", "--compose", "compose.yaml", "--client", client, "--nemesis", "none", "--time-limit", "1s"];
   const beganMs = Date.now();
   try {
-    const { stderr } = spawnSync(process.execPath, [join(root, "dist/cli/main.js"), ...words, "--results", store], {
-      cwd,
-      encoding: "utf8",
-      timeout: limitMs,
-    });
+    const { stderr } = spawnSync(
+      process.execPath,
+      [join(root, "dist/cli/main.js"), ...args, "--results", resultsFolder],
+      {
+        cwd,
+        encoding: "utf8",
+        timeout: limitMs,
+      },
+    );
     const read = (file: string): string =>
-      readFileSync(join(/run \S+ in (\S+)/.exec(stderr)?.[1] ?? store, file), "utf8");
+      readFileSync(join(/run \S+ in (\S+)/.exec(stderr)?.[1] ?? resultsFolder, file), "utf8");
     const { clock_zero_unix_ms: zeroMs } = JSON.parse(read("environment.json")) as { clock_zero_unix_ms?: number };
     if (zeroMs === undefined) throw new Error(stderr);
     const call = read("history.jsonl")
@@ -54,7 +58,7 @@ function firstOperationMs(cwd: string, client: string): number {
       .find((line) => line.includes('"invoke"'));
     return zeroMs + (JSON.parse(call ?? "") as { time: number }).time / 1e6 - beganMs;
   } finally {
-    rmSync(store, { recursive: true, force: true });
+    rmSync(resultsFolder, { recursive: true, force: true });
   }
 }
 

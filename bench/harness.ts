@@ -9,12 +9,12 @@ import { measureRun } from "./harness/one-run.js";
 import { plainEtcd, plainStore, type PlainLoad } from "./harness/plain-load.js";
 import * as rows from "./harness/rows.js";
 import { flatOut, type Build, type RateRow } from "./harness/rows.js";
-import { median, runInWords, tableOf } from "./harness/table.js";
+import { median, describeRun, tableOf } from "./harness/table.js";
 import { writePart } from "./results.js";
 
 const help = `Usage: npm run bench -- harness --before DIR [options]
 
-Runs this build and an earlier one in turn. It needs Linux, etcd, Docker and a calm machine.
+Runs this build and an earlier one in turn. It needs Linux, etcd, Docker and an idle machine.
 
   --before DIR     a built checkout of the earlier commit
   --rows A,B       what to measure (default: all but ${rows.extraRows.join(" and ")}):
@@ -58,17 +58,17 @@ function refuse(problem: string): never {
 function chosen<Name extends string>(list: string, names: readonly Name[]): readonly Name[] {
   return list
     .split(",")
-    .map((word) => names.find((name) => name === word) ?? refuse(`"${word}" is not one of ${names.join(", ")}`));
+    .map((arg) => names.find((name) => name === arg) ?? refuse(`"${arg}" is not one of ${names.join(", ")}`));
 }
 
-const numberOf = (word: string): number => (Number(word) >= 0 ? Number(word) : refuse(`"${word}" is no number from 0`));
+const numberOf = (arg: string): number => (Number(arg) >= 0 ? Number(arg) : refuse(`"${arg}" is no number from 0`));
 
 if (flags.help) {
   console.log(help);
   process.exit(0);
 }
 const isQuick = flags.quick;
-if (isQuick && flags.write) refuse("a quick trial gives no results to write");
+if (isQuick && flags.write) refuse("a quick trial run gives no results to write");
 const wanted = new Set(chosen(flags.rows, [...rows.allRows, "none"]));
 const builds = flags.rows === "none" ? [] : chosen(flags.builds, rows.builds);
 const [rounds, capMs, seeds] = [
@@ -88,19 +88,19 @@ for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => interrupted.a
 const longestRunMs = 30 * 60_000;
 
 function commitOf(build: Build): string {
-  const words = ["describe", "--always", "--exclude=*", "--dirty= with changes"];
-  const { status, stdout } = spawnSync("git", words, { cwd: checkoutOf(build), encoding: "utf8", timeout: 10_000 });
+  const args = ["describe", "--always", "--exclude=*", "--dirty= with changes"];
+  const { status, stdout } = spawnSync("git", args, { cwd: checkoutOf(build), encoding: "utf8", timeout: 10_000 });
   return status === 0 ? stdout.trim() : "an unknown commit";
 }
 
-async function run(row: string, build: Build, turn: number, words: readonly string[], limitMs = longestRunMs) {
+async function run(row: string, build: Build, turn: number, args: readonly string[], limitMs = longestRunMs) {
   if (journal.has(row, build, turn)) return;
   interrupted.signal.throwIfAborted();
-  console.error(`${row} ${turn}, ${build}: minos run ${words.join(" ")}`);
+  console.error(`${row} ${turn}, ${build}: minos run ${args.join(" ")}`);
   const commit = commitOf(build);
-  const measured = await measureRun(checkoutOf(build), words, limitMs, interrupted.signal);
+  const measured = await measureRun(checkoutOf(build), args, limitMs, interrupted.signal);
   journal.add({ row, build, turn, isQuick, commit, ...measured });
-  console.error(`  ${runInWords(measured)}`);
+  console.error(`  ${describeRun(measured)}`);
 }
 
 async function runPlain(row: RateRow, turn: number, measure: (isQuick: boolean) => Promise<PlainLoad>) {
@@ -116,8 +116,8 @@ const runFlatOut = (row: RateRow, build: Build, round: number): Promise<void> =>
 
 async function runRound(round: number): Promise<void> {
   const shorter = isQuick ? ["--time-limit", "2s", "--nemesis", "none"] : [];
-  for (const [row, { words }] of Object.entries(rows.processorRows))
-    if (wanted.has(row)) for (const build of builds) await run(row, build, round, [...words, ...shorter]);
+  for (const [row, { args }] of Object.entries(rows.processorRows))
+    if (wanted.has(row)) for (const build of builds) await run(row, build, round, [...args, ...shorter]);
   for (const row of Object.keys(rows.rateRows) as RateRow[])
     if (wanted.has(row) && (round === 1 || !isExtra(row)))
       for (const build of builds) await runFlatOut(row, build, round);
@@ -138,8 +138,8 @@ async function runLong(build: Build): Promise<void> {
 }
 
 async function runRare(build: Build, seed: number): Promise<void> {
-  const words = flatOut("store", build, isQuick ? 2 : rows.rareLoadS, seed);
-  await run("rare", build, seed, [...words, "--mutant", rows.rareBug, "--on-violation", "end"]);
+  const args = flatOut("store", build, isQuick ? 2 : rows.rareLoadS, seed);
+  await run("rare", build, seed, [...args, "--mutant", rows.rareBug, "--on-violation", "end"]);
 }
 
 console.error(`results go to ${journal.path}`);

@@ -68,8 +68,8 @@ try {
     }
     const all = (field: "alone" | "armed" | "ratio") => rounds.map((round) => round[field]);
     const [alone, armed] = [all("alone"), all("armed")].map((values) => quantile(values, 0.5).toFixed(0));
-    const [median, least, greatest] = [0.5, 0, 1].map((share) => quantile(all("ratio"), share).toFixed(2));
-    rows.push(`| ${clients} | ${alone} | ${armed} | ${median} (${least}–${greatest}) |`);
+    const [median, min, max] = [0.5, 0, 1].map((share) => quantile(all("ratio"), share).toFixed(2));
+    rows.push(`| ${clients} | ${alone} | ${armed} | ${median} (${min}–${max}) |`);
   }
 } finally {
   await Promise.all([plain.teardown(), intercepted.teardown()]);
@@ -78,7 +78,7 @@ try {
 const text = [
   "## The cost of an armed interceptor",
   "",
-  `Command: \`npm run bench -- interceptor\`; one etcd ${system.version}, median (least–greatest) of ${flags.rounds} rounds. Machine: ${machine()}.`,
+  `Command: \`npm run bench -- interceptor\`; one etcd ${system.version}, median (min–max) of ${flags.rounds} rounds. Machine: ${machine()}.`,
   "",
   "| clients | processor time for a put, µs | with the interceptor and its own time, µs | ratio |",
   "|--:|--:|--:|--:|",

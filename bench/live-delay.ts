@@ -28,15 +28,15 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   if (wrong !== undefined) operations[wrong.index] = { ...wrong, output };
   const history = new History();
   const checksMs: number[] = [];
-  const state: { listener?: (event: HistoryEvent) => void; timer?: { atNs: number; look: () => void }; end?: string } =
+  const state: { listener?: (event: HistoryEvent) => void; timer?: { atNs: number; check: () => void }; end?: string } =
     {};
-  let [eventNs, lookBeganMs] = [0, NaN];
-  const now = (): number => eventNs + (Number.isNaN(lookBeganMs) ? 0 : (cpuMs() - lookBeganMs) * 1e6);
+  let [eventNs, checkBeganMs] = [0, NaN];
+  const now = (): number => eventNs + (Number.isNaN(checkBeganMs) ? 0 : (cpuMs() - checkBeganMs) * 1e6);
   watchPrefix({
     checkers: [linearizable("cas-register")],
     known: { initial: null },
     recorder: { history, subscribe: (listener) => ((state.listener = listener), () => undefined) },
-    clock: { now, at: (atNs, look) => ((state.timer = { atNs, look }), () => undefined) },
+    clock: { now, at: (atNs, check) => ((state.timer = { atNs, check }), () => undefined) },
     isVirtual: false,
     onViolation: () => (state.end = `${((now() - (wrong?.returnNs ?? NaN)) / 1e9).toFixed(2)} s`),
     onGivenUp: (why) => (state.end = why),
@@ -48,10 +48,10 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
     const { timer } = state;
     if (timer === undefined || timer.atNs > eventNs) continue;
     delete state.timer;
-    lookBeganMs = cpuMs();
-    timer.look();
-    checksMs.push(cpuMs() - lookBeganMs);
-    lookBeganMs = NaN;
+    checkBeganMs = cpuMs();
+    timer.check();
+    checksMs.push(cpuMs() - checkBeganMs);
+    checkBeganMs = NaN;
     if (state.end !== undefined) break;
   }
   const share = (100 * checksMs.reduce((sum, ms) => sum + ms, 0)) / (eventNs / 1e6);

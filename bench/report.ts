@@ -101,7 +101,7 @@ function writeMadeUp(path: string, run: StreamedReport): Pick<Measures, "buildMs
 function tableOf(rows: readonly Measures[]): string {
   const number = (value: number, digits = 0): string => value.toFixed(digits);
   return [
-    "| run | operations | file MB | writing s | resident MB | ready ms: median, most of 5 | redraw ms: median | p99 | most |",
+    "| run | operations | file MB | writing s | resident MB | ready ms: median, max of 5 | redraw ms: median | p99 | max |",
     "|---|---:|---:|---:|---:|---:|---:|---:|---:|",
     ...rows.map(
       (row) =>

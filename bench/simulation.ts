@@ -1,5 +1,5 @@
 // Measures the speed of the simulation: `npm run bench -- simulation`. `--write` updates
-// bench/RESULTS.md. Five nodes and ten clients run under the hunt's swarm, with the hunt's checks.
+// bench/RESULTS.md. Five nodes and ten clients run under the hunt's overlapping faults, with the hunt's checks.
 import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
@@ -62,7 +62,7 @@ type Checked = (typeof checkKinds)[number];
 
 function planOf(seed: number, load: Load, base: Omit<HuntBase, "timeLimitMs" | "ratePerS">): Plan {
   const { ratePerS, timeLimitMs, concurrency } = load;
-  // A seed's swarm depends on its groups, so `measure` takes only seeds with one group of five.
+  // A seed's faults depend on its groups, so `measure` takes only seeds with one group of five.
   const plan = huntPlan(seed, { ...base, settings: "spares=0", timeLimitMs, ratePerS });
   const nemesis = load.faults ? plan.nemesis : { name: "none", options: {}, faults: [] };
   return { ...plan, nodes: 5, replication: 5, concurrency, keys: load.faults ? plan.keys : 100, nemesis };
@@ -118,7 +118,7 @@ const perS = (amount: number, { processorMs }: Figures): string =>
 
 print("## Simulation\n");
 print(
-  `Command: \`npm run bench -- simulation\`; ${seeds} seeds after ${warmUpRuns} to warm up. Machine: ${machine()}. Five nodes; ten clients under the hunt's swarm, ` +
+  `Command: \`npm run bench -- simulation\`; ${seeds} seeds after ${warmUpRuns} to warm up. Machine: ${machine()}. Five nodes; ten clients under the hunt's overlapping faults, ` +
     "1000 without faults at full load. All figures are per second of processor time on one thread.\n",
 );
 print("| load | checked | simulated seconds | operations | messages | events |");
@@ -134,8 +134,8 @@ for (const load of loads) {
 }
 /** Counts the runs of a 30 s hunt. Pinning also keeps the garbage collector on these cores. */
 function runsOfHunt(threads: number, processors: readonly number[]): number {
-  const words = `hunt --seed 1 --search-time 30s --keep-going --parallel ${threads} --json`.split(" ");
-  const program = [process.execPath, `${packageInfo().root}/dist/cli/main.js`, ...words];
+  const args = `hunt --seed 1 --search-time 30s --keep-going --parallel ${threads} --json`.split(" ");
+  const program = [process.execPath, `${packageInfo().root}/dist/cli/main.js`, ...args];
   const text = execFileSync("taskset", ["-c", processors.join(","), ...program], {
     stdio: ["ignore", "pipe", "ignore"],
   });

@@ -26,7 +26,7 @@ export interface DatabaseShape {
   readonly keys: number;
   /** After so many writes, a new key replaces the old one. */
   readonly writesPerKey: number;
-  readonly mostSteps: number;
+  readonly maxSteps: number;
   /** The share of transactions that abort without a conflict. */
   readonly failShare: number;
   readonly infoShare: number;
@@ -38,7 +38,7 @@ export const defaultShape: DatabaseShape = {
   clients: 20,
   keys: 10,
   writesPerKey: 32,
-  mostSteps: 4,
+  maxSteps: 4,
   failShare: 0.01,
   infoShare: 0,
 };
@@ -80,7 +80,7 @@ export function* transactionEvents(
   count: number,
   shape: Partial<DatabaseShape> = {},
 ): Generator<TransactionEvent> {
-  const { level, seed, clients, keys, writesPerKey, mostSteps, failShare, infoShare } = { ...defaultShape, ...shape };
+  const { level, seed, clients, keys, writesPerKey, maxSteps, failShare, infoShare } = { ...defaultShape, ...shape };
   const [random, delays] = [createRandom(seed), createRandom(seed + 1)];
   const happens = (share: number): boolean => share > 0 && random.chance(share);
   const database = new Database(model);
@@ -97,7 +97,7 @@ export function* transactionEvents(
   /** Other clients run at each `yield`. */
   function* client(process: number): Generator<TransactionEvent | null, void> {
     for (let snapshot = database.commits; called++ < count;) {
-      const plan = Array.from({ length: random.integer(1, mostSteps) }, draw);
+      const plan = Array.from({ length: random.integer(1, maxSteps) }, draw);
       const writes = plan.filter(([action]) => action !== "r");
       yield { index: index++, time, type: "invoke", process, f: "txn", value: plan };
       if (level !== "strong-session-serializable" || writes.length > 0) snapshot = database.commits;

@@ -168,14 +168,14 @@ function registers(): readonly string[] {
 
 try {
   mkdirSync(folder, { recursive: true });
-  const { clients, keys, writesPerKey, mostSteps } = defaultShape;
+  const { clients, keys, writesPerKey, maxSteps } = defaultShape;
   const tables = [...lists(), ...registers()];
   const text = [
     "## Transactions",
     "",
     `Command: \`npm run bench -- transactions --elle COMMAND --awdit PATH\`. Machine: ${machine()}, load average ${(loadavg()[1] ?? 0).toFixed(1)}.`,
     "",
-    `- The histories are valid: ${clients} clients, 1 to ${mostSteps} steps, half of them reads, ${keys} keys at a time, ${writesPerKey} writes to each key.`,
+    `- The histories are valid: ${clients} clients, 1 to ${maxSteps} steps, half of them reads, ${keys} keys at a time, ${writesPerKey} writes to each key.`,
     "- Times are processor seconds of all threads. Those of Minos include reading the file and verifying the order.",
     `- The command is the whole process of \`minos check FILE --isolation LEVEL\`, as the median of ${flags.repeat}. Its start alone takes ${seconds(wholeProcess([...minos, "check", "--help"], /Usage/).cpuSeconds)}. \`NODE_EXTRA_CA_CERTS\` is unset.`,
     "- A call is `readTransactions` and `checkTransactions`. Warm means the fastest of the later calls in one process, for Elle too.",

@@ -1,8 +1,8 @@
 // Everything that consists of many runs.
 export { batch } from "./batch/batch.js";
-export { demandEnd, needsGuard, withGuard, type TryRun } from "./batch/guard.js";
+export { assertTerminates, needsGuard, withGuard, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
-export { classesOf, withLastWords, wordOf, type RunSummary } from "./batch/run-summary.js";
+export { classesOf, withLogTail, exitLabels, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export {
   campaignOf,
@@ -14,18 +14,18 @@ export {
 } from "./many-runs/campaign-file.js";
 export { campaignRunner } from "./many-runs/campaign-runs.js";
 export { estimatedRunMs, placesOf, slowFirst } from "./many-runs/slow-first.js";
-export { BatchFolder, headerFile, parseJobId, refuseWorker } from "./record/folder.js";
-export { demandNoRefusal } from "./record/refusals.js";
-export { cellOf, cellTitle, isJob, isLie } from "./record/header.js";
+export { BatchFolder, headerFile, parseJobId, recordWorkerError } from "./record/folder.js";
+export { assertNoWorkerRejected } from "./record/refusals.js";
+export { cellOf, cellTitle, isJob, isCanaryRun } from "./record/header.js";
 export type { CampaignWork, Cell, HuntWork } from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
-export { demandSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";
+export { assertSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";
 export { performRuns, performSession, type Session, type SessionObserver } from "./record/session.js";
-export { missingShardsSentence, parseShard } from "./record/shards.js";
+export { describeMissingShards, parseShard } from "./record/shards.js";
 export { starvedRuns } from "./record/starved-runs.js";
 export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";
 export { summaryPage } from "./record/summary-page.js";
-export { confidenceLines, figuresLine, sentenceOf } from "./record/summary-text.js";
+export { confidenceLines, figuresLine, describeSummary } from "./record/summary-text.js";
 export { waitForJob } from "./record/wait-for-job.js";
 export { canaryLines } from "./record/canary-summary.js";
 export { canaryOfCells } from "./many-runs/canary-campaign.js";
@@ -45,7 +45,7 @@ export {
 } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
-export { demandRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, wordsOfLoad } from "./hunt/hunt.js";
+export { assertRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, argsOfLoad } from "./hunt/hunt.js";
 export { distributionOf, type Tally } from "./record/tally.js";
 export { cellFlags, cellOptions, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation } from "./batch/parallel.js";
@@ -75,12 +75,12 @@ export {
   type ReplayFile,
 } from "./repro/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
-export { serveStore } from "./browse/store-server.js";
+export { serveResults } from "./browse/results-server.js";
 export { shrinkSimulation, type ShrinkOptions } from "./repro/shrink/shrink-simulation.js";
 export type { Candidate } from "./repro/shrink/candidate.js";
 export type { EndedRun } from "./repro/shrink/search.js";
 export { prepareShrink, shrinkRun, type PreparedShrink, type ShrunkRun } from "./repro/shrink/shrink-run.js";
-export { StoreIndex } from "./browse/store-index.js";
+export { ResultsIndex } from "./browse/results-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export {
   bisect,

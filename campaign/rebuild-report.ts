@@ -44,14 +44,14 @@ export function rebuildReport(directory: RunDirectory): StoredReport {
 
 /**
  * Reads what the report shows. Throws DamagedFile if the plan or the history is unusable.
- * `checkerMsAtMost` lowers the time that the plan gives to the checker.
+ * `maxCheckerMs` lowers the time that the plan gives to the checker.
  */
-export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity): StoredReport {
+export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): StoredReport {
   const plan = readStoredPlan(directory);
   const document = readStoredHistory(directory);
   const stored = orDamage(() => readStoredVerdict(directory));
   const judgedAgain = stored instanceof DamagedFile;
-  const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, checkerMsAtMost) : stored;
+  const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, maxCheckerMs) : stored;
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
   const samples = readStatuses(directory);
@@ -60,8 +60,8 @@ export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity):
 }
 
 /** Never valid: the checks of availability, replicas and the workload need the living run. */
-function judgeAgain(document: HistoryDocument, plan: Plan, why: string, msAtMost: number): Verdict {
-  const budget = { timeMs: Math.min(plan.checker.time_ms, msAtMost), memoryMb: plan.checker.memory_mb };
+function judgeAgain(document: HistoryDocument, plan: Plan, why: string, maxMs: number): Verdict {
+  const budget = { timeMs: Math.min(plan.checker.time_ms, maxMs), memoryMb: plan.checker.memory_mb };
   const sentence = "a history alone cannot show that a run is valid";
   const alone = judgeDocument(document, { asked: {}, budget }).verdict;
   const unknown = [...alone.unknown, { code: "not-applicable" as const, sentence }];

@@ -28,7 +28,7 @@ test("a workload without transactions has no level, and refuses one", async () =
   await expect(planOf({ isolation: "serializable" })).rejects.toThrow("has no transactions");
 });
 
-test("a planted bug of isolation brings its workload", async () => {
+test("a mutant of isolation brings its workload", async () => {
   expect(await planOf({ mutant: "M51" })).toMatchObject({
     workload: { name: "list-append" },
     nodes: 6,

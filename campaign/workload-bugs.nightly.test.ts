@@ -1,10 +1,10 @@
-// Each workload finds its planted bug in a simulated run with the standard faults.
+// Each workload finds its mutant in a simulated run with the standard faults.
 // docs/workloads.md compares all workloads over eight seeds.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import { plantedBugs, type PlantedBug } from "../workloads/testing/planted-bugs.js";
+import { workloadMutants, type WorkloadMutant } from "../workloads/testing/mutants.js";
 import { runWorkload } from "./testing/workload-runs.js";
 
 const folder = mkdtempSync(join(tmpdir(), "minos-bugs-"));
@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const seeds = [3];
 
 /** Operations until the violation was seen in each run; Infinity where it was not. */
-async function operationsToFind(workload: string, { workload: name, file, find, replace }: PlantedBug) {
+async function operationsToFind(workload: string, { workload: name, file, find, replace }: WorkloadMutant) {
   const patch = join(folder, `${name}.json`);
   writeFileSync(patch, JSON.stringify({ file, find, replace }));
   const counts: number[] = [];
@@ -30,7 +30,7 @@ async function operationsToFind(workload: string, { workload: name, file, find, 
   return counts;
 }
 
-describe.each(plantedBugs.map((bug) => [bug.workload, bug.title, bug] as const))("%s", (workload, title, bug) => {
+describe.each(workloadMutants.map((bug) => [bug.workload, bug.title, bug] as const))("%s", (workload, title, bug) => {
   test(title, async () => {
     const own = await operationsToFind(workload, bug);
     expect(own.every((count) => count < Infinity)).toBe(true);

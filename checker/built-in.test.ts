@@ -112,7 +112,7 @@ test.each([
   expect(summary).toContain(`"x" through ${node} lack client 2's append of 3`);
 });
 
-test("no node owes a failed append, and nodes that show all others are valid", () => {
+test("no node must show a failed append, and nodes that show all others are valid", () => {
   expect(judge(runOf([conflict, ["r x 1", "n2 r x 1"]], "serializable")).valid).toBe(true);
 });
 

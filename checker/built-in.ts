@@ -40,8 +40,8 @@ const failedButSeen = (judged: readonly KeyResult[]): Checker => ({
   name: "failed-but-seen",
   check(run) {
     const proved = new Set(judged.flatMap(({ key, linearization }) => (linearization === null ? [] : canonical(key))));
-    const doubted = keysIn(sequencesOf(run).operations).filter(({ key }) => !proved.has(canonical(key)));
-    return checkFailedButSeen(doubted, run.initial);
+    const unproved = keysIn(sequencesOf(run).operations).filter(({ key }) => !proved.has(canonical(key)));
+    return checkFailedButSeen(unproved, run.initial);
   },
 });
 
@@ -139,9 +139,9 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
     check(run) {
       const results = resultsOf({ name, check }, run);
       // Only the final reads of a settled run must show every append.
-      const owesAll = model === "list-append" && run.isUnsettled !== true;
+      const mustHoldAll = model === "list-append" && run.isUnsettled !== true;
       const holds = results.every(({ valid }) => valid === true);
-      return composed([...results, ...(owesAll && holds ? resultsOf(durability, run) : [])]);
+      return composed([...results, ...(mustHoldAll && holds ? resultsOf(durability, run) : [])]);
     },
   });
 }

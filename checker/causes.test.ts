@@ -1,9 +1,9 @@
-// Provokes every cause of an unknown verdict. The type of the table demands a case for each.
+// Provokes every cause of an unknown verdict. The type of the table requires a case for each.
 import { expect, test } from "vitest";
 import { circumstancesIn, findingsOf } from "./findings.js";
 import type { FaultEvent, HistoryEvent, JsonValue } from "../history/index.js";
 import { linearizable } from "./built-in.js";
-import { causes, doubt, type Cause } from "./common/causes.js";
+import { causes, unknownReason, type Cause } from "./common/causes.js";
 import type { Result } from "./common/verdict.js";
 import { judge, type JudgeInput } from "./judge.js";
 import { withoutSymptoms } from "./strength/diagnosis.js";
@@ -88,7 +88,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "not-simulated": [
     {
       interrupted: "n0 needs net",
-      checker: saying({ valid: "unknown", unknown: [doubt("not-simulated", "n0 needs net")] }),
+      checker: saying({ valid: "unknown", unknown: [unknownReason("not-simulated", "n0 needs net")] }),
     },
     /needs net/,
     /in real time/,
@@ -112,7 +112,11 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /model fits/,
   ],
   "runner-starved": [withFloors({ max_runner_lag_ms: 2 }), /runner lag/, /give Minos a free processor/],
-  "nodes-starved": [starving(servingNothing), /n2 starved.*Group 0 served nothing/, /give the nodes more processor/],
+  "nodes-starved": [
+    starving(servingNothing),
+    /n2 starved.*The system served no request/,
+    /give the nodes more processor/,
+  ],
   "operations-time-out": [
     failing(
       (_, at) => inLoad(at) && at % 5 > 0,
@@ -140,7 +144,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
       reason: "group 0 has no leader that its members agree on",
       cause: "no-leader",
     }),
-    /void: group 0 has no leader/,
+    /skipped: group 0 has no leader/,
     /`status` name the same leader/,
   ],
   "fault-not-ended": [
@@ -156,7 +160,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "fault-unconfirmed": [faultsEnding("confirmed-on", "unconfirmed", null), /never confirmed/, /which faults work/],
   "fault-not-begun": [
     faultsEnding("requested", "void", { reason: "n1: not running" }),
-    /void: n1: not running/,
+    /skipped: n1: not running/,
     /aim the fault/,
   ],
   "function-fails": [
@@ -319,7 +323,7 @@ test.each<[string, (at: number) => string, string]>([
       ),
     ),
   );
-  expect(violations[0]?.sentence).toMatch(/^Group 0 served nothing.*\(12 operations tried; 1[12] ended with/);
+  expect(violations[0]?.sentence).toMatch(/^The system served no request.*\(12 operations tried; 1[12] ended with/);
   expect(violations[0]?.sentence).toContain(`ended with "${shown}"`);
 });
 
@@ -329,7 +333,7 @@ test("starved nodes are the cause of a run that did not settle, and leave a good
   expect(judged(starving({ events: run.events })).valid).toBe(true);
 });
 
-test("a cause does not make a run weak that has no floors", () => {
+test("a cause does not make a run weak that has no test-strength requirements", () => {
   const { unknown } = judged({
     ...failing(
       (_, at) => at > 20,
@@ -348,7 +352,7 @@ test("starved nodes never hide a wrong answer", () => {
   expect(judged({ events: [...events, always] }).violations[0]?.class).toBe("stale read");
 });
 
-test("a short wait, or one under a fault on that node, does not excuse an unavailable group", () => {
+test("a short wait, or one under a fault on that node, does not explain an unavailable group", () => {
   expect(judged(starving(servingNothing, 300)).violations[0]?.class).toBe("unavailable");
   const limit = { type: "fault", time: endNs + 1, fault: 2, stage: "requested", kind: "limit-cpu", spec: {} } as const;
   const events = [...servingNothing.events, { ...limit, targets: ["n2"], evidence: null }];

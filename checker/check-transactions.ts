@@ -133,7 +133,7 @@ function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactio
   const operations = operationsIn(history);
   const first = initial ?? initialOf(history);
   requireJson(first, "the initial value");
-  if ("doubt" in given) throw new MalformedHistory(given.doubt.problem);
+  if ("ambiguity" in given) throw new MalformedHistory(given.ambiguity.problem);
   return transactionsOf(operations, {
     time,
     initial: first,

@@ -26,7 +26,7 @@ describe("a user's model", () => {
     expect((await check([draw, show(2, 2), show(2, 4)], card)).valid).toBe(true);
     expect((await check([draw, show(2, 2), show(3, 4)], card)).valid).toBe(false);
     expect((await check([draw, show(4, 2)], card)).valid).toBe(false);
-    // The first look at the card must not commit the search to it while a second draw is still
+    // The first read of the card must not commit the search to it while a second draw is still
     // open.
     const long = { ...draw, process: 2, callNs: 2, returnNs: 9 };
     expect((await check([draw, long, show(2, 3), show(3, 5)], card)).valid).toBe(true);

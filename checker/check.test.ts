@@ -136,7 +136,7 @@ describe("check", () => {
       name: "throws",
       initial: () => 0,
       step: (state) => ({ state }),
-      refuses: () => {
+      validate: () => {
         throw new Error("no shape");
       },
     });

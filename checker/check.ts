@@ -19,7 +19,7 @@ import {
   type GivenHistory,
   type RecordedOperation,
 } from "./given-history.js";
-import { byClock } from "./explain/in-words.js";
+import { byClock } from "./explain/describe-violation.js";
 import { judgeKeyByKey, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";
 import type { AnyModel } from "./common/model.js";
@@ -88,11 +88,11 @@ export async function check(
   requireKnownOptions(options, ["initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
   const history = given as GivenHistory;
   const result = await checkReading(history, model, options);
-  const doubt = isDocument(history) ? history.doubt : undefined;
-  if (doubt === undefined) return result;
-  const other = doubt.other();
+  const ambiguity = isDocument(history) ? history.ambiguity : undefined;
+  if (ambiguity === undefined) return result;
+  const other = ambiguity.other();
   const agrees = !(other instanceof Error) && (await checkReading(other, model, options)).valid === result.valid;
-  return agrees ? result : malformedResult(new MalformedHistory(doubt.problem));
+  return agrees ? result : malformedResult(new MalformedHistory(ambiguity.problem));
 }
 
 async function checkReading(

@@ -76,7 +76,7 @@ test("an engine that does not apply makes it unknown, for one key and for severa
 });
 
 test("a model's error is rethrown", () => {
-  const throws = (where: "step" | "refuses") =>
+  const throws = (where: "step" | "validate") =>
     anyModel<number>({
       name: "throws",
       initial: () => 0,
@@ -85,15 +85,15 @@ test("a model's error is rethrown", () => {
         return { state };
       },
       identify: String,
-      refuses: () => {
-        if (where === "refuses") throw new Error("no shape");
+      validate: () => {
+        if (where === "validate") throw new Error("no shape");
         return null;
       },
       isRead: () => false,
     });
   const list = operations(put(1, 0, 1));
   expect(() => decide(list, throws("step"), { initial: null })).toThrow("no step");
-  expect(() => decide(list, throws("refuses"), { initial: null })).toThrow("no shape");
+  expect(() => decide(list, throws("validate"), { initial: null })).toThrow("no shape");
 });
 
 test("a linearization holds indices, even where they differ from positions", () => {

@@ -1,5 +1,5 @@
 // Gives a verdict without an explanation, for benchmarks and for callers that judge many histories.
-// `check` and `checkLinearizability` also explain a violation, and demand an observation.
+// `check` and `checkLinearizability` also explain a violation, and require an observation.
 import type { JsonValue, Operation } from "../history/index.js";
 import { Budget, BudgetExhausted, type BudgetLimits } from "./common/budget.js";
 import { EngineDoesNotApply, judgeOperations, type EngineName } from "./engines/engine.js";

@@ -1,4 +1,4 @@
-// What a run has found, in the last line of its history. A run also judges statuses, logs, floors and
+// What a run has found, in the last line of its history. A run also judges statuses, logs, test strength and
 // a user's code, which no history holds. With its findings, a stored history gets the run's verdict.
 import { digestOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
 import { completed } from "./common/complete-result.js";
@@ -7,7 +7,7 @@ import { fieldOf, grouped, listOf } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
 
 /** Of each checker. The run's verdict.json has all. */
-const keptAtMost = 20;
+const maxKept = 20;
 
 type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedByClient">;
 
@@ -25,7 +25,7 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
       checker,
       valid,
       violations: briefly(violations),
-      unknown: unknown.slice(0, keptAtMost),
+      unknown: unknown.slice(0, maxKept),
     })),
   };
   return JSON.parse(JSON.stringify(findings)) as JsonValue;
@@ -36,7 +36,7 @@ function briefly(violations: readonly Violation[]) {
   const firsts = [...grouped(violations, ({ fingerprint }) => fingerprint).values()].flatMap((same) =>
     same.slice(0, 1),
   );
-  return firsts.slice(0, keptAtMost).map(({ class: name, checker, sentence, key, operations, timeNs, fingerprint }) => {
+  return firsts.slice(0, maxKept).map(({ class: name, checker, sentence, key, operations, timeNs, fingerprint }) => {
     return { class: name, by: checker, sentence, key, operations, timeNs, fingerprint };
   });
 }
@@ -82,11 +82,11 @@ export function withRecorded(
   const named = (results: readonly CheckerResult[], { checker }: CheckerResult) =>
     results.filter((one) => one.checker === checker);
   // Only the run knew whether the machine is to blame for a missed time bound.
-  const isExcused = (one: CheckerResult): boolean =>
+  const isExempt = (one: CheckerResult): boolean =>
     one.isBoundByTime === true &&
     named(recorded, one).some(({ valid }) => valid === "unknown") &&
     named(recorded, one).every(({ valid }) => valid !== false);
-  const kept = fresh.filter((one) => !isExcused(one));
+  const kept = fresh.filter((one) => !isExempt(one));
   const isRepeated = (one: CheckerResult): boolean => {
     const again = named(kept, one);
     if (one.valid === false) return again.some(({ valid }) => valid === false);

@@ -131,7 +131,7 @@ const optional = ["index", "key", "input", "output", "outcome", "error", "node",
 const known: ReadonlySet<string> = new Set([...needed, ...optional]);
 const otherEvents: readonly unknown[] = ["header", "phase", "fault", "node", "runner"];
 const reads: readonly unknown[] = ["get", "dequeue", "contains"];
-const isOutcome = (word: unknown): boolean => outcomes.some((outcome) => outcome === word);
+const isOutcome = (value: unknown): boolean => outcomes.some((outcome) => outcome === value);
 const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
 
 /** Methods throw MalformedHistory. */
@@ -154,7 +154,7 @@ class Given {
     if (typeof fields["function"] !== "string") throw this.#bad(index, "`function` is missing");
     const problem = contradictionIn(fields);
     if (problem !== null) throw this.#bad(index, problem);
-    if (type === "invoke") this.#lookForKey(extrasOf(fields, ofEvents), fields["process"]);
+    if (type === "invoke") this.#detectKey(extrasOf(fields, ofEvents), fields["process"]);
     this.#values(fields, index, type === "invoke", type === "ok");
     const input = type === "invoke" ? { input: asJson(fields["input"]) } : {};
     const output = type === "ok" && "output" in fields ? { output: asJson(fields["output"]) } : {};
@@ -183,7 +183,7 @@ class Given {
       (outcome === "fail" || name === "get" || name === "dequeue" ? null : this.#misplaced("input", fields, extras)) ??
       (outcome === "ok" && (isRead || !("output" in fields)) ? misplaced("output", fields["output"], extras) : null);
     if (problem !== null) throw this.#bad(index, problem);
-    this.#lookForKey(extras, process);
+    this.#detectKey(extras, process);
     this.#values(fields, index, outcome !== "fail", outcome === "ok");
     const {
       node = null,
@@ -218,7 +218,7 @@ class Given {
       throw new MalformedHistory(`the field \`${this.#keyLike}\` may be the key: call it \`key\`, or remove it`);
   }
 
-  #lookForKey(extras: readonly Extra[], process: unknown): void {
+  #detectKey(extras: readonly Extra[], process: unknown): void {
     for (const extra of extras)
       if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
   }

@@ -56,7 +56,7 @@ describe("the checkers", () => {
     };
     const broken = linearizable(defineModel<number>({ name: "register", initial: () => 0, step }));
     expect(names(judged(simple, { checker: broken }))).toEqual(["linearizability", ...always]);
-    // A doubt of another kind does not silence them.
+    // An unknown reason of another kind does not silence them.
     const hard = judged(simple, { budget: { configurations: 0 }, engine: "wing-gong" });
     expect(names(hard)).toContain("failed-but-seen");
     expect(hard.unknown.map(({ code }) => code)).toEqual(["budget"]);
@@ -287,7 +287,7 @@ describe("violations", () => {
     expect(judged(run, { ...input, decisions: [] }).violations[0]).not.toHaveProperty("evidence");
   });
 
-  test("outrank every doubt", () => {
+  test("outrank every unknown reason", () => {
     const verdict = judged(smallRun(stale("s", 0), [runnerEvent(50, "interrupted", "SIGINT")]));
     expect([verdict.valid, verdict.unknown.map(({ code }) => code)]).toEqual([false, ["interrupted"]]);
     expect(verdict.summary).toMatch(/^Violation: stale read\. /);
@@ -345,7 +345,7 @@ test("a rejected certificate is rethrown, because no verdict is reliable then", 
     identify: () => {
       throw new CertificateMismatch("two and two are five");
     },
-    refuses: () => null,
+    validate: () => null,
     isRead: () => false,
   });
   expect(() => judged(simple, { checker: linearizable(broken) })).toThrow(CertificateMismatch);

@@ -18,7 +18,7 @@ describe("a summary without a violation", () => {
     ).toBe("Valid: 2 operations on 1 key under 1 fault are consistent.");
   });
 
-  test("gives the first doubt and how many more there are", () => {
+  test("gives the first unknown reason and how many more there are", () => {
     expect(judged(simple, { interrupted: "Ctrl-C" }).summary).toBe(
       "Unknown: interrupted: the run was cut short: Ctrl-C.",
     );
@@ -52,7 +52,7 @@ describe("the reason for an incomplete run", () => {
     ]);
   });
 
-  test("replaces all missed floors and missing faults", () => {
+  test("replaces all missed requirements and missing faults", () => {
     const weak = { mode: "run", floors: { completed_operations: 100 }, expectedFaults: 2 } as const;
     const run = [...simple, end];
     expect(reasons(judged(run, { ...weak, interrupted: "Ctrl-C" }))).toEqual([

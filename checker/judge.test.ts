@@ -71,14 +71,14 @@ describe("a whole run", () => {
     expect(value("concurrent_share")).toBeGreaterThan(0.1);
   });
 
-  test("says what it cannot have seen", () => {
+  test("says what it did not test", () => {
     expect(judged({ cannotSee: ["the moon"] }).cannotSee).toEqual(["the moon"]);
     expect(judged({ mode: "history" }).cannotSee.join(" ")).toMatch(/what its clients saw/);
   });
 });
 
 describe("a violation", () => {
-  test("makes the verdict false whatever else is doubtful", () => {
+  test("makes the verdict false whatever else is uncertain", () => {
     const broken = wholeRun({ bug: "stale-reads" });
     const verdict = judge({ ...broken.input, interrupted: "Ctrl-C", expectedFaults: 9 });
     expect(verdict.valid).toBe(false);
@@ -109,12 +109,12 @@ describe("a violation", () => {
     const end: HistoryEvent = { type: "phase", time: last + 6e9, phase: "end" };
     const verdict = judged({ events: [...events, end] });
     expect(verdict.violations.map((violation) => violation.class)).toEqual(["unavailable"]);
-    expect(verdict.violations[0]?.sentence).toMatch(/Group 0 served nothing, though every fault was healed/);
+    expect(verdict.violations[0]?.sentence).toMatch(/The system served no request, although all faults were healed/);
     // Unless the machine had no time for its own runner either.
     const starved = judged({ events: [...events, end], floors: { max_runner_lag_ms: 2 } });
     expect([starved.valid, starved.violations]).toEqual(["unknown", []]);
     expect(starved.unknown.map(({ sentence }) => sentence).join()).toMatch(
-      /to blame a group .*: Group 0 served nothing/,
+      /to blame a group .*: The system served no request/,
     );
     // Without waiting for the bound nothing can be said.
     const early = judged({ events });
@@ -129,7 +129,7 @@ describe("a violation", () => {
       // Its clients were ready to ask all the time.
       return late.type === "invoke" ? { ...late, intended: event.time } : late;
     });
-    expect(judged({ events }).violations[0]?.sentence).toMatch(/served nothing until/);
+    expect(judged({ events }).violations[0]?.sentence).toMatch(/served no request until/);
   });
 
   test("different hashes for equally many decisions are a divergence", () => {
@@ -180,13 +180,13 @@ describe("a vacuous run", () => {
       /fault 1 \(partition\) was never seen to end/,
     ],
     [
-      "a void fault",
+      "a skipped fault",
       {
         events: withEvents((event) =>
           event.type === "fault" && event.fault === 0 ? [{ ...event, stage: "void", evidence: "no leader" }] : [event],
         ),
       },
-      /fault 0 \(kill\) was void: "no leader"/,
+      /fault 0 \(kill\) was skipped: "no leader"/,
     ],
     ["a key that was never written", { keys: ["k0", "k9"] }, /key "k9" has no completed write/],
     [
@@ -222,12 +222,12 @@ describe("a vacuous run", () => {
       answer,
       { type: "phase", time: 11, phase: "end" },
     ];
-    const doubts = (list: readonly HistoryEvent[]) =>
+    const unknownReasons = (list: readonly HistoryEvent[]) =>
       judged({ events: list, expectedFaults: 1, floors: {} }).unknown.map(({ sentence }) => sentence);
-    expect(doubts(events)).toContain("no operation overlapped a fault");
+    expect(unknownReasons(events)).toContain("no operation overlapped a fault");
     const overlapping = events.map((event) => (event === call ? { ...event, time: 1 } : event));
     overlapping.sort((left, right) => ("time" in left ? left.time : -1) - ("time" in right ? right.time : -1));
-    expect(doubts(overlapping)).not.toContain("no operation overlapped a fault");
+    expect(unknownReasons(overlapping)).not.toContain("no operation overlapped a fault");
   });
 });
 
@@ -238,7 +238,7 @@ describe("a weak run", () => {
     ["fewest completed operations on a node", { operations_per_node: 10_000 }, "weak"],
     ["share of indeterminate operations", { max_info_share: 0 }, "weak"],
     ["runner lag", { max_runner_lag_ms: 2 }, "starved"],
-  ] as const)("%s below the floor: unknown, saying so", (name, floors, code) => {
+  ] as const)("%s below the minimum: unknown, saying so", (name, floors, code) => {
     const verdict = judged({ floors });
     expect([verdict.valid, codes(verdict)]).toEqual(["unknown", [code]]);
     expect(verdict.unknown[0]?.sentence.startsWith(name)).toBe(true);
@@ -290,7 +290,7 @@ describe("what cannot be judged", () => {
         throw new Error("boom");
       },
       identify: String,
-      refuses: () => null,
+      validate: () => null,
       isRead: () => false,
     });
     const verdict = judged({ checker: linearizable(explodes) });

@@ -7,11 +7,11 @@ import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
 import { checkCrashes } from "./checkers/crash.js";
 import { touchedKeys } from "./common/access.js";
-import { causesFirst, doubt, type Cause } from "./common/causes.js";
+import { causesFirst, unknownReason, type Cause } from "./common/causes.js";
 import { all, resultsOf, type Checker } from "./common/checker.js";
 import { checkStats } from "./checkers/stats.js";
 import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
-import { byClock } from "./explain/in-words.js";
+import { byClock } from "./explain/describe-violation.js";
 import { startOfPhase } from "./common/events.js";
 import { dispensable, faultSpans } from "./common/faults.js";
 import type { Observed } from "./common/judge-input.js";
@@ -88,15 +88,15 @@ export function judge({
     { name: "stats", check: () => checkStats(history) },
   );
   const found = withoutContradiction(resultsOn(whole), seenLive);
-  // For a run that ended early, report the cause and not each floor that it missed.
+  // For a run that ended early, report the cause and not each requirement that it missed.
   const early = input.endedByViolation === true || troubleOf(input).length > 0;
   let strength: readonly Measure[] = [];
   const checkStrength = (): Result => {
     strength = [...measureStrength(run), ...found.flatMap(({ measures = [] }) => measures)];
-    return doubtsOnly(early ? [] : weaknesses(strength, run));
+    return onlyUnknown(early ? [] : weaknesses(strength, run));
   };
   const client = mode === "run" ? brokenClient(history) : null;
-  const checkVacuity = (): Result => doubtsOnly([client ?? [], doubtsOf(run), unsettled ?? []].flat());
+  const checkVacuity = (): Result => onlyUnknown([client ?? [], unknownReasonsOf(run), unsettled ?? []].flat());
   const fresh = [
     ...found.map(withoutMeasures),
     ...resultsOn({ name: "strength", check: checkStrength }),
@@ -105,19 +105,21 @@ export function judge({
     // A group is not to blame for missing answers if the machine or the client is.
     .map((result) => {
       if (client !== null && result.violations.some((one) => ofWrongValues.has(one.class)))
-        return excused(result, "no-observation", "a broken client may have garbled a value");
+        return downgraded(result, "no-observation", "a broken client may have garbled a value");
       if (result.isBoundByTime !== true) return result;
-      if (isStarved(strength)) return excused(result, "runner-starved", starved);
+      if (isStarved(strength)) return downgraded(result, "runner-starved", starved);
       const waits = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
-      if (waits[0] != null && !waits.includes(null)) return excused(result, "nodes-starved", waits[0]);
-      return client === null ? result : excused(result, "no-observation", "a broken client shows nothing of a group");
+      if (waits[0] != null && !waits.includes(null)) return downgraded(result, "nodes-starved", waits[0]);
+      return client === null
+        ? result
+        : downgraded(result, "no-observation", "a broken client shows nothing of a group");
     })
     .map((result) => byClock(result, history, input.clock));
   const checkers = withRecorded(fresh, recorded);
   const valid = composeValidity(checkers.map((result) => result.valid));
   const violations = worstFirst(checkers.flatMap((result) => result.violations));
-  const doubts = distinct(checkers.flatMap((result) => result.unknown));
-  const unknown = mode === "run" ? diagnosed(doubts, run) : causesFirst(doubts);
+  const unknownReasons = distinct(checkers.flatMap((result) => result.unknown));
+  const unknown = mode === "run" ? diagnosed(unknownReasons, run) : causesFirst(unknownReasons);
   return {
     version: verdictVersion,
     valid,
@@ -169,19 +171,19 @@ function withoutMeasures(result: CheckerResult): CheckerResult {
   return rest;
 }
 
-/** Turns the violations of a result into doubts. */
-function excused(result: CheckerResult, cause: Cause, excuse: string): CheckerResult {
-  const doubts = result.violations.map(({ sentence }) => doubt(cause, `${excuse}: ${sentence}`));
-  return doubts.length === 0
+/** Turns the violations of a result into unknown reasons. */
+function downgraded(result: CheckerResult, cause: Cause, explanation: string): CheckerResult {
+  const unknownReasons = result.violations.map(({ sentence }) => unknownReason(cause, `${explanation}: ${sentence}`));
+  return unknownReasons.length === 0
     ? result
-    : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...doubts] };
+    : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...unknownReasons] };
 }
 
 const ofWrongValues: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
 const starved = "the machine had too little time to blame a group for taking long";
 const unseen = "not seen again, but the system had not settled";
 
-/** Excludes nodes that correctly refuse to serve. They owe no service, reads or log. */
+/** Excludes nodes that correctly refuse to serve. No service, reads or log are required of them. */
 function withoutRefused(input: PackedRun): PackedRun {
   const refused = new Set(
     input.history.others.flatMap((event) => (event.type === "node" && event.what === "refused" ? [event.node] : [])),
@@ -228,17 +230,17 @@ function checkersOfReplicas(run: PackedRun, logs: DecidedLogs | null): readonly 
   if (logs !== null)
     add("acknowledged", () => {
       const result = checkAcknowledged(history, logs);
-      return run.isUnsettled === true ? excused(result, "not-settled", unseen) : result;
+      return run.isUnsettled === true ? downgraded(result, "not-settled", unseen) : result;
     });
   return checkers;
 }
 
-const doubtsOnly = (unknown: readonly UnknownReason[]): Result => ({
+const onlyUnknown = (unknown: readonly UnknownReason[]): Result => ({
   valid: unknown.length === 0 || "unknown",
   unknown,
 });
 
-function doubtsOf(run: PackedRun): readonly UnknownReason[] {
+function unknownReasonsOf(run: PackedRun): readonly UnknownReason[] {
   const trouble = troubleOf(run);
   if (!hasAnswer(run.history)) return [...trouble, { code: "nothing-to-judge", sentence: nothingAnswered }];
   if (run.mode === "history" || trouble.length > 0) return trouble;
@@ -252,7 +254,7 @@ function troubleOf(input: PackedRun): readonly UnknownReason[] {
   const reasons: UnknownReason[] = [];
   const { interrupted = null } = input;
   const cause = input.interruptedByClient === true ? "client-broke-contract" : "cut-short";
-  if (interrupted !== null) reasons.push(doubt(cause, `the run was cut short: ${interrupted}`, "interrupted"));
+  if (interrupted !== null) reasons.push(unknownReason(cause, `the run was cut short: ${interrupted}`, "interrupted"));
   for (const event of input.history.others) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)
@@ -274,7 +276,7 @@ function warningsOf(history: History): string[] {
     if (event.type === "node" && event.what === "refused") {
       const reason = fieldOf(event.detail, "reason");
       return [
-        `${event.node} is left out of what is asked of the nodes in the end: ${typeof reason === "string" ? reason : "it was refused for good"}`,
+        `${event.node} is exempt from the final checks: ${typeof reason === "string" ? reason : "it was refused for good"}`,
       ];
     }
     if (event.type !== "runner" || (event.what !== "cluster-error" && event.what !== "dropped-arrivals")) return [];

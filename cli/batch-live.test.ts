@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Tally } from "../campaign/record/tally.js";
-import { campaignWork, huntWork, newRecord, newStore, resultOf } from "../campaign/testing/records.js";
+import { campaignWork, huntWork, newRecord, newResultsFolder, resultOf } from "../campaign/testing/records.js";
 import { BatchLive, besideEvents, draw, openEvents } from "./batch-live.js";
 import { createTerminal, type Terminal } from "./terminal.js";
 
@@ -15,7 +15,7 @@ interface Asked {
 }
 
 function campaignOf(all: number, { parallel = 1, leftMs = Infinity, work = campaignWork(all) }: Asked = {}) {
-  const tally = new Tally(newRecord(newStore(), work).header, null);
+  const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
   const live = new BatchLive(tally, () => parallel, performance.now() + leftMs);
   const end = (title: string, code: 0 | 1 | 2): void => {
     tally.ended(tally.runs, resultOf(code), true);

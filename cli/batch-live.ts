@@ -2,16 +2,16 @@
 // line a minute. Programs get a JSON object for each event.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { figuresLine, runsAsked, wordOf, type Tally } from "../campaign/index.js";
+import { figuresLine, runsAsked, exitLabels, type Tally } from "../campaign/index.js";
 import { exitCodes, makeFolder, UsageError, type ExitCode } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 
-/** The word for a run's result. A violation stands out. */
-export const loudWordOf = (code: ExitCode): string => (code === exitCodes.violation ? "VIOLATION" : wordOf[code]);
+/** The label for a run's result. A violation stands out. */
+export const loudLabelOf = (code: ExitCode): string => (code === exitCodes.violation ? "VIOLATION" : exitLabels[code]);
 
-const shownMost = 3;
+const maxShown = 3;
 
 /** The progress line. */
 export class BatchLive {
@@ -42,11 +42,11 @@ export class BatchLive {
     const counts = Object.values(exitCodes).filter((code) => tally.counts[code] > 0);
     const left = this.#leftMs(now, (all ?? Infinity) - tally.runs);
     const running = [...this.#underWay].map(([title, from]) => `${title} (${seconds(now - from)})`);
-    const more = running.length > shownMost ? ` and ${running.length - shownMost} more` : "";
-    const named = running.length === 0 ? "" : `running: ${running.slice(0, shownMost).join(", ")}${more}`;
+    const more = running.length > maxShown ? ` and ${running.length - maxShown} more` : "";
+    const named = running.length === 0 ? "" : `running: ${running.slice(0, maxShown).join(", ")}${more}`;
     return [
       all === null ? `${tally.runs} runs` : `${tally.runs}/${all}`,
-      counts.map((code) => `${tally.counts[code]} ${loudWordOf(code)}`).join(" "),
+      counts.map((code) => `${tally.counts[code]} ${loudLabelOf(code)}`).join(" "),
       left === Infinity ? "" : `about ${seconds(left)} left`,
       // The runs of a hunt end faster than anybody reads.
       tally.header.work.kind === "hunt" ? figuresLine(tally.figures()) : named,

@@ -3,11 +3,11 @@ import { join, resolve } from "node:path";
 import {
   canaryLines,
   confidenceLines,
-  missingShardsSentence,
-  sentenceOf,
+  describeMissingShards,
+  describeSummary,
   summaryPage,
   timeIsUp,
-  wordOf,
+  exitLabels,
   type Summary,
   type SummaryRow,
 } from "../campaign/index.js";
@@ -31,13 +31,13 @@ function rowsOfHunt({ results, counts: { valid = 0, unknown = 0 } }: Summary): r
 /** Prints the summary. With a `directory`, it also writes `summary.json` and `summary.html` there. */
 export function printSummary(summary: Summary, directory: string | null, terminal: Terminal): void {
   const { results, canary, stopped, missing_shards: missing } = summary;
-  terminal.out(`\n${sentenceOf(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
+  terminal.out(`\n${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
   if (stopped !== null && stopped !== timeIsUp && stopped !== "interrupted") terminal.out(`stopped  ${stopped}`);
-  if (missing.length > 0) terminal.out(missingShardsSentence(missing));
+  if (missing.length > 0) terminal.out(describeMissingShards(missing));
   for (const row of summary.hunt === null ? results : rowsOfHunt(summary)) {
     const { exit_code: code, starved_before: starved } = row;
     if (code === null || (code === exitCodes.valid && starved === undefined)) continue;
-    terminal.out(`  ${wordOf[code].padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
+    terminal.out(`  ${exitLabels[code].padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
     for (const more of [row.report, row.again, row.error?.hint]) if (more != null) terminal.out(`    ${more}`);
     if (starved !== undefined)
       terminal.out(`    starved on ${starved.machine?.name ?? "?"}, repeated on ${row.machine?.name ?? "?"}`);

@@ -11,7 +11,7 @@ import {
 const count = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const percent = (share: number): string => `${(share * 100).toFixed(share < 0.1 ? 1 : 0)} %`;
 /** Rounds down, so that it never overstates the confidence. */
-const confidenceWords = (confidence: number): string => `${(Math.floor(confidence * 1000) / 10).toFixed(1)} %`;
+const formatConfidence = (confidence: number): string => `${(Math.floor(confidence * 1000) / 10).toFixed(1)} %`;
 const nameOf = (commit: Commit): string => `${short(commit)} ${plain(commit.subject)}`;
 
 /** Strips control characters, so that a commit's subject or an answer cannot steer the terminal. */
@@ -25,7 +25,7 @@ export function bisectProgressLine({ commit, what, tally, needed, left }: Bisect
   return `${head}  ${seen}${inconclusive}  ${left} ${left === 1 ? "commit" : "commits"} left`;
 }
 
-const stateWords = { good: "good", bad: "BAD ", untestable: "skip", open: "open" } as const;
+const stateLabels = { good: "good", bad: "BAD ", untestable: "skip", open: "open" } as const;
 
 export function entryLine({ commit, state, tally, recorded, reason, tookMs }: CommitEntry): string {
   const { reproduced, clean, other, unknown } = tally;
@@ -35,7 +35,7 @@ export function entryLine({ commit, state, tally, recorded, reason, tookMs }: Co
   if (other > 0) parts.push(`${count.format(other)} show another failure`);
   if (unknown > 0) parts.push(`${count.format(unknown)} without a verdict`);
   const seen = reason === null ? parts.join(", ") : plain(reason);
-  return `${stateWords[state]}  ${nameOf(commit)}\n      ${seen}  (${(tookMs / 1000).toFixed(1)} s)`;
+  return `${stateLabels[state]}  ${nameOf(commit)}\n      ${seen}  (${(tookMs / 1000).toFixed(1)} s)`;
 }
 
 export function bisectLines(report: BisectReport): readonly string[] {
@@ -61,12 +61,12 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
         `FOUND  ${commit.hash}`,
         `       ${plain(commit.subject)}`,
         `       ${plain(commit.author)}, ${commit.date}`,
-        `       it reproduces the failure, and ${short(before)} before it does not: confidence ${confidenceWords(confidence)}`,
+        `       it reproduces the failure, and ${short(before)} before it does not: confidence ${formatConfidence(confidence)}`,
       ];
     }
     case "cannot narrow":
       return [
-        `UNDECIDED  one of these ${outcome.commits.length} commits introduced it (confidence ${confidenceWords(outcome.confidence)}); those between cannot be tested:`,
+        `UNDECIDED  one of these ${outcome.commits.length} commits introduced it (confidence ${formatConfidence(outcome.confidence)}); those between cannot be tested:`,
         ...listed(outcome.commits),
       ];
     case "stopped":
@@ -79,11 +79,11 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
   }
 }
 
-const listedMax = 20;
+const maxListed = 20;
 
 function listed(commits: readonly Commit[]): readonly string[] {
-  const lines = commits.slice(0, listedMax).map((commit) => `  ${nameOf(commit)}`);
-  return commits.length > listedMax ? [...lines, `  … and ${commits.length - listedMax} more`] : lines;
+  const lines = commits.slice(0, maxListed).map((commit) => `  ${nameOf(commit)}`);
+  return commits.length > maxListed ? [...lines, `  … and ${commits.length - maxListed} more`] : lines;
 }
 
 export function bisectDocument({ outcome, rate, ...report }: BisectReport): object {

@@ -5,7 +5,7 @@ import { callText } from "./explanation-text.js";
 import { visible } from "./visible.js";
 
 /** A longer run needs the report. */
-const linesMax = 24;
+const maxLines = 24;
 
 const seconds = (ns: number | null): string => (ns === null ? "…" : (ns / 1e9).toFixed(3)).padStart(6);
 
@@ -22,6 +22,6 @@ export function caseLines({ events, history }: Pick<SimulatedRun, "events" | "hi
     return { fromNs: callNs, toNs: returnNs, text: `${where}: ${callText(operation)}` };
   });
   const all = [...faults, ...operations].toSorted((one, other) => one.fromNs - other.fromNs);
-  if (all.length > linesMax) return [];
+  if (all.length > maxLines) return [];
   return all.map(({ fromNs, toNs, text }) => `  ${seconds(fromNs)} to ${seconds(toNs)} s  ${visible(text)}`);
 }

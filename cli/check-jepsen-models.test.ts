@@ -22,7 +22,7 @@ const watcher = (number: number, from: number, answer: string) => [
 const lateWatcher = watcher(1, 2, '[[2 "a" 8]]');
 const compacted = watcher(2, 1, "[] :oldest 2");
 
-test.each<readonly [options: string, words: string, code: number, steps: readonly string[]]>([
+test.each<readonly [options: string, message: string, code: number, steps: readonly string[]]>([
   ["bank --initial 20", "1 of 1 reads show the total", 0, [transfer, "read|nil|{0 8, 1 12N}"]],
   ["bank --initial 21", "on line 4: they add up to 20, not 21", 1, [transfer, "read|nil|[8 12]"]],
   ["bank", "say --initial 20", 2, [transfer, "read|nil|{0 8, 1 12}"]],
@@ -51,7 +51,7 @@ test.each<readonly [options: string, words: string, code: number, steps: readonl
   ["watch", "no watcher covered revision 1", 2, [...puts, ...lateWatcher]],
   ["watch", "1 of 2 changes", 0, [...puts, ...compacted, ...lateWatcher]],
   ["watch", "no watcher received", 2, [...puts.with(1, `${puts[1]}|info`), ...compacted, ...lateWatcher]],
-])('--model %s says "%s"', async (options, words, code, steps) => {
+])('--model %s says "%s"', async (options, message, code, steps) => {
   const result = await folderWith({ "h.edn": ednOf(steps) }).minos("check", "h.edn", "--model", ...options.split(" "));
-  expect([result.code, result.out.replaceAll(/\s+/g, " ")]).toEqual([code, expect.stringContaining(words)]);
+  expect([result.code, result.out.replaceAll(/\s+/g, " ")]).toEqual([code, expect.stringContaining(message)]);
 });

@@ -13,15 +13,15 @@ import {
   type Backend,
   type Test,
 } from "../library/index.js";
-import { lieNames, lying, whyNotApplicable } from "../run/canary/index.js";
+import { canaryNames, withCanary, whyNotApplicable } from "../run/canary/index.js";
 import { isNightly } from "../test/testing/cases.js";
 import { workloads } from "../workloads/index.js";
-import { plantedBugs } from "../workloads/testing/planted-bugs.js";
+import { workloadMutants } from "../workloads/testing/mutants.js";
 import { folderWith } from "./testing/perform.js";
 
 const system = await store();
 const load = { timeLimitMs: 1_000, ratePerS: 60, keys: 2, concurrency: 3 };
-const usual: Test = {
+const baseTest: Test = {
   system,
   on: simulation(),
   workload: builtIn.register,
@@ -39,7 +39,7 @@ async function checked(text: string, ...options: readonly string[]): Promise<Ver
 
 const essence = ({ valid, violations, unknown }: Verdict) => ({
   valid,
-  convictedBy: [...new Set(violations.map(({ checker }) => checker))].sort(),
+  detectedBy: [...new Set(violations.map(({ checker }) => checker))].sort(),
   reasons: valid === false ? [] : unknown.map(({ sentence }) => sentence).sort(),
 });
 
@@ -50,7 +50,7 @@ async function expectSameVerdict(verdict: Verdict, historyFile: string): Promise
 }
 
 async function ran(more: Partial<Test>, signal = new AbortController().signal) {
-  const { verdict, directory } = await run({ ...usual, ...more }, { results: folderWith({}).cwd, signal });
+  const { verdict, directory } = await run({ ...baseTest, ...more }, { results: folderWith({}).cwd, signal });
   return { verdict, text: await expectSameVerdict(verdict, directory.historyFile) };
 }
 
@@ -77,9 +77,9 @@ test("a weak run is unknown, unless the user asks another question", async () =>
 
 test("a run that a failure of the cluster cuts short is unknown, whatever the question", async () => {
   const on: Backend = {
-    ...usual.on,
+    ...baseTest.on,
     async create(options) {
-      const cluster = await usual.on.create(options);
+      const cluster = await baseTest.on.create(options);
       const onEvent = cluster.onEvent.bind(cluster);
       return Object.assign(cluster, {
         onEvent: ((listener) => {
@@ -115,7 +115,7 @@ test("a checker that changes its operations hides nothing from the next one", as
   };
   const workload = { ...builtIn.register, checker: all(forgetful, builtIn.register.checker) };
   const { verdict } = await ran({
-    system: lying(system, "read-from-nowhere"),
+    system: withCanary(system, "read-from-nowhere"),
     workload,
     load: { ...load, ratePerS: 300 },
   });
@@ -131,11 +131,11 @@ test("an interrupted run is unknown", async () => {
 
 // The store has no queues, and a scenario has its own size.
 const names = [...workloads.keys()].filter((name) => !["queue", "log", "watch", "bank"].includes(name));
-const words = ["--on", "simulation", "--seed", "3", "--json"];
+const args = ["--on", "simulation", "--seed", "3", "--json"];
 
 async function expectSameOfCommand(files: Readonly<Record<string, string>>, ...more: readonly string[]): Promise<void> {
   const { minos, cwd } = folderWith(files);
-  const { code } = await minos("run", ...words, ...more);
+  const { code } = await minos("run", ...args, ...more);
   const latest = join(cwd, "store", "latest");
   const verdict = JSON.parse(readFileSync(join(latest, "verdict.json"), "utf8")) as Verdict;
   await expectSameVerdict(verdict, join(latest, "history.jsonl"));
@@ -148,14 +148,14 @@ if (isNightly)
     const size = ["--workload", name, "--time-limit", "8s"];
     test("under faults", () => expectSameOfCommand({}, ...size));
 
-    test.for(lieNames.filter((lie) => whyNotApplicable(lie, workloads.get(name)?.functions ?? []) === null))(
-      "with the lie %s",
-      (lie) => expectSameOfCommand({}, ...size, "--canary", lie),
+    test.for(canaryNames.filter((canary) => whyNotApplicable(canary, workloads.get(name)?.functions ?? []) === null))(
+      "with the canary %s",
+      (canary) => expectSameOfCommand({}, ...size, "--canary", canary),
     );
 
-    for (const { workload, file, find, replace } of plantedBugs)
+    for (const { workload, file, find, replace } of workloadMutants)
       if (workload === name)
-        test("with a planted bug", () =>
+        test("with a mutant", () =>
           expectSameOfCommand(
             { "bug.json": JSON.stringify({ file, find, replace }) },
             ...size,

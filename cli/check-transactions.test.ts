@@ -16,7 +16,7 @@ test.skipIf(!existsSync(shared))("the shared histories get their known class, le
   const levels = head.slice(1, -1);
   expect(rows).not.toEqual([]);
   for (const [name = "", ...expected] of rows) {
-    const check = (...words: readonly string[]) => perform(["check", join(shared, name), ...words]);
+    const check = (...args: readonly string[]) => perform(["check", join(shared, name), ...args]);
     const { out, code } = await check("--json");
     const found = JSON.parse(out) as { readonly levels?: Record<string, boolean | string>; readonly class: string };
     expect.soft([...levels.map((level) => String(found.levels?.[level])), found.class], name).toEqual(expected);
@@ -28,10 +28,10 @@ test.skipIf(!existsSync(shared))("the shared histories get their known class, le
 
 test("the page on transactions shows the real answer", async () => {
   const { code, out } = await perform(["check", example]);
-  const words = (text: string): string => text.trim().replaceAll(/\s+/g, " ");
+  const normalized = (text: string): string => text.trim().replaceAll(/\s+/g, " ");
   expect(code).toBe(1);
   const [shown = "no answer"] = /^Assumed:[^`]+/m.exec(readFileSync(join(docs, "transactions.md"), "utf8")) ?? [];
-  for (const paragraph of shown.split("\n\n")) expect(words(out)).toContain(words(paragraph));
+  for (const paragraph of shown.split("\n\n")) expect(normalized(out)).toContain(normalized(paragraph));
 });
 
 test("a level that holds names the anomaly that it allows", async () => {

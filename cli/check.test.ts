@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
-import { tickAtEachLook } from "../test/testing/clock.js";
+import { tickAtEachClockRead } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
 
 const header =
@@ -35,13 +35,13 @@ interface Result {
 test("a folder's packed history is found, and the options that a refusal names settle it", async () => {
   const text = edn(8).replaceAll(":read", ":fetch").replace(":value 8", ":value nil, :data 7");
   const { minos } = folderWith({ "run/history.edn.gz": gzipSync(text) });
-  const words = ["check", "run", "--function", "fetch=read"];
-  expect(await minos(...words)).toMatchObject({
+  const args = ["check", "run", "--function", "fetch=read"];
+  expect(await minos(...args)).toMatchObject({
     code: 2,
     err: expect.stringContaining("--field data=value") as string,
   });
-  expect(await minos(...words, "--field", "data=value")).toMatchObject({ code: 0 });
-  expect(await minos(...words, "--field", "data=stuff")).toMatchObject({ code: 254 });
+  expect(await minos(...args, "--field", "data=value")).toMatchObject({ code: 0 });
+  expect(await minos(...args, "--field", "data=stuff")).toMatchObject({ code: 254 });
 });
 
 test("what is not proved to be linearizable is never called plainly valid", async () => {
@@ -150,7 +150,7 @@ test("the history of that page is a stale read, which the answer tells once and 
   expect(readFileSync("docs/checker.md", "utf8")).toContain(text);
   const { minos } = folderWith({ "bad.jsonl": text, "good.jsonl": text.replace('null, "time": 4', '1, "time": 4') });
   expect((await minos("check", "bad.jsonl", "--model", "register")).out).toMatch(
-    /\n\n✗ VIOLATION {2}stale read \(key "x"\): get by process 1 returned null .*\nlook +minos report bad.jsonl --model register\n$/,
+    /\n\n✗ VIOLATION {2}stale read \(key "x"\): get by process 1 returned null .*\ninspect +minos report bad.jsonl --model register\n$/,
   );
   expect((await minos("check", "good.jsonl")).out).toMatch(/\n✓ valid {2}2 operations on 1 key are consistent.\n$/);
 });
@@ -201,16 +201,16 @@ test("minos report shows any history that check reads, judged with the same opti
     "queue.edn": edn(7).replaceAll(":write", ":enqueue").replaceAll(":read", ":dequeue"),
     "broken.edn": "{:type",
   });
-  const report = async (...words: readonly string[]) => await minos("report", ...words);
+  const report = async (...args: readonly string[]) => await minos("report", ...args);
   expect(await report("etcd-bad.log", "--svg", "picture.svg")).toMatchObject({
     code: 0,
     out: `${join(cwd, "etcd-bad.log.html")}\n${join(cwd, "picture.svg")}\n`,
   });
-  expect(readFileSync(join(cwd, "picture.svg"), "utf8")).toContain("again:");
+  expect(readFileSync(join(cwd, "picture.svg"), "utf8")).toContain("rerun:");
   vi.stubEnv("MINOS_COMMAND", "my-minos");
   onTestFinished(() => void vi.unstubAllEnvs());
-  const words = ["queue.edn", "--model", "queue", "--html", "q.html", "--json"] as const;
-  expect(documentOf(await report(...words))).toMatchObject({ valid: true, report: join(cwd, "q.html") });
+  const args = ["queue.edn", "--model", "queue", "--html", "q.html", "--json"] as const;
+  expect(documentOf(await report(...args))).toMatchObject({ valid: true, report: join(cwd, "q.html") });
   expect(readFileSync(join(cwd, "q.html"), "utf8")).toContain("my-minos check queue.edn --model queue");
   expect(await report("broken.edn")).toMatchObject({ code: 2, err: expect.stringContaining("line 1") as string });
   expect(await report("missing.edn")).toMatchObject({ code: 254 });
@@ -279,7 +279,7 @@ test("a budget that runs out is unknown and says which", async () => {
   const { minos } = folderWith({ "hard.txt": [...calls, ...returns, read].join("") });
   const counted = await minos("check", "hard.txt", "--configurations", "5000");
   expect([counted.code, counted.out]).toEqual([2, expect.stringMatching(/the configurations budget ran out/)]);
-  tickAtEachLook(100);
+  tickAtEachClockRead(100);
   const timed = await minos("check", "hard.txt", "--checker-time", "3s");
   expect([timed.code, timed.out]).toEqual([2, expect.stringMatching(/the time budget ran out/)]);
   expect(timed.err).toMatch(/^judging hard\.txt: 31 operations, \d+ configurations visited$/m);
@@ -292,9 +292,9 @@ test.each([
   [["--configurations", "many"], '--configurations: "many" is not a whole number'],
   [["--failed-cas", "maybe"], "'maybe' is invalid. Allowed choices are mismatch, unknown-reason"],
   [["--checker-time", "10"], "--checker-time"],
-])("%j is bad usage", async (words, message) => {
+])("%j is bad usage", async (args, message) => {
   const { minos } = folderWith({ "good.edn": edn(7) });
-  expect(await minos("check", "good.edn", ...words)).toMatchObject({
+  expect(await minos("check", "good.edn", ...args)).toMatchObject({
     code: 254,
     err: expect.stringContaining(message) as string,
   });

@@ -10,8 +10,8 @@ const hourMs = 3_600_000;
 const stamp = (hoursAgo: number): string =>
   new Date(Date.now() - hoursAgo * hourMs).toISOString().replaceAll(/[-:]/g, "");
 
-/** A store with runs of the given ages in hours. Runs of odd age have no verdict. */
-function storeIn(cwd: string, ages: readonly number[]): readonly string[] {
+/** A results folder with runs of the given ages in hours. Runs of odd age have no verdict. */
+function runsIn(cwd: string, ages: readonly number[]): readonly string[] {
   return ages.map((hours) => {
     const path = join(cwd, "store", "register", stamp(hours));
     mkdirSync(path, { recursive: true });
@@ -22,7 +22,7 @@ function storeIn(cwd: string, ages: readonly number[]): readonly string[] {
 
 test("old finished runs are removed; newer runs and runs without a verdict stay", async () => {
   const { cwd, minos } = folderWith({});
-  const [old = "", unfinished = "", young = ""] = storeIn(cwd, [50, 49, 2]);
+  const [old = "", unfinished = "", young = ""] = runsIn(cwd, [50, 49, 2]);
   symlinkSync(old, join(cwd, "store", "latest"));
 
   const dry = await minos("clean", "--older", "2d", "--dry-run", "--json");
@@ -40,8 +40,8 @@ test("old finished runs are removed; newer runs and runs without a verdict stay"
 
 test("an age without a unit and an unsupported dry run are refused", async () => {
   const { cwd, minos } = folderWith({});
-  const [path = ""] = storeIn(cwd, [50]);
-  for (const words of [["--older", "2"], ["--dry-run"]])
-    expect(await minos("clean", ...words)).toMatchObject({ code: 254, out: "" });
+  const [path = ""] = runsIn(cwd, [50]);
+  for (const args of [["--older", "2"], ["--dry-run"]])
+    expect(await minos("clean", ...args)).toMatchObject({ code: 254, out: "" });
   expect(existsSync(path)).toBe(true);
 });

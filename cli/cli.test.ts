@@ -53,7 +53,7 @@ test("`systems NAME` gives a command that installs the server only once", async 
 test("`systems NAME` says which faults the system takes, and why not the others", async () => {
   const text = (await perform(["systems", "etcd"])).out.replaceAll(/\s+/g, " ");
   expect(text).toMatch(/faults kill, /);
-  expect(text).toMatch(/refused clock-jump, clock-drift, clock-strobe \(the system is a Go program/);
+  expect(text).toMatch(/unsupported clock-jump, clock-drift, clock-strobe \(the system is a Go program/);
   const { systems } = JSON.parse((await perform(["systems", "zookeeper", "--json"])).out) as Record<string, unknown>;
   const packetLoss = { local: expect.stringContaining("share one network") as string, docker: null };
   expect(systems).toMatchObject([
@@ -69,10 +69,10 @@ test("every command is in the table of this file", async () => {
 });
 
 test.each(Object.entries(refused))("minos %s %j --json: bad usage is its one document", async (command, rest) => {
-  const words = [command, ...rest.map((word) => word.replace("FOLDER", folder))];
+  const args = [command, ...rest.map((arg) => arg.replace("FOLDER", folder))];
   const [wrong, unknown, help] = [
-    await perform([...words, "--json"]),
-    await perform([...words, "--frobnicate", "--json"]),
+    await perform([...args, "--json"]),
+    await perform([...args, "--frobnicate", "--json"]),
     await perform([command, "--help", "--json"]),
   ];
   expect([wrong.code, unknown.code, help.code]).toEqual([254, 254, 0]);

@@ -18,20 +18,20 @@ Exit codes: 0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash.
 Durations carry a unit: 60s, 500ms. Progress goes to standard error.`;
 
 /** Looks for --json in the raw arguments, so that it also works when they do not parse. */
-export function wantsJson(words: readonly string[]): boolean {
-  const end = words.indexOf("--");
-  return (end < 0 ? words : words.slice(0, end)).includes("--json");
+export function wantsJson(args: readonly string[]): boolean {
+  const end = args.indexOf("--");
+  return (end < 0 ? args : args.slice(0, end)).includes("--json");
 }
 
 /** Runs one command. With --json it prints exactly one document, however the command ends. */
 export async function runCli(
   commands: readonly Register[],
-  words: readonly string[],
-  terminal: CommandTerminal = createTerminal(wantsJson(words)),
+  args: readonly string[],
+  terminal: CommandTerminal = createTerminal(wantsJson(args)),
 ): Promise<ExitCode> {
   const session: Session = { terminal, exitCode: exitCodes.valid };
   try {
-    await programOf(commands, session).parseAsync(["node", "minos", ...words]);
+    await programOf(commands, session).parseAsync(["node", "minos", ...args]);
     return session.exitCode;
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.valid;

@@ -63,8 +63,8 @@ function printKeys({ keys }: CheckerResult, { out }: Terminal): void {
   for (const { key, valid, engine, operations, durationMs, linearization, reason } of keys.slice(0, shownKeys)) {
     const name = key === null ? "the object" : `key ${text(key)}`;
     const holds = linearization === null && reason !== null ? "valid by a weaker check" : "valid";
-    const word = valid === "unknown" ? "unknown" : valid ? holds : "violation";
-    out(`  ${name}: ${word}, ${operations} operations, ${engine}, ${durationMs.toFixed(1)} ms`);
+    const label = valid === "unknown" ? "unknown" : valid ? holds : "violation";
+    out(`  ${name}: ${label}, ${operations} operations, ${engine}, ${durationMs.toFixed(1)} ms`);
   }
   if (keys.length > shownKeys) out(`  and ${keys.length - shownKeys} more keys`);
 }

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { UsageError, type Plan } from "../run/index.js";
 import { parseDuration } from "../cluster/index.js";
 
-export interface FreezeWords {
+export interface FreezeFlags {
   readonly freezeFor?: string;
 }
 
@@ -19,7 +19,7 @@ export function addFreezeOptions(command: Command): Command {
 
 /** How long to freeze after a violation, or null. Throws UsageError if the plan cannot freeze. */
 export function freezeForMs(
-  { freezeFor }: FreezeWords,
+  { freezeFor }: FreezeFlags,
   { on, on_violation: wanted }: Pick<Plan, "on" | "on_violation">,
 ): number | null {
   if (wanted !== "freeze") {

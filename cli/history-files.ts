@@ -11,12 +11,12 @@ const maxDepth = 8;
 const maxFiles = 10_000;
 
 /** Lists each history once, sorted by name within a folder. Throws UsageError if one has none. */
-export function historyFiles(words: readonly string[]): readonly string[] {
+export function historyFiles(paths: readonly string[]): readonly string[] {
   const found = new Map<string, string>();
-  for (const word of words) {
-    const own = isDirectory(word) ? filesIn(word, 0) : [word];
+  for (const path of paths) {
+    const own = isDirectory(path) ? filesIn(path, 0) : [path];
     if (own.length === 0)
-      throw new UsageError(`${word} holds no history`, `looked for ${records.join(", ")} and *${endings.join(", *")}`);
+      throw new UsageError(`${path} holds no history`, `looked for ${records.join(", ")} and *${endings.join(", *")}`);
     for (const file of own) {
       const key = identity(file);
       if (!found.has(key)) found.set(key, file);

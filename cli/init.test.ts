@@ -57,9 +57,9 @@ test.each([
   [["--language", "go"], "--language needs --compose"],
   [["--compose", "other.yml", "--language", "go"], "there is no file other.yml"],
   [["--compose", "c.yml", "--language", "go"], "has .github/workflows/minos.yml already; nothing was written"],
-])("init %j is refused, and writes nothing", async (words, why) => {
+])("init %j is refused, and writes nothing", async (args, why) => {
   const { cwd, minos } = folderWith({ "c.yml": "", ".github/workflows/minos.yml": "mine" });
-  const ended = await minos("init", ...words);
+  const ended = await minos("init", ...args);
   expect([ended.code, readdirSync(cwd).toSorted()]).toEqual([254, [".github", "c.yml"]]);
   expect(ended.err).toContain(why);
 });

@@ -6,11 +6,11 @@ import {
   type Counterexample,
   type ShownTransaction,
 } from "../checker/index.js";
-import { canonical, stepWords, type MicroOperation } from "../history/index.js";
+import { canonical, stepFormatter, type MicroOperation } from "../history/index.js";
 import { folded } from "./labelled.js";
 
-const mostLines = 12;
-const { stepText } = stepWords(show);
+const maxLines = 12;
+const { stepText } = stepFormatter(show);
 
 /** A line for each transaction, then a line for each edge. */
 export function counterexampleLines({ transactions, edges, verified }: Counterexample): readonly string[] {
@@ -19,9 +19,7 @@ export function counterexampleLines({ transactions, edges, verified }: Counterex
     ({ from, to, kind, reason }) =>
       `${nameOf(from)} before ${nameOf(to)} (${kind}): client ${transactions[from]?.process ?? ""} ${reason}`,
   );
-  const writes = transactions
-    .slice(0, mostLines + 1)
-    .flatMap(({ steps }) => steps.filter(([action]) => action !== "r"));
+  const writes = transactions.slice(0, maxLines + 1).flatMap(({ steps }) => steps.filter(([action]) => action !== "r"));
   return [
     ...firstOf(
       transactions.map((one) => transactionLine(one, writes)),
@@ -33,9 +31,9 @@ export function counterexampleLines({ transactions, edges, verified }: Counterex
 }
 
 function firstOf(lines: readonly string[], noun: string): readonly string[] {
-  return lines.length <= mostLines + 1
+  return lines.length <= maxLines + 1
     ? lines
-    : [...lines.slice(0, mostLines), `and ${lines.length - mostLines} more ${noun}`];
+    : [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more ${noun}`];
 }
 
 /** A long list keeps the elements of `writes`. */

@@ -10,7 +10,7 @@ import type { Workflow } from "../test/testing/run-action.js";
 import { folderWith } from "./testing/perform.js";
 
 const night = "# $(HOME) ${{ x }}\nname: night\nplan: { on: local }\nmatrix: { seeds: 1..1000 }\n";
-/** Records its words, and ends with the next of $CODES. */
+/** Records its arguments, and ends with the next of $CODES. */
 const stub = `#!/bin/sh
 printf '%s\\t' "$@" >>calls; echo END >>calls
 code=$(echo "$CODES " | cut -d ' ' -f "$(grep -c 'END$' calls)")
@@ -21,7 +21,7 @@ function project(files: Readonly<Record<string, string>> = {}) {
   const stubs = { "bin/minos": stub, "bin/npx": stub, "bin/docker": stub };
   const { cwd, minos } = folderWith({ "night.yaml": night, ...stubs, ...files });
   for (const path of Object.keys(stubs)) chmodSync(join(cwd, path), 0o755);
-  const jobs = (...words: readonly string[]) => minos("jobs", ...words);
+  const jobs = (...args: readonly string[]) => minos("jobs", ...args);
   const run = (script: string, variables: Readonly<Record<string, string>>) => {
     const env = { PATH: `${cwd}/bin:${process.env["PATH"]}`, ...variables };
     const { status } = spawnSync("sh", ["-c", script], { cwd, env, stdio: "ignore" });
@@ -64,7 +64,7 @@ test("the slots of Swarm become all shards, whether it counts from 0 or from 1",
   expect(["k2hf", "1", "2", "0", "3"].map(shardOf)).toEqual(["1/3", "2/3", "3/3", "1/3", "1/3"]);
 });
 
-test("a worker of Swarm that cannot even read its words ends the merge", async () => {
+test("a worker of Swarm that cannot even read its arguments ends the merge", async () => {
   const { cwd, minos, jobs, run } = project();
   const { calls } = run((await jobs("swarm", "night.yaml")).out, {});
   const worker = calls.find((call) => call[0] === "service" && call[1] === "create")?.at(-1) ?? "";
@@ -94,7 +94,7 @@ test("a step of GitHub starts a worker again until its shard is closed, but not 
   ]);
 });
 
-test("no engine and no shell changes a word of the user", async () => {
+test("no engine and no shell changes an argument of the user", async () => {
   const { jobs, run } = project();
   const { container } = manifestOf((await jobs("kubernetes", "hunt", "--image", "own", ...oddHunt)).out);
   const variables = { JOB_ID: "u", JOB_COMPLETION_INDEX: "0", SLOT: "1" };
@@ -112,8 +112,8 @@ test.each([
   ["swarm hunt --workers 20 -- --seed 1 --runs 1000000", 200, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 50000", 50, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 5", 5, 5],
-])("%s makes %i shards for %i workers", async (words, shards, workers) => {
-  const { out } = await project().jobs("--json", ...words.split(" "));
+])("%s makes %i shards for %i workers", async (args, shards, workers) => {
+  const { out } = await project().jobs("--json", ...args.split(" "));
   expect(JSON.parse(out)).toMatchObject({ shards, workers, text: expect.stringContaining(`/${shards}"`) as string });
 });
 
@@ -148,12 +148,12 @@ test.each([
   ["github night.yaml --deadline 6h", "6 hours"],
   ["github night.yaml --image own", "does not go with github"],
   ["nomad night.yaml", "kubernetes, swarm, github"],
-])("%j is refused: %s", async (words, reason) => {
+])("%j is refused: %s", async (args, reason) => {
   const { jobs } = project({
     "docker.yaml": "matrix: { clusters: [local, docker] }",
     "night.mjs": "export default { matrix: { seeds: 1 } };",
   });
-  expect(await jobs(...words.split(" "))).toEqual({
+  expect(await jobs(...args.split(" "))).toEqual({
     code: 254,
     out: "",
     err: expect.stringContaining(reason) as string,

@@ -21,7 +21,7 @@ import {
 import { modelChoices, modelOfChoice, type Asked } from "../plan/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
-export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "functions"> {
+export interface JudgeOptions extends Omit<Asked, "initial" | "fields" | "functions"> {
   readonly field?: NonNullable<Asked["fields"]>;
   readonly function?: NonNullable<Asked["functions"]>;
   readonly initial?: { readonly value: JsonValue };
@@ -107,8 +107,8 @@ export interface JudgeSettings {
   readonly budget: Required<BudgetLimits> & { readonly isChosen: boolean };
 }
 
-export function judgeSettings(words: JudgeWords): JudgeSettings {
-  const { initial, checkerTime: timeMs, checkerMemory: memoryMb, configurations, ...rest } = words;
+export function judgeSettings(options: JudgeOptions): JudgeSettings {
+  const { initial, checkerTime: timeMs, checkerMemory: memoryMb, configurations, ...rest } = options;
   const { field: fields, function: functions, ...plain } = rest;
   const asked = {
     ...plain,

@@ -2,7 +2,7 @@
 import { truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tickAtEachLook } from "../test/testing/clock.js";
+import { tickAtEachClockRead } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
 
 function withLargeFile(bytes: number, start = "") {
@@ -51,7 +51,7 @@ test.each([
   ["{:process 0, :type :ok, :value [[:r 1 nil]]}\n"],
 ])("the time budget also ends the reading of a file: case %#", async (lines) => {
   const { minos } = folderWith({ "long.edn": lines.repeat(30_000) });
-  tickAtEachLook(2);
+  tickAtEachClockRead(2);
   const { code, err } = await minos("check", "long.edn", "--checker-time", "1ms");
   expect([code, err]).toEqual([2, expect.stringContaining("reading did not end within 1 ms")]);
 });

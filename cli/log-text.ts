@@ -17,7 +17,7 @@ export function logText(entry: LogEntry, colors: Terminal["colors"], nodes: read
 function eventText(event: Extract<LogEntry, { kind: "event" }>["event"]): string {
   switch (event.type) {
     case "fault":
-      return `fault ${event.fault}: ${event.kind} ${event.targets.join(", ")}: ${event.stage}`;
+      return `fault ${event.fault}: ${event.kind} ${event.targets.join(", ")}: ${event.stage === "void" ? "skipped" : event.stage}`;
     case "node":
       return `${event.node} ${event.what}${event.expected ? "" : ", unasked"} ${JSON.stringify(event.detail)}`;
     case "runner":

@@ -6,11 +6,11 @@ const crash = 255;
 const hint = "raise the limit of open files (ulimit -n 4096); if that does not help, install Minos again";
 
 try {
-  const words = process.argv.slice(2);
-  const { commands, performInProcess } = await (words[0] === "check"
+  const args = process.argv.slice(2);
+  const { commands, performInProcess } = await (args[0] === "check"
     ? import("./only-check.js")
     : import("./all-commands.js"));
-  await performInProcess(commands, words);
+  await performInProcess(commands, args);
 } catch (error) {
   const message = `Minos cannot be loaded: ${error instanceof Error ? error.message : String(error)}`;
   process.stderr.write(`minos: ${message}\n${hint}\n`);

@@ -17,7 +17,7 @@ function finishedJob() {
   const record = worker();
   record.ended(0, resultOf(0), true);
   record.folder.close(shard);
-  return { cwd, minos, worker, merge: (...words: readonly string[]) => minos("merge", folder, ...words) };
+  return { cwd, minos, worker, merge: (...args: readonly string[]) => minos("merge", folder, ...args) };
 }
 
 test("after a worker with another build, the old records give no verdict until a right worker comes", async () => {
@@ -53,8 +53,8 @@ test("a new campaign that cannot be read does not get the old verdict", async ()
 test.each([
   ["campaign c.yaml --workload nothing", folder, "unknown workload"],
   ["hunt --seed 1 --runs 2 --node-count 3", "store/hunts/night", "go with --program"],
-])("after the usage error of minos %s, the merge ends with its words", async (words, path, why) => {
+])("after the usage error of minos %s, the merge ends with its message", async (args, path, why) => {
   const { minos } = folderWith({ "c.yaml": "matrix: { seeds: 1..2 }" });
-  expect((await minos(...words.split(" "), "--job", "night", "--shard", "2/2")).code).toBe(254);
+  expect((await minos(...args.split(" "), "--job", "night", "--shard", "2/2")).code).toBe(254);
   expect(await inVirtualTime(minos("merge", path, "--wait", "1s"))).toEqual(refused(why));
 });

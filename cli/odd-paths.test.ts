@@ -1,4 +1,4 @@
-// A path of the wrong kind is refused with 254, and what lies there stays as it is.
+// A path of the wrong kind is refused with 254, and what is there stays unchanged.
 import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -28,10 +28,13 @@ test("a picture gets its folder, and replaces an older picture", async () => {
   expect(existsSync(join(cwd, "new/picture.svg"))).toBe(true);
 });
 
-test.each(["triage", "clean --older 1d", "serve --port 0"])("minos %s refuses a file as its store", async (line) => {
-  const ended = await folderWith({ file: "" }).minos(...line.split(" "), "--results", "file");
-  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("the results folder file is not a folder") });
-});
+test.each(["triage", "clean --older 1d", "serve --port 0"])(
+  "minos %s refuses a file as its results folder",
+  async (line) => {
+    const ended = await folderWith({ file: "" }).minos(...line.split(" "), "--results", "file");
+    expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("the results folder file is not a folder") });
+  },
+);
 
 test("a device is no module, because it may never end", async () => {
   const ended = await folderWith({}).minos("run", "--system", "/dev/null");

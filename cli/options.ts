@@ -11,14 +11,14 @@ import type { JsonValue } from "../history/index.js";
 export function numberOption(
   flags: string,
   meaning: string,
-  [least, most = Infinity]: readonly [least: number, most?: number],
+  [min, max = Infinity]: readonly [min: number, max?: number],
   standard?: number,
 ): Option {
   const option: Option = new Option(flags, meaning).argParser((text) => {
     const value = Number(text.replaceAll("_", ""));
-    if (!/^[\d_]+$/.test(text) || value < least || value > most)
+    if (!/^[\d_]+$/.test(text) || value < min || value > max)
       throw new UsageError(
-        `${nameOf(option)}: "${text}" is not a whole number ${most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`}`,
+        `${nameOf(option)}: "${text}" is not a whole number ${max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`}`,
       );
     return value;
   });
@@ -57,9 +57,9 @@ export function outputOption(flags: string, meaning: string): Option {
 }
 
 /** Throws UsageError if something else than a folder has the name of the results folder. */
-export function refuseFileAsStore(store: string): void {
-  if (existsSync(store) && !statSync(store).isDirectory())
-    throw new UsageError(`the results folder ${store} is not a folder`, "name another folder with --results");
+export function assertResultsFolder(path: string): void {
+  if (existsSync(path) && !statSync(path).isDirectory())
+    throw new UsageError(`the results folder ${path} is not a folder`, "name another folder with --results");
 }
 
 export const resultsOption = (): Option =>

@@ -4,7 +4,7 @@ import {
   cellTitle,
   classesOf,
   isJob,
-  isLie,
+  isCanaryRun,
   isShardDone,
   openRuns,
   performRuns,
@@ -24,7 +24,7 @@ import { plural } from "../history/index.js";
 import { exitCodes, quoted, type ExitCode } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
 import { strengthOf } from "../checker/index.js";
-import { BatchLive, draw, loudWordOf, openEvents, type Events } from "./batch-live.js";
+import { BatchLive, draw, loudLabelOf, openEvents, type Events } from "./batch-live.js";
 import { printSummary } from "./batch-text.js";
 import { interruptible } from "./interrupt.js";
 import type { Terminal } from "./terminal.js";
@@ -39,7 +39,7 @@ export interface BatchSession extends Session {
 }
 
 /** A run without a leader is vacuous in dozens of ways. */
-const mostReasons = 2;
+const maxReasons = 2;
 
 const titleOf = ({ header }: BatchRecord, run: number): string => cellTitle(cellOf(header, run));
 
@@ -47,13 +47,13 @@ const titleOf = ({ header }: BatchRecord, run: number): string => cellTitle(cell
 function line(title: string, run: RunSummary): string {
   // Reasons for "unknown" are noise next to a violation.
   const reasons = (run.valid === false ? [] : (run.unknown ?? [])).map(({ code, sentence }) => `${code}: ${sentence}`);
-  const more = reasons.splice(mostReasons).length;
+  const more = reasons.splice(maxReasons).length;
   const why = [...reasons, ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
   const what = [classesOf(run).join(", "), run.error?.message ?? why].filter(Boolean).join(" | ");
   const { ok = 0, info = 0 } = run.counts ?? {};
   const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
   const sizes = [`${ok} ok`, `${info} info`, ...(faults === undefined ? [] : [`${faults} faults`])].join(", ");
-  return `${loudWordOf(run.exit_code).padEnd(9)} ${title}  ${sizes}, ${formatDuration(run.duration_ms)}  ${what}`.trim();
+  return `${loudLabelOf(run.exit_code).padEnd(9)} ${title}  ${sizes}, ${formatDuration(run.duration_ms)}  ${what}`.trim();
 }
 
 /** Returns the summary's exit code. A worker returns whether its shard is done. */
@@ -138,7 +138,7 @@ async function performShown(session: Session, observer: SessionObserver, termina
       observer.onEnd?.(run, result);
       // An error ends a hunt, and its summary names it.
       if (header.work.kind === "hunt" && result.exit_code !== exitCodes.violation) return;
-      const head = isLie(header, run)
+      const head = isCanaryRun(header, run)
         ? "canary   "
         : `${String(tally.runs).padStart(4)}${all === null ? "" : `/${all}`}`;
       terminal.err(`${head} ${line(titleOf(record, run), result)}`);

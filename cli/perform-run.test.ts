@@ -8,10 +8,10 @@ test.each([
   [1, 1, "1 node"],
   [3, 3, "3 nodes"],
   [6, 3, "6 nodes in groups of 3"],
-])("the first line calls %i nodes with %i copies %s", (nodes, replication, words) => {
+])("the first line calls %i nodes with %i copies %s", (nodes, replication, description) => {
   const load = { workload: { name: "set" }, on: "local", time_limit_ms: 5_000, seed: 7 };
   const plan = { ...load, nodes, replication, nemesis: { faults: [{ kind: "kill" }] } } as unknown as Plan;
   const lines: string[] = [];
   announce(plan, { err: (line: string) => void lines.push(line) } as Terminal);
-  expect(lines).toEqual([`set on local: ${words}, 5 s, 1 fault, seed 7`]);
+  expect(lines).toEqual([`set on local: ${description}, 5 s, 1 fault, seed 7`]);
 });

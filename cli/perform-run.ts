@@ -3,7 +3,7 @@ import { timingOf } from "../nemesis/index.js";
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
-import { demandEnd, rerunOfReplay, resultsOfRun } from "../campaign/index.js";
+import { assertTerminates, rerunOfReplay, resultsOfRun } from "../campaign/index.js";
 import {
   DamagedFile,
   exitCodeOf,
@@ -59,17 +59,17 @@ export function announce(plan: Plan, terminal: Terminal): void {
 /** One run with its progress; Ctrl-C ends it cleanly. */
 export async function performRun(
   prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
-  storeRoot: string,
+  resultsFolder: string,
   terminal: Terminal,
 ): Promise<Run & { readonly interrupted: boolean }> {
-  await demandEnd(prepared.plan);
+  await assertTerminates(prepared.plan);
   const notice = "healing, stopping and judging what there is (once more to leave at once)";
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
     const { plan, provenance, freezeForMs = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
-    const result = await run(prepared, { results: storeRoot, signal, observer, freezeForMs, provenance, rerun });
+    const result = await run(prepared, { results: resultsFolder, signal, observer, freezeForMs, provenance, rerun });
     return { ...result, interrupted: signal.aborted };
   });
 }
@@ -77,21 +77,26 @@ export async function performRun(
 /** Simulates the plan of a replay file, and stores the run with its report. */
 export function runReplay(
   file: string,
-  { plan, system, storeRoot, observer }: { plan: Plan; system: System; storeRoot: string; observer: RunObserver },
+  {
+    plan,
+    system,
+    resultsFolder,
+    observer,
+  }: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver },
 ): Promise<Run> {
-  return run(storedTest(plan, system), { results: storeRoot, observer, rerun: () => rerunOfReplay(file, plan) });
+  return run(storedTest(plan, system), { results: resultsFolder, observer, rerun: () => rerunOfReplay(file, plan) });
 }
 
 /** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */
 export async function runAndPrint(
   prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
-  words: { readonly results: string; readonly explain?: boolean },
+  options: { readonly results: string; readonly explain?: boolean },
   terminal: Terminal,
 ): Promise<ExitCode> {
   const beganMs = performance.now();
-  const result = await performRun(prepared, words.results, terminal);
+  const result = await performRun(prepared, options.results, terminal);
   const { verdict, directory } = result;
-  if (words.explain === true) explain(result, terminal);
+  if (options.explain === true) explain(result, terminal);
   const end = {
     verdict,
     faults: faultSpans(faultsOf(directory)),
@@ -121,7 +126,7 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
   let operations: readonly Operation[] | null = null;
   printExplanation(verdict, () => (operations ??= storedOperations(directory, terminal)), terminal);
   printStrength(verdict, terminal);
-  for (const sentence of verdict.cannotSee) terminal.out(`  cannot see: ${sentence}`);
+  for (const sentence of verdict.cannotSee) terminal.out(`  not tested: ${sentence}`);
   terminal.out("");
 }
 

@@ -1,8 +1,8 @@
 // Reports a failed command: the error and a hint, on standard error and in the --json document.
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
-import { resultsOfError, withLastWords } from "../campaign/index.js";
-import { doubt } from "../checker/index.js";
+import { resultsOfError, withLogTail } from "../campaign/index.js";
+import { unknownReason } from "../checker/index.js";
 import { messageOf } from "../history/index.js";
 import { failure, failureOf, type ExitCode, type Failure } from "../run/index.js";
 import { ClusterError } from "../cluster/index.js";
@@ -14,8 +14,8 @@ function failureOfCommand(error: unknown): Failure {
   const message = messageOf(error);
   if (error instanceof CommanderError) {
     // `minos` alone shows its help.
-    const words = error.code === "commander.help" ? "name a command" : message.replace(/^error: /, "");
-    return failure("usage", words, "try minos --help, or minos COMMAND --help");
+    const reason = error.code === "commander.help" ? "name a command" : message.replace(/^error: /, "");
+    return failure("usage", reason, "try minos --help, or minos COMMAND --help");
   }
   if (error instanceof LeftAtOnce) return failure("interrupted", message, error.hint);
   return error instanceof Interrupted ? failure("interrupted", message) : failureOf(error);
@@ -36,11 +36,11 @@ export function printError(error: unknown, terminal: CommandTerminal): ExitCode 
   if (code !== "usage" && process.env["MINOS_DEBUG"] !== undefined) terminal.err(inspect(error));
   const isUnknown = code === "module" || code === "system" || code === "machine";
   const verdict = isUnknown
-    ? { valid: "unknown", unknown: [{ ...doubt("cut-short", message), advice: hint ?? undefined }] }
+    ? { valid: "unknown", unknown: [{ ...unknownReason("cut-short", message), advice: hint ?? undefined }] }
     : {};
   terminal.fail({ ...verdict, error: { code, message, hint, ...(logTail.length === 0 ? {} : { log_tail: logTail }) } });
   try {
-    terminal.results(resultsOfError(exitCode, withLastWords(message, logTail), hint));
+    terminal.results(resultsOfError(exitCode, withLogTail(message, logTail), hint));
   } catch (unwritten) {
     if (messageOf(unwritten) !== message) terminal.err(messageOf(unwritten));
   }

@@ -17,8 +17,8 @@ import { createTerminal } from "./terminal.js";
 const cleanEndMs = 60_000;
 
 /** Performs a command, then ends the process. */
-export async function performInProcess(commands: readonly Register[], words: readonly string[]): Promise<void> {
-  const terminal = createTerminal(wantsJson(words));
+export async function performInProcess(commands: readonly Register[], args: readonly string[]): Promise<void> {
+  const terminal = createTerminal(wantsJson(args));
   // Only results go to standard output. Output of a user's module goes to standard error.
   process.stdout.write = process.stderr.write.bind(process.stderr);
   // A lost message must not change the result.
@@ -48,8 +48,8 @@ export async function performInProcess(commands: readonly Register[], words: rea
     else setTimeout(() => void leave(failed ?? exitCodes.crash), cleanEndMs).unref();
   };
   const exit = catchAll(onThrown);
-  // A signal may end the process at once, unless it owes a document or may have temporary files.
-  if (terminal.json || ["run", "campaign", "hunt"].includes(words[0] ?? "")) endOnSignals();
+  // A signal may end the process at once, unless it must still print a document or may have temporary files.
+  if (terminal.json || ["run", "campaign", "hunt"].includes(args[0] ?? "")) endOnSignals();
   // A campaign holds a channel to each of its runs, so that none outlives it.
   if (process.send !== undefined && !process.connected) return onThrown(new Interrupted());
   process.once("disconnect", () => {
@@ -63,6 +63,6 @@ export async function performInProcess(commands: readonly Register[], words: rea
     terminal.end();
   });
 
-  const code = await runCli(commands, words, terminal);
+  const code = await runCli(commands, args, terminal);
   await leave(failed ?? code);
 }

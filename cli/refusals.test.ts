@@ -15,7 +15,7 @@ test.each([
   ["serve", "there is no results folder store"],
   ["serve --port http", "from 0 to 65535"],
   ["replay missing.json", "missing.json cannot be read"],
-])("minos %s is refused with the words %j", async (line, reason) => {
+])("minos %s is refused with the message %j", async (line, reason) => {
   const { code, err } = await folderWith({}).minos(...line.split(" "));
   expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
 });
@@ -46,7 +46,7 @@ test.each([
   ["campaign --on simulation --seeds 1..3 --nemeses kill,power-cut --dry-run", "already loses"],
   ["jobs kubernetes small.yaml", "a single node"],
   ["jobs swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "has its own"],
-])("minos %s would lack its faults, and is refused with the words %j", async (line, reason) => {
+])("minos %s would lack its faults, and is refused with the message %j", async (line, reason) => {
   const { code, err } = await folderWith(plans).minos(...line.split(" "));
   expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
 });

@@ -7,11 +7,11 @@ import { folderWith } from "./testing/perform.js";
 
 const green = '<testsuites><testsuite failures="0" errors="0"/></testsuites>';
 
-async function resultsOf(command: string, words: string) {
+async function resultsOf(command: string, args: string) {
   const { cwd, minos } = folderWith({ "j.xml": green, "plan.yaml": "floors: { completed_operations: 9999 }" });
   vi.stubEnv("GITHUB_STEP_SUMMARY", join(cwd, "summary.md"));
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { code } = await minos(command, "--junit", "j.xml", "--sarif", "new/s.sarif", ...words.split(" "));
+  const { code } = await minos(command, "--junit", "j.xml", "--sarif", "new/s.sarif", ...args.split(" "));
   const [junit, sarif, summary] = ["j.xml", "new/s.sarif", "summary.md"].map((name) =>
     readFileSync(join(cwd, name), "utf8"),
   );
@@ -26,11 +26,11 @@ const verdicts = [
   ["a valid run", short, 0, 'failures="0" errors="0"', "valid"],
 ] as const;
 
-test.each(verdicts.slice(0, cases(3, 1)))("%s shows as such in each file", async (_, words, exitCode, counts, word) => {
-  const { code, junit, sarif, summary } = await resultsOf("run", words);
+test.each(verdicts.slice(0, cases(3, 1)))("%s shows as such in each file", async (_, args, exitCode, counts, label) => {
+  const { code, junit, sarif, summary } = await resultsOf("run", args);
   expect([code, junit]).toEqual([exitCode, expect.stringContaining(`tests="1" ${counts}`)]);
   expect(sarif?.includes('"level": "error"')).toBe(exitCode !== 0);
-  expect(summary).toMatch(new RegExp(`^### minos run\\n\\n\`+text\\n. ${word}`, "i"));
+  expect(summary).toMatch(new RegExp(`^### minos run\\n\\n\`+text\\n. ${label}`, "i"));
 });
 
 test.each([
@@ -38,8 +38,8 @@ test.each([
   ["run", "--plan plan.yaml --require-system", "nothing names a system"],
   ["campaign", "--seeds 1..2 --require-system", "nothing names a system"],
   ["ci", "--only a", "there are no regressions"],
-])("minos %s %s replaces green files with its error", async (command, words, sentence) => {
-  const { code, junit, sarif, summary } = await resultsOf(command, words);
+])("minos %s %s replaces green files with its error", async (command, args, sentence) => {
+  const { code, junit, sarif, summary } = await resultsOf(command, args);
   expect([code, junit]).toEqual([254, expect.stringContaining('failures="0" errors="1"')]);
   expect(sarif).toMatch(/"executionSuccessful": false[^]*"level": "error"/);
   for (const text of [junit, sarif, summary]) expect(text).toContain(sentence);

@@ -30,7 +30,7 @@ export function addResultOptions(command: Command, terminal: CommandTerminal): C
     writeFiles(results);
     if (summary !== "") appendFileSync(summary, jobSummaryOf(name, results));
   };
-  // The options listen too, because a wrong word ends the command before its action.
+  // The options listen too, because a wrong argument ends the command before its action.
   const listen = (): void => terminal.onResults(publish);
   return command
     .addOption(outputOption("--junit <file>", "write JUnit XML"))

@@ -1,7 +1,7 @@
 // Tests the closing lines of a run, for each verdict.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
-import { doubt, reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
+import { unknownReason, reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import { spotsOfStatuses } from "../run/index.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
@@ -30,7 +30,7 @@ const valid: Verdict = {
   counts: { operations: 1_234_567, ok: 1_200_000, fail: 34_000, info: 567 },
 };
 
-const unseenAfter = (struck: readonly string[]) => blindSpots(struck).map(({ sentence }) => sentence);
+const unseenAfter = (injected: readonly string[]) => blindSpots(injected).map(({ sentence }) => sentence);
 
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
   const paths = { directory: "store/latest", report: "store/latest/report.html", again: "minos run --seed 3" };
@@ -42,8 +42,8 @@ function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly
 test.each([
   ["many kinds of faults", faults],
   ["no fault", []],
-])("a valid run with %s says it in at most eight lines of 80 columns", (_, struck) => {
-  const lines = said({}, { faults: struck });
+])("a valid run with %s says it in at most eight lines of 80 columns", (_, injected) => {
+  const lines = said({}, { faults: injected });
   expect(lines.length).toBeLessThanOrEqual(8);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
@@ -54,22 +54,22 @@ test("a valid run prints its verdict, load, blind spots, report and rerun comman
     said({ counts, checkers: [], strength: [measureRun("confirmed_faults", 3, null)] }, { faults: faults.slice(0, 3) }),
   ).toEqual([
     "✓ valid      12 operations under 3 faults are consistent.",
-    "did          12 operations (10 ok, 1 failed, 1 unknown); faults: kill ×2,",
+    "stats        12 operations (10 ok, 1 failed, 1 info); faults: kill ×2,",
     "             partition",
-    "cannot see   missing fsyncs, paused leaders, moved clocks, damaged disks,",
-    "             changes of members, rare moments",
+    "not tested   missing fsyncs, paused leaders, moved clocks, damaged disks,",
+    "             changes of members, rare timings",
     "report       store/latest/report.html",
-    "again        minos run --seed 3",
+    "rerun        minos run --seed 3",
   ]);
 });
 
-test("a valid run sets code that never ran apart from code that is not known to have run", () => {
+test("a valid run sets code that was not tested apart from code that may not have been", () => {
   const spots = spotsOfStatuses.filter(({ sentence }) => /^No leader changed|^Snapshots and/.test(sentence));
   const lines = said({ cannotSee: spots.map(({ sentence }) => sentence) }, { faults: faults.slice(0, 3) });
-  expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain("elections; not known to have run: snapshots, compaction");
+  expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain("elections; possibly also: snapshots, compaction");
 });
 
-test("a partition amid another fault is not listed as unseen", () => {
+test("a partition during another fault is not listed as unseen", () => {
   const removal = { kind: "member-remove", confirmedOn: 1 } as unknown as FaultSpan;
   const lines = said({ cannotSee: unseenAfter(["member-remove", "partition"]) }, { faults: [removal] });
   expect(lines.join()).not.toContain("partitions");
@@ -77,22 +77,22 @@ test("a partition amid another fault is not listed as unseen", () => {
 
 test("an unknown run says what that means, why, and what to do next", () => {
   const evidence = reasonWith("fault-unconfirmed", "fault 0 (latency) was never confirmed", '{"n1":{"bytes":0}}');
-  const weak = doubt("too-short", "too few operations");
+  const weak = unknownReason("too-short", "too few operations");
   const errors = [{ outcome: "info", reason: "closed connection", count: 2300 } as const];
   const lines = said({ valid: "unknown", unknown: [evidence, evidence, weak], errors });
   expect(lines[0]).toMatch(/^\? unknown {4}Nothing wrong was found/);
   expect(lines).toContain("why          fault 0 (latency) was never confirmed (and 1 more of this kind)");
   expect(lines).toContain("also         too few operations");
-  expect(lines).toContain("             unknown outcome: closed connection × 2300");
-  expect(lines.join("\n")).toMatch(/this kind\)\nnext +the report shows what Minos saw/);
+  expect(lines).toContain("             indeterminate: closed connection × 2300");
+  expect(lines.join("\n")).toMatch(/this kind\)\nadvice +the report shows what Minos saw/);
 });
 
 test("a violation says what is wrong first, and where to look", () => {
   const violation = { class: "stale read", key: "k3", sentence: "The read is older than the write." } as Violation;
   const broken = { valid: false, violations: [violation, violation] } as const;
   expect(said(broken)[0]).toBe('✗ VIOLATION  stale read (key "k3"): The read is older than the write. And 1');
-  expect(said(broken)).toContain("look         minos logs store/latest --around violation");
-  expect(said(broken, { isSimulated: true })).toContain("look         minos trace store/latest");
+  expect(said(broken)).toContain("inspect      minos logs store/latest --around violation");
+  expect(said(broken, { isSimulated: true })).toContain("inspect      minos trace store/latest");
 });
 
 test("only a real run with a violation and faults points to minos shrink", () => {

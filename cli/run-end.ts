@@ -16,7 +16,7 @@ import type { SystemSource } from "../plan/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
-import { verdictWord, violationTitle } from "./verdict-text.js";
+import { verdictLabel, violationTitle } from "./verdict-text.js";
 
 export interface EndOfRun {
   readonly verdict: Verdict;
@@ -36,9 +36,9 @@ export interface EndOfRun {
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const { verdict, report, again } = end;
-  const word = verdictWord(verdict, colors);
+  const label = verdictLabel(verdict, colors);
   const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : brokenLines;
-  return [...linesOf(end, word), ...checkerLines(verdict), labelled("report", report), labelled("again", again)];
+  return [...linesOf(end, label), ...checkerLines(verdict), labelled("report", report), labelled("rerun", again)];
 }
 
 /** What the checkers measured, and what they find odd but allowed. */
@@ -52,24 +52,24 @@ function checkerLines(verdict: Verdict): readonly string[] {
   ];
 }
 
-function validLines({ verdict, faults, source }: EndOfRun, word: string): readonly string[] {
+function validLines({ verdict, faults, source }: EndOfRun, label: string): readonly string[] {
   const known = [...blindSpots([]), ...spotsOfFaults, ...spotsOfStatuses];
   const spots = verdict.cannotSee
     .flatMap((said) => known.filter(({ sentence }) => sentence === said))
     .filter(({ topic }) => source?.hasStatus !== false || topic === "partitions");
   const topics = (unknown: boolean): string =>
     [...new Set(spots.flatMap(({ topic = [], isUnknown = false }) => (isUnknown === unknown ? topic : [])))].join(", ");
-  const unseen = topics(false) + (topics(true) === "" ? "" : `; not known to have run: ${topics(true)}`);
+  const unseen = topics(false) + (topics(true) === "" ? "" : `; possibly also: ${topics(true)}`);
   return [
-    ...folded(word, meaningOf(verdict)),
-    ...folded("did", whatWasDone(verdict, faults)),
-    ...(unseen.length === 0 ? [] : folded("cannot see", unseen)),
+    ...folded(label, meaningOf(verdict)),
+    ...folded("stats", whatWasDone(verdict, faults)),
+    ...(unseen.length === 0 ? [] : folded("not tested", unseen)),
   ];
 }
 
 function brokenLines(
   { verdict, faults, directory, shrink, isSimulated, source }: EndOfRun,
-  word: string,
+  label: string,
 ): readonly string[] {
   const [first, ...others] = verdict.violations;
   const isolation = isolationOf(verdict);
@@ -79,20 +79,20 @@ function brokenLines(
   // The messages of a node explain its mistakes, and its log explains a crash.
   const isTraced = isSimulated || (source?.tracesMessages && first?.class !== "crash");
   const inLogs = source?.hasLogs === false ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
-  const look = isTraced ? `minos trace ${folder}` : inLogs;
-  const wasStruck = faults.some(({ requested }) => requested !== null);
+  const inspectCommand = isTraced ? `minos trace ${folder}` : inLogs;
+  const hadFaults = faults.some(({ requested }) => requested !== null);
   return [
-    ...folded(word, first === undefined ? verdict.summary : `${violationTitle(first)}: ${first.sentence}${more}`),
+    ...folded(label, first === undefined ? verdict.summary : `${violationTitle(first)}: ${first.sentence}${more}`),
     ...proof.map((line) => labelled("", line)),
-    ...(isolation?.valid === false ? [labelled("asked", isolation.level ?? ""), ...levelLines(isolation)] : []),
+    ...(isolation?.valid === false ? [labelled("required", isolation.level ?? ""), ...levelLines(isolation)] : []),
     ...documentedLines(verdict),
-    ...folded("did", whatWasDone(verdict, faults)),
-    labelled("look", look),
-    ...(shrink === undefined || isSimulated || !wasStruck ? [] : [labelled("shrink", shrink)]),
+    ...folded("stats", whatWasDone(verdict, faults)),
+    labelled("inspect", inspectCommand),
+    ...(shrink === undefined || isSimulated || !hadFaults ? [] : [labelled("shrink", shrink)]),
   ];
 }
 
-/** The source for the first violation must not seem to excuse the others. */
+/** The source for the first violation must not seem to cover the others. */
 function documentedLines({ violations }: Verdict): readonly string[] {
   const documented = violations[0]?.documented;
   if (documented === undefined) return [];
@@ -105,7 +105,7 @@ function documentedLines({ violations }: Verdict): readonly string[] {
 }
 
 /** Each cause gets one line, so that none hides behind another. The report has all reasons. */
-function unknownLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {
+function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
   const [first, ...others] = [...grouped(withoutSymptoms(verdict.unknown), causeOf).values()].flatMap(
     ([reason, ...alike]) => {
       const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
@@ -113,10 +113,10 @@ function unknownLines({ verdict, faults }: EndOfRun, word: string): readonly str
     },
   );
   return [
-    ...folded(word, meaningOf(verdict)),
-    ...(first === undefined ? [] : [...folded("why", first.why), ...folded("next", first.next)]),
+    ...folded(label, meaningOf(verdict)),
+    ...(first === undefined ? [] : [...folded("why", first.why), ...folded("advice", first.next)]),
     ...others.flatMap(({ why }) => folded("also", why)),
-    ...folded("did", whatWasDone(verdict, faults)),
+    ...folded("stats", whatWasDone(verdict, faults)),
     ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
   ];
 }
@@ -126,6 +126,6 @@ function whatWasDone({ counts }: Verdict, faults: readonly FaultSpan[]): string 
   for (const { kind, confirmedOn } of faults) if (confirmedOn !== null) byKind.set(kind, (byKind.get(kind) ?? 0) + 1);
   const kinds = [...byKind].map(([kind, count]) => (count === 1 ? kind : `${kind} ×${count}`));
   const { operations, ok, fail, info } = counts;
-  const asked = `${operations} operations (${ok} ok, ${fail} failed, ${info} unknown)`;
+  const asked = `${operations} operations (${ok} ok, ${fail} failed, ${info} info)`;
   return `${asked}; ${kinds.length === 0 ? "no faults" : `faults: ${kinds.join(", ")}`}`;
 }

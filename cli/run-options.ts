@@ -5,7 +5,7 @@ import {
   backendNames,
   givenOptions,
   readPlanFile,
-  refuseCode,
+  assertNoCode,
   sourceOf,
   type ClusterSettings,
   type PlanRequest,
@@ -39,7 +39,7 @@ export function flagOf(name: OptionName): Option {
 export const withEarlier = (value: string, earlier?: string): string =>
   earlier === undefined ? value : `${earlier},${value}`;
 
-export interface RunWords {
+export interface RunFlags {
   readonly plan?: string;
   readonly allowCode?: boolean;
   readonly requireSystem?: boolean;
@@ -78,24 +78,26 @@ export function addClusterOptions(command: Command): Command {
 const camel = (flag: string): string => flag.replaceAll(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
 /** Throws UsageError naming the flag. */
-export function optionsFrom(words: Readonly<Record<string, unknown>>): OptionValues {
-  const given = runOptions.filter(({ flag }) => words[camel(flag)] !== undefined);
-  return Object.fromEntries(given.map(({ name, flag }) => [name, parseOption(name, words[camel(flag)], `--${flag}`)]));
+export function optionsFrom(options: Readonly<Record<string, unknown>>): OptionValues {
+  const given = runOptions.filter(({ flag }) => options[camel(flag)] !== undefined);
+  return Object.fromEntries(
+    given.map(({ name, flag }) => [name, parseOption(name, options[camel(flag)], `--${flag}`)]),
+  );
 }
 
 /** Throws UsageError, also if a stored plan names code that the user did not allow. */
-export function requestFrom(words: RunWords): PlanRequest {
-  const flags = optionsFrom(words);
-  if (words.plan === undefined) return withSystemIfRequired({ flags, file: null }, words);
-  const file = readPlanFile(words.plan);
+export function requestFrom(options: RunFlags): PlanRequest {
+  const flags = optionsFrom(options);
+  if (options.plan === undefined) return withSystemIfRequired({ flags, file: null }, options);
+  const file = readPlanFile(options.plan);
   // The name decides, because the user sees it. The content could pose as handwritten.
-  if (basename(words.plan) === "plan.json" && words.allowCode !== true)
-    refuseCode(Object.fromEntries(Object.entries(file.options).filter(([name]) => !(name in flags))), words.plan);
-  return withSystemIfRequired({ flags, file }, words);
+  if (basename(options.plan) === "plan.json" && options.allowCode !== true)
+    assertNoCode(Object.fromEntries(Object.entries(file.options).filter(([name]) => !(name in flags))), options.plan);
+  return withSystemIfRequired({ flags, file }, options);
 }
 
 /** Throws UsageError if `--require-system` is given, and the request would test the store by default. */
-export function withSystemIfRequired(request: PlanRequest, { requireSystem }: RunWords): PlanRequest {
+export function withSystemIfRequired(request: PlanRequest, { requireSystem }: RunFlags): PlanRequest {
   const given = givenOptions(request);
   const isNamed = given.system !== undefined || Object.keys(sourceOf(given).options).length > 0;
   if (requireSystem !== true || isNamed) return request;
@@ -105,6 +107,6 @@ export function withSystemIfRequired(request: PlanRequest, { requireSystem }: Ru
   );
 }
 
-export function settingsFrom(words: Pick<RunWords, "toxiproxy" | "baseImage">): ClusterSettings {
-  return { toxiproxy: words.toxiproxy ?? null, baseImage: words.baseImage ?? null };
+export function settingsFrom(options: Pick<RunFlags, "toxiproxy" | "baseImage">): ClusterSettings {
+  return { toxiproxy: options.toxiproxy ?? null, baseImage: options.baseImage ?? null };
 }

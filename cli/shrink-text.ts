@@ -9,7 +9,7 @@ import {
 } from "../campaign/index.js";
 import { plural } from "../history/index.js";
 import { grouped } from "../checker/index.js";
-import { timingOf, wordsOf, type Fault } from "../nemesis/index.js";
+import { timingOf, describeFault, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
 import { quoted } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
@@ -70,7 +70,7 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
     reproduced_as: Object.fromEntries([...byClass].map(([name, runs]) => [name, runs.length])),
     faults: shrunk.needs.map(({ index, fault, needed, without }) => ({
       index,
-      title: wordsOf(fault, [], kinds).title + aimOf(fault),
+      title: describeFault(fault, [], kinds).title + aimOf(fault),
       fault,
       needed,
       without: countsOf(without),
@@ -105,9 +105,9 @@ export function shrinkLines(document: ShrinkDocument): readonly string[] {
   const nothing = `No plan reproduced the failure twice. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
     ...(reproduced ? resultLines(document) : folded("not shrunk", nothing)),
-    ...folded("did", `${plural(runs, "run")} in ${formatDuration(tookMs)}${endings[end]}`),
+    ...folded("stats", `${plural(runs, "run")} in ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
-    labelled("again", again),
+    labelled("rerun", again),
   ];
 }
 
@@ -125,8 +125,8 @@ function resultLines({
     labelled("shrunk", `The failure ${size}.`),
     ...folded("fails in", countsText(withAll, which) + (classes.length === 0 ? "" : `: ${classes.join(", ")}`)),
     ...faults.slice(0, maxNamed).flatMap(({ index, title, needed, without }) => {
-      const word = needed === "unknown" ? "undecided" : needed ? "needed" : "not needed";
-      return [...folded(`fault ${index}`, title), ...folded("", `${word}: ${countsText(without, "without it")}`)];
+      const label = needed === "unknown" ? "undecided" : needed ? "needed" : "not needed";
+      return [...folded(`fault ${index}`, title), ...folded("", `${label}: ${countsText(without, "without it")}`)];
     }),
     ...(faults.length > maxNamed ? [labelled("", `and ${faults.length - maxNamed} more`)] : []),
   ];

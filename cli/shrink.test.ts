@@ -1,4 +1,4 @@
-// Tests what `minos shrink` refuses, and how it words its counts.
+// Tests what `minos shrink` refuses, and how it describes its counts.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -20,17 +20,17 @@ async function check(file: string, options: readonly string[]) {
   return { exit: code, printed: out };
 }
 
-test.each(rowsOf("public-reports"))("minos check %s %s exits with %s", async (file, options = "", exit, word = "") => {
+test.each(rowsOf("public-reports"))("minos check %s %s exits with %s", async (file, options = "", exit, text = "") => {
   const answer = await check(`public-reports/${file}`, options.split(" ").filter(Boolean));
-  expect(answer).toMatchObject({ exit: Number(exit), printed: expect.stringContaining(word) as string });
+  expect(answer).toMatchObject({ exit: Number(exit), printed: expect.stringContaining(text) as string });
 });
 
 test.each(rowsOf("readers"))(
   "minos check %s %s exits with one of %s",
-  async (file, options = "", exits = "", word = "") => {
+  async (file, options = "", exits = "", text = "") => {
     const answer = await check(`readers/${file}`, options.split(" ").filter(Boolean));
     expect(exits.split(",").map(Number)).toContain(answer.exit);
-    expect(answer.printed).toContain(word);
+    expect(answer.printed).toContain(text);
   },
 );
 

@@ -50,11 +50,11 @@ test("report --edn writes the run's history.edn, and only a huge verdict is stor
 });
 
 test("--explain keeps the verdict of a run whose history is too long to read again", async () => {
-  const usual = { ...maxBytesOf };
-  onTestFinished(() => void Object.assign(maxBytesOf, usual));
+  const defaults = { ...maxBytesOf };
+  onTestFinished(() => void Object.assign(maxBytesOf, defaults));
   Object.assign(maxBytesOf, { text: 1_000 });
-  const words = "run --on simulation --nodes 3 --nemesis none --time-limit 1s --rate 30 --keys 1 --seed 1 --explain";
-  const { code, out } = await folderWith({}).minos(...words.split(" "));
-  expect(out).toContain("cannot see:");
+  const args = "run --on simulation --nodes 3 --nemesis none --time-limit 1s --rate 30 --keys 1 --seed 1 --explain";
+  const { code, out } = await folderWith({}).minos(...args.split(" "));
+  expect(out).toContain("not tested:");
   expect(code).toBe(0);
 });

@@ -5,7 +5,7 @@ import { type TraceEvent, parseDuration } from "../cluster/index.js";
 import { filterTrace, traceText, type TraceFilter } from "../reports/index.js";
 import type { Terminal } from "./terminal.js";
 
-export interface TraceWords {
+export interface TraceOptions {
   readonly from?: string;
   readonly to?: string;
   readonly node?: string;
@@ -27,16 +27,16 @@ function timeNs(text: string, what: string): number {
   return sign * parseDuration(text.replace(/^-/, ""), what) * 1e6;
 }
 
-function filterOf(words: TraceWords): TraceFilter {
-  const fromNs = words.from === undefined ? -Infinity : timeNs(words.from, "--from");
-  const toNs = words.to === undefined ? Infinity : timeNs(words.to, "--to");
+function filterOf(options: TraceOptions): TraceFilter {
+  const fromNs = options.from === undefined ? -Infinity : timeNs(options.from, "--from");
+  const toNs = options.to === undefined ? Infinity : timeNs(options.to, "--to");
   if (fromNs > toNs) throw new UsageError("--from is after --to");
-  return { ...words, fromNs, toNs, nodes: words.node?.split(",").map((name) => name.trim()) ?? [] };
+  return { ...options, fromNs, toNs, nodes: options.node?.split(",").map((name) => name.trim()) ?? [] };
 }
 
 /** Prints the selected events of a trace as text, or with --json as one object per line. */
-export function printTrace(directory: RunDirectory, words: TraceWords, terminal: Terminal): void {
-  const filter = filterOf(words);
+export function printTrace(directory: RunDirectory, options: TraceOptions, terminal: Terminal): void {
+  const filter = filterOf(options);
   const trace = readTrace(directory);
   if (trace === null) {
     throw new UsageError(`${directory.path} has no trace.jsonl`, "only simulated runs and programs have a trace");

@@ -16,7 +16,7 @@ describe("wrong arguments", () => {
     [["run", "--workload", "knitting"], 'unknown workload "knitting"; use register, '],
     [["run", "--nemesis", "damage,members"], "the preset damage cannot be combined"],
     [["run", "--nemesis", "earthquake"], 'unknown preset or kind of fault "earthquake"; use '],
-    [["run", "--mutant", "M99"], 'unknown planted bug "M99"; use '],
+    [["run", "--mutant", "M99"], 'unknown mutant "M99"; use '],
     [["run", "--plan", "missing.yaml"], "missing.yaml cannot be read"],
     [["run", "--concurrency", "2"], "--concurrency: 2 is less than the 6 nodes"],
     [["campaign", "--seeds", "5..1"], '--seeds: "5..1"'],
@@ -24,9 +24,9 @@ describe("wrong arguments", () => {
     [["check"], "file"],
     [["check", "x", "--format", "xml"], "option '--format <format>' argument 'xml' is invalid"],
     [["conquer"], "conquer"],
-  ])("minos %j → 254, naming it", async (words, sentence) => {
+  ])("minos %j → 254, naming it", async (args, sentence) => {
     const { cwd, minos } = folderWith({});
-    const ended = await minos(...words);
+    const ended = await minos(...args);
     expect(ended.err).toContain(sentence);
     expect(ended.code).toBe(254);
     expect(ended.out).toBe("");
@@ -44,8 +44,8 @@ test.each([
   ["run", "--on", "simulation"],
   ["campaign", "--on", "simulation", "--seeds", "1..2"],
   ["hunt", "--runs", "1"],
-])("minos %s refuses a store that cannot be written, with 254 and a hint", async (...words) => {
-  const ended = await folderWith({ file: "" }).minos(...words, "--results", "file");
+])("minos %s refuses a results folder that cannot be written, with 254 and a hint", async (...args) => {
+  const ended = await folderWith({ file: "" }).minos(...args, "--results", "file");
   expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("name another folder with --results") });
 });
 

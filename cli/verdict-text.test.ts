@@ -26,16 +26,16 @@ function printed(strength: readonly Measure[]): readonly string[] {
   return lines;
 }
 
-test("only measures with a bound are shown, and each reason for a waived floor appears once", () => {
-  const notAsked = (reason: string) => ({ kind: "not-asked", reason }) as const;
+test("only measures with a bound are shown, and each reason for a waived requirement appears once", () => {
+  const waived = (reason: string) => ({ kind: "not-asked", reason }) as const;
   expect(
     printed([
       measureRun("completed_operations", 12, { kind: "at-least", value: 10 }),
       measureRun("runner_lag_ms", 3, { kind: "at-most", value: 2000 }),
       measureRun("leader_changes", 1),
-      measureRun("leader_changes_open", 0, notAsked("only followers are disturbed")),
-      measureRun("sent_to_deposed", 0.1234, notAsked("only followers are disturbed")),
-      measureRun("exposing_read_share", 0.5, notAsked("nothing is broken"), {
+      measureRun("leader_changes_open", 0, waived("only followers are disturbed")),
+      measureRun("sent_to_deposed", 0.1234, waived("only followers are disturbed")),
+      measureRun("exposing_read_share", 0.5, waived("nothing is broken"), {
         judged: 2,
         of: 3,
         undecided: 0,
@@ -43,7 +43,7 @@ test("only measures with a bound are shown, and each reason for a waived floor a
       }),
     ]),
   ).toEqual([
-    "  3 operations: 2 ok, 1 fail, 0 of unknown outcome",
+    "  3 operations: 2 ok, 1 fail, 0 info",
     "  completed operations: 12 operations (minimum 10)",
     "  runner lag: 3 ms (limit 2000)",
     "  share of reads that could detect a stale value: 0.5 (the history is checked again with that read returning the previous value: 2 of 3 judged, drawn with seed 1)",

@@ -2,13 +2,13 @@
 import { asWritten } from "../history/index.js";
 import { canaryOf } from "../run/canary/index.js";
 import type { Run } from "../run/index.js";
-import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
+import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf, meaningOf } from "../reports/index.js";
 import { syncedCopiesOf } from "../run/synced-copies/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
 
-export function verdictWord(verdict: Verdict, colors: Terminal["colors"]): string {
+export function verdictLabel(verdict: Verdict, colors: Terminal["colors"]): string {
   const isWeaker = verdict.checkers.some(({ proved }) => proved !== undefined);
   if (verdict.valid === true) return colors.bold(colors.green(isWeaker ? "✓ valid by a weaker check" : "✓ valid"));
   if (verdict.valid === false) return colors.bold(colors.red("✗ VIOLATION"));
@@ -30,10 +30,10 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   // Reasons for "unknown" are noise next to a violation. The verdict file keeps them.
   if (verdict.valid !== false) {
     for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.sentence}`);
-    if (advice !== undefined) lines.push(`next: ${advice}`);
+    if (advice !== undefined) lines.push(`advice: ${advice}`);
   }
   const [headline = verdict.summary, ...others] = lines;
-  terminal.out(`\n${verdictWord(verdict, colors)}  ${headline}`);
+  terminal.out(`\n${verdictLabel(verdict, colors)}  ${headline}`);
   for (const line of others) terminal.out(`  ${line}`);
   for (const other of isolation?.allowed ?? [])
     terminal.out(`  breaks other levels: ${violationTitle(other)}: ${other.sentence}`);
@@ -57,23 +57,25 @@ const alwaysShown: readonly MeasureId[] = ["exposing_read_share", "corruptions_c
 /** Test strength in a few lines: how much the run could have shown. */
 export function printStrength(verdict: Verdict, terminal: Terminal): void {
   const { operations, ok, fail, info } = verdict.counts;
-  terminal.out(`  ${operations} operations: ${ok} ok, ${fail} fail, ${info} of unknown outcome`);
-  const notAsked = new Map<string, string[]>();
+  terminal.out(`  ${operations} operations: ${ok} ok, ${fail} fail, ${info} info`);
+  const waived = new Map<string, string[]>();
   for (const measure of verdict.strength) {
     const { id, unit, bound } = measure;
-    const { name, meaning } = measureWords(measure);
+    const { name, meaning } = describeMeasure(measure);
     const value = Number(measure.value.toFixed(3));
     if (bound?.kind === "not-asked")
-      notAsked.set(bound.reason, [...(notAsked.get(bound.reason) ?? []), `${name} ${value}`]);
+      waived.set(bound.reason, [...(waived.get(bound.reason) ?? []), `${name} ${value}`]);
     const isShown = alwaysShown.includes(id) && measure.subject === null;
     if (!isShown && (bound === null || bound.kind === "not-asked")) continue;
     const how = isShown ? terminal.colors.dim(` (${meaning})`) : "";
-    terminal.out(`  ${name}: ${value}${unit === "share" ? "" : ` ${unit}`}${terminal.colors.dim(asked(bound))}${how}`);
+    terminal.out(
+      `  ${name}: ${value}${unit === "share" ? "" : ` ${unit}`}${terminal.colors.dim(requirementText(bound))}${how}`,
+    );
   }
-  for (const [reason, names] of notAsked) terminal.out(`  not required, ${reason}: ${names.join(", ")}`);
+  for (const [reason, names] of waived) terminal.out(`  not required, ${reason}: ${names.join(", ")}`);
 }
 
-function asked(bound: MeasureBound | null): string {
+function requirementText(bound: MeasureBound | null): string {
   if (bound === null || bound.kind === "not-asked") return "";
   return bound.kind === "at-least" ? ` (minimum ${bound.value})` : ` (limit ${bound.value})`;
 }

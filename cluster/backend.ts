@@ -12,7 +12,7 @@ export interface Backend {
   /** Makes a cluster and starts nothing, so a caller may only ask it what it can do. */
   create(options: ClusterOptions): Promise<Cluster>;
   /** Throws ClusterError if this machine cannot carry a run of this size. */
-  demandMachine?(size: { readonly nodes: number; readonly concurrency: number }): void;
+  assertMachineSuffices?(size: { readonly nodes: number; readonly concurrency: number }): void;
   /** The ids of killed runs that left nodes behind. */
   abandonedRuns?(): Promise<readonly string[]>;
 }
@@ -21,7 +21,7 @@ export interface Backend {
 export const nodesOn = (on: Backend, count: number): readonly NodeName[] => on.nodeNames?.(count) ?? nodeNames(count);
 
 /** Throws ClusterError on Windows, which lacks the signals that faults send to processes. */
-export function demandUnix(backend: string): void {
+export function assertUnix(backend: string): void {
   if (process.platform === "win32")
     throw new ClusterError(`the cluster ${backend} needs Linux or macOS`, "use --on simulation, --program, or WSL");
 }

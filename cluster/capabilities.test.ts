@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { tinySystem } from "../test/tiny-system/description.js";
-import { capabilitiesOf, demand } from "./capabilities.js";
+import { capabilitiesOf, assertCapable } from "./capabilities.js";
 import { partOf, type Cluster } from "./cluster.js";
 import { nodeNames } from "./names.js";
 
@@ -19,13 +19,13 @@ test("a cluster with only processes refuses the faults of all other parts, and n
     "replace-leader",
     "lose-majority",
   ]);
-  expect(() => demand(clusterWith(), system, "kill", "cut-drop")).toThrow('cut-drop: it has no part "links"');
+  expect(() => assertCapable(clusterWith(), system, "kill", "cut-drop")).toThrow('cut-drop: it has no part "links"');
   expect(() => partOf(clusterWith(), "clocks")).toThrow('the cluster has no part "clocks"');
 });
 
 test("a cluster's own reason limits a part, and explains a missing one", () => {
-  const refuses = (name: string) => (name === "cut-reset" || name === "clock" ? "not here" : null);
-  expect(capabilitiesOf(clusterWith({ links: {}, refuses }), tinySystem())).toMatchObject({
+  const whyUnsupported = (name: string) => (name === "cut-reset" || name === "clock" ? "not here" : null);
+  expect(capabilitiesOf(clusterWith({ links: {}, whyUnsupported }), tinySystem())).toMatchObject({
     "cut-drop": { able: true },
     "cut-reset": { able: false, reason: "not here" },
     clock: { able: false, reason: "not here" },

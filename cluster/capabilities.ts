@@ -31,12 +31,12 @@ const partFor = {
   "simulated-disk": "disks",
   "power-cut": "power",
   "crash-points": "interceptors",
-  operations: "operations",
+  "admin-actions": "adminActions",
   upgrade: "versions",
   "cpu-quota": "resources",
   "memory-limit": "resources",
   "packet-loss": "packets",
-  /** The run strikes its own clients. */
+  /** The run injects this fault into its own clients. */
   "client-death": null,
   "lose-answers": null,
   "repeat-requests": null,
@@ -57,11 +57,11 @@ export const capabilityNames = Object.keys(partFor) as readonly CapabilityName[]
 export type Capability = { readonly able: true } | { readonly able: false; readonly reason: string };
 export type Capabilities = Readonly<Record<CapabilityName, Capability>>;
 
-/** Reasons by ability. An ability without one is not refused. */
-export type Refusals = Readonly<Partial<Record<CapabilityName, string | null>>>;
+/** Reasons by ability. An ability without one is supported. */
+export type UnsupportedReasons = Readonly<Partial<Record<CapabilityName, string | null>>>;
 
-/** Whether this names a part of a cluster that faults strike. */
-export const isStruck = (key: unknown): boolean => Object.values(partFor).some((part) => part === key);
+/** Whether this names a part of a cluster that faults target. */
+export const isFaultTarget = (key: unknown): boolean => Object.values(partFor).some((part) => part === key);
 
 export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
 
@@ -75,7 +75,7 @@ function whyNoRelay(system: System): string | null {
 }
 
 /** What no cluster may do to the system. */
-export function refusalsOfSystem(system: System): Refusals {
+export function unsupportedBySystem(system: System): UnsupportedReasons {
   const { name, repeatsRequests, membership } = system;
   const unless = (isSaid: boolean | undefined, what: string) =>
     isSaid === true ? null : `${name} does not say that ${what}`;
@@ -102,9 +102,9 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
   const missing = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
   const isAlone = (part === "links" || part === "packets") && cluster.nodes.length === 1;
   if (isAlone) return "a single node has no links; they need two nodes or more";
-  if (part === "operations" && cluster.operations?.offered.length === 0)
-    return `${system.name} lists no operations${system.operations === undefined ? "" : " for a group of this size"}`;
-  return cluster.refuses?.(name) ?? missing ?? refusalsOfSystem(system)[name] ?? null;
+  if (part === "adminActions" && cluster.adminActions?.offered.length === 0)
+    return `${system.name} lists no admin actions${system.adminActions === undefined ? "" : " for a group of this size"}`;
+  return cluster.whyUnsupported?.(name) ?? missing ?? unsupportedBySystem(system)[name] ?? null;
 }
 
 /** Each ability, or why faults do not have it. The cluster need not be booted. */
@@ -117,7 +117,7 @@ export function capabilitiesOf(cluster: Cluster, system: System): Capabilities {
 }
 
 /** Throws a ClusterError unless faults have all these abilities. */
-export function demand(cluster: Cluster, system: System, ...names: readonly CapabilityName[]): void {
+export function assertCapable(cluster: Cluster, system: System, ...names: readonly CapabilityName[]): void {
   for (const name of names) {
     const reason = whyNot(cluster, system, name);
     if (reason !== null) throw new ClusterError(`this cluster cannot do ${name}: ${reason}`);

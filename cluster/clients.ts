@@ -31,7 +31,7 @@ export interface ClientSite {
   readonly runId: string;
   /** The run's directory, for the clients' logs. */
   readonly directory: string;
-  /** The nodes that faults strike. */
+  /** The nodes that faults target. */
   readonly nodes: readonly NodeName[];
   /** Where clients reach each node and each server. Port 0 is not known. Ask only after the nodes have started. */
   readonly addresses: () => ReadonlyMap<NodeName, Address>;

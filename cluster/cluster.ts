@@ -6,7 +6,7 @@ import type { Clients } from "./clients.js";
 import type { Interceptors } from "./real/interceptor/contract.js";
 import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
-import type { Operations } from "./operations.js";
+import type { AdminActions } from "./admin-actions.js";
 import type * as parts from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
@@ -15,7 +15,7 @@ import type { Versions } from "./upgrades/contract.js";
 import type { Signatures } from "./clients/signature.js";
 
 /**
- * One cluster: a core, and a part for each thing that faults can strike. Minos refuses a fault
+ * One cluster: a core, and a part for each thing that faults can target. Minos refuses a fault
  * whose part is missing before anything starts. So creating a cluster must start nothing.
  */
 export interface Cluster extends Partial<Parts> {
@@ -33,7 +33,7 @@ export interface Cluster extends Partial<Parts> {
    * Why the cluster cannot do something, or null. It limits a part that cannot do everything, or
    * explains a missing one.
    */
-  refuses?(name: CapabilityName): string | null;
+  whyUnsupported?(name: CapabilityName): string | null;
   /** Lets a cluster other than the simulation take overlapping faults and triggers. */
   faultHost?(run: ExecutorRun): FaultHost;
 
@@ -63,7 +63,7 @@ export interface Parts {
   readonly disks: parts.Disks;
   readonly power: parts.Power;
   readonly interceptors: Interceptors;
-  readonly operations: Operations;
+  readonly adminActions: AdminActions;
   readonly versions: Versions;
   readonly resources: parts.Resources;
   readonly members: parts.Members;

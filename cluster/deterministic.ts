@@ -186,7 +186,7 @@ export interface DeterministicClient {
 export interface SettingsDraw {
   /** One of the values, chosen by the seed. */
   readonly pick: <T>(values: readonly T[]) => T;
-  /** How many times the usual load the seed has: 1 for most, and up to 100. */
+  /** How many times the default load the seed has: 1 for most, and up to 100. */
   readonly loadFactor: number;
 }
 

@@ -18,7 +18,7 @@ export * from "./real/disk-holder.js";
 export * from "./driver.js";
 export * from "./common/duration.js";
 export { leaveClocksOut } from "./real/clock-inside.js";
-export { refuseClocks } from "./real/clock-trial.js";
+export { clocksUnsupported } from "./real/clock-check.js";
 export * from "./real/fake-clock.js";
 export * from "./real/faketime.js";
 export * from "./real/interceptor/contract.js";
@@ -39,7 +39,7 @@ export * from "./membership.js";
 export { SystemMembers, type MemberCalls } from "./clients/system-members.js";
 export * from "./names.js";
 export { servingOf, type Serving } from "./serving.js";
-export * from "./operations.js";
+export * from "./admin-actions.js";
 export * from "./common/package-root.js";
 export * from "./common/script-text.js";
 export * from "./parts.js";
@@ -47,7 +47,7 @@ export * from "./plan.js";
 export * from "./real/private-folder.js";
 export * from "./real/os/index.js";
 export * from "./real/programs.js";
-export * from "./real/real-refusals.js";
+export * from "./real/unsupported.js";
 export * from "./real/real-cluster.js";
 export type * from "./real/real-node.js";
 export * from "./real/ownership.js";
@@ -63,7 +63,7 @@ export {
   transactionFunction,
   draftOf,
   writerOfDraft,
-  writeWhole,
+  writeAtomically,
   type JsonValue,
   type MicroOperation,
 } from "../history/index.js";

@@ -11,7 +11,7 @@ export interface MemberChange {
 /**
  * What becomes of a removed node.
  * - `serves`: it stays ready, reports its group, and passes its clients' requests on. Changes may overlap.
- * - `stops`: it may exit, and owes no answers. Minos stops it, and makes one change at a time.
+ * - `stops`: it may exit, and need not answer. Minos stops it, and makes one change at a time.
  * - `loses-disk`: as `stops`, and it always returns with an empty disk.
  */
 export type RemovedNode = "serves" | "stops" | "loses-disk";

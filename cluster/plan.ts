@@ -1,5 +1,5 @@
 // The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
-// Its type lies this low because simulations, executors and reports read it.
+// Its type is this low because simulations, executors and reports read it.
 // Most of its fields are rows of run/options/table.ts.
 import type { Floors } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -18,7 +18,7 @@ export interface Plan extends PlanOptions {
     readonly faults: readonly Fault[];
   };
   readonly floors: Floors;
-  /** Floors of the preset that do not apply, each with the reason for the verdict. */
+  /** Test-strength requirements of the preset that do not apply, each with the reason for the verdict. */
   readonly floors_not_asked?: { readonly [floor: string]: string };
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }

@@ -34,7 +34,7 @@ export interface Inside {
   incarnationOf(node: NodeName): number;
   /** The nodes that refuse to serve after damage to their disks, as they must. */
   refused(): readonly { readonly node: NodeName; readonly reason: string }[];
-  /** Reports a group that has no leader before any fault. Absent if the nodes owe none. */
+  /** Reports a group that has no leader before any fault. Absent if the nodes need none. */
   leaderless?(group: GroupLayout): void;
   logOf(node: NodeName): readonly string[];
   /** The content of `trace.jsonl`. */

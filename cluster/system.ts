@@ -2,14 +2,14 @@
 import type { Checker } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { FaultDefinition } from "../nemesis/index.js";
-import type { Refusals } from "./capabilities.js";
+import type { UnsupportedReasons } from "./capabilities.js";
 import type { Client } from "./client.js";
 import type { Clients, ClientSite } from "./clients.js";
 import type { DeterministicSystem } from "./deterministic.js";
 import type { Driver } from "./driver.js";
 import type { Joined, Membership } from "./membership.js";
 import type { Address, NodeName } from "./names.js";
-import type { SystemOperation } from "./operations.js";
+import type { AdminAction } from "./admin-actions.js";
 import type { Upgradable } from "./upgrades/contract.js";
 
 /**
@@ -265,14 +265,14 @@ export interface System extends Upgradable {
   readonly libraryFlaws?: readonly LibraryFlaw[];
   /** A log line that matches means a crash, even when the process lives on. */
   readonly crashPatterns: readonly RegExp[];
-  /** Paths below the data directory that are kept in the store. */
+  /** Paths below the data directory that are kept in the results folder. */
   readonly filesToCollect: readonly string[];
   readonly wipedNodeMayRejoin: boolean;
   /**
-   * The other nodes permanently refuse a node that returns with a wiped disk. Default: false.
+   * The other nodes permanently reject a node that returns with a wiped disk. Default: false.
    * Faults wipe disks only if this or `wipedNodeMayRejoin` is set.
    */
-  readonly refusesWipedNodes?: boolean;
+  readonly rejectsWipedNodes?: boolean;
   /**
    * Patterns of the files that hold its data, below the data directory, such as `wal/*.log` (docs/durability.md).
    * Default: the preset `damage` learns the files from crash points.
@@ -282,8 +282,8 @@ export interface System extends Upgradable {
   readonly damagePromise?: Pick<DocumentedWeakness, "sentence" | "source">;
   /** With its settings, it promises that a power cut loses no acknowledged write. Default: false (`deep` cuts no power). */
   readonly claimsDurability?: boolean;
-  /** What an operator may ask of a running node, by name. The fault `operation` does that. */
-  readonly operations?: Readonly<Record<string, SystemOperation>>;
+  /** What an administrator may ask of a running node, by name. The fault `operation` does that. */
+  readonly adminActions?: Readonly<Record<string, AdminAction>>;
   /**
    * Settings that make rare code run, each with small whole numbers for a seed to draw from.
    * `launch` gets the drawn ones. No value may weaken what the system promises.
@@ -293,19 +293,19 @@ export interface System extends Upgradable {
   readonly watchThresholds?: System["thresholds"];
   /** What a node logs once for each snapshot that it takes, and for each that another node sends to it. */
   readonly snapshotLines?: { readonly taken: RegExp; readonly received?: RegExp };
-  /** A group needs an operator, or loses its data by design, once all members were down. `deep` then spares some. Default: false. */
+  /** A group needs an operator, or loses its data by design, once all members were down. `deep` then keeps some up. Default: false. */
   readonly needsSurvivor?: boolean;
   /** Its groups can add and remove members while they serve. Without this, such faults are refused. */
   readonly membership?: Membership;
-  /** Its clients can resend a request byte for byte. Default: false (such faults are refused). */
+  /** Its clients can resend a request byte for byte. Default: false (such faults are unsupported). */
   readonly repeatsRequests?: boolean;
   /** Its `status` has `clock`. Default: false (the preset `varied` draws no faults of clocks). */
   readonly reportsClock?: boolean;
   /** Why its real nodes cannot take faults that need these abilities, such as `clock` or `disk-full`. */
-  readonly cannotTake?: Refusals;
+  readonly unsupportedFaults?: UnsupportedReasons;
   /**
    * True: its `status` names elected leaders, and a run must see a leader change. False: it has no
-   * leader, so presets strike random nodes. Absent: faults wait for a leader, which need not change.
+   * leader, so presets target random nodes. Absent: faults wait for a leader, which need not change.
    */
   readonly electsLeaders?: boolean;
   /** Followers refuse all operations, so the final reads need only the leader. Default: false. */
@@ -318,7 +318,7 @@ export interface System extends Upgradable {
   /** Its clients choose a node by themselves, so the history names none. Default: false. */
   readonly clientsRoute?: boolean;
   /** It promises that all replicas serve and catch up within the recovery bound after its faults. Default: true. */
-  readonly owesRecovery?: boolean;
+  readonly guaranteesRecovery?: boolean;
   /**
    * Local nodes run without capabilities, and only their user may enter their data directory. If Minos
    * is root, they run as user 65534 (docs/security.md). Where that is impossible, `if-possible` stays
@@ -328,7 +328,7 @@ export interface System extends Upgradable {
   /** Judges a promise that it makes under every workload. */
   readonly checker?: Checker;
   /** Returns why the system cannot run in this size, or null. A simulation passes the `settings` of its plan. */
-  refuses(nodes: number, replication: number, settings?: string): string | null;
+  validateSize(nodes: number, replication: number, settings?: string): string | null;
   /** Minos asks before each start of a node. */
   launch(context: NodeContext): Launch;
   /** Runs once after boot, for example to join nodes. `first` is the first node, and `functions` are the workload's. */

@@ -1,4 +1,4 @@
-// The error for a user's mistake. It lies this low because a system, too, may refuse its settings.
+// The error for a user's mistake. It is this low because a system, too, may refuse its settings.
 
 /** A mistake on the command line or in a plan: exit code 254. */
 export class UsageError extends Error {
@@ -19,10 +19,10 @@ export class UnsupportedFault extends UsageError {
 }
 
 /** The first use of `Intl` loads its data, so it must not happen at the start of `minos check`. */
-export const either = (words: Iterable<string>): string =>
-  new Intl.ListFormat("en", { type: "disjunction" }).format(words);
+export const either = (names: Iterable<string>): string =>
+  new Intl.ListFormat("en", { type: "disjunction" }).format(names);
 
 /** The error for an unknown name. `what` is its kind, `place` a prefix that locates it. */
-export function unknownWord(what: string, word: string, known: Iterable<string>, place = ""): UsageError {
-  return new UsageError(`${place}unknown ${what} "${word}"; use ${either(known)}`);
+export function unknownName(what: string, name: string, known: Iterable<string>, place = ""): UsageError {
+  return new UsageError(`${place}unknown ${what} "${name}"; use ${either(known)}`);
 }

@@ -48,18 +48,18 @@ export async function readTree(directory: string, prefix: string): Promise<reado
     const names = await readdir(join(directory, relative));
     for (const name of names.sort()) {
       const path = join(relative, name);
-      const facts = await stat(join(directory, path));
+      const stats = await stat(join(directory, path));
       const inArchive = posix.join(prefix, path.split(sep).join("/"));
-      bytes += facts.size;
+      bytes += stats.size;
       if (bytes > maxProgramBytes || entries.length >= maxProgramFiles)
         throw new ClusterError(
           `the program in ${directory} is larger than ${maxProgramBytes / 1024 / 1024} MB or ${maxProgramFiles} files`,
         );
-      if (facts.isDirectory()) {
+      if (stats.isDirectory()) {
         entries.push({ path: inArchive, content: null, mode: 0o755 });
         await visit(path);
-      } else if (facts.isFile()) {
-        entries.push({ path: inArchive, content: await readFile(join(directory, path)), mode: publicMode(facts.mode) });
+      } else if (stats.isFile()) {
+        entries.push({ path: inArchive, content: await readFile(join(directory, path)), mode: publicMode(stats.mode) });
       }
     }
   };

@@ -1,5 +1,5 @@
 // The backend `docker`. It loads its cluster, and with it the Docker client, only when a run needs it.
-import { demandUnix, type Backend } from "../cluster/index.js";
+import { assertUnix, type Backend } from "../cluster/index.js";
 
 export interface DockerOptions {
   /** The path of a `toxiproxy-server` for the proxy's image, or `PATH` to search for it. */
@@ -17,7 +17,7 @@ export function docker({ toxiproxy = null, baseImage = null }: DockerOptions = {
   return {
     name: "docker",
     create: async (options) => (await import("./cluster.js")).createDockerCluster({ ...options, ...chosen }),
-    demandMachine: () => demandUnix("docker"),
+    assertMachineSuffices: () => assertUnix("docker"),
     abandonedRuns: async () => (await import("./clean.js")).abandonedRuns(),
   };
 }

@@ -7,7 +7,7 @@ go_version_of() {
   GOTOOLCHAIN=local "$1" version 2>/dev/null | sed -n 's/^go version go\([0-9][0-9.]*\).*$/\1/p' | head -n 1
 }
 
-# Every go binary found, one a line. GO_SEARCH replaces the usual places (for the test).
+# Every go binary found, one a line. GO_SEARCH replaces the default places (for the test).
 go_candidates() {
   local IFS=':' directory
   for directory in $PATH; do

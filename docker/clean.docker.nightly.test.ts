@@ -54,7 +54,7 @@ async function importImage(tag: string, labels: Labels): Promise<string> {
   return `${options.repo}:${tag}`;
 }
 
-/** The real engine, whose lists show only one run. So a clean-up spares other tests' things. */
+/** The real engine, whose lists show only one run. So a clean-up leaves other tests' things alone. */
 function engineShowing(runId: string): ReturnType<typeof connectEngine> {
   const docker = connectEngine();
   const dial = docker.modem.dial.bind(docker.modem);

@@ -38,9 +38,9 @@ await describeWithDocker("clocks in containers", () => {
 
   test("a run without clock faults does not load the library and cannot change clocks", async () => {
     const { cluster, runId } = await bootTiny();
-    const { facts } = await containerOf(runId, "n1");
-    expect(facts.Config.Env.join()).not.toContain("FAKETIME");
-    expect(facts.HostConfig.Binds ?? []).toEqual([]);
+    const { inspection } = await containerOf(runId, "n1");
+    expect(inspection.Config.Env.join()).not.toContain("FAKETIME");
+    expect(inspection.HostConfig.Binds ?? []).toEqual([]);
     const reason = findFaketime() === null ? "libfaketime is not installed" : "not been booted with clocks";
     await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
   });

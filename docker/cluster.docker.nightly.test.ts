@@ -36,7 +36,8 @@ function tinyWith(name: string, source: string): System {
 await describeWithDocker("the Docker cluster", () => {
   test("two clusters are isolated, and tearing one down does not affect the other", async () => {
     const [a, b] = await Promise.all([bootTiny(), bootTiny()]);
-    const target = Object.values((await containerOf(b.runId, "n2")).facts.NetworkSettings.Networks)[0]?.IPAddress ?? "";
+    const target =
+      Object.values((await containerOf(b.runId, "n2")).inspection.NetworkSettings.Networks)[0]?.IPAddress ?? "";
     const targets = [{ host: target, port: tinySystem().ports.peer }];
     expect(await dial(b.runId, "toxiproxy", targets)).toEqual(["connected"]);
     for (const what of ["n1", "toxiproxy"]) expect(await dial(a.runId, what, targets)).not.toContain("connected");

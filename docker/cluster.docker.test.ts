@@ -29,14 +29,14 @@ await describeWithDocker("a Docker cluster at rest", () => {
     const containers = await containersOf(runId);
     expect([...containers.keys()].sort()).toEqual(["n1", "n2", "n3", "toxiproxy"]);
     const owner = currentOwner();
-    for (const [what, { facts }] of containers) {
-      expect(facts.Config.Labels).toMatchObject({
+    for (const [what, { inspection }] of containers) {
+      expect(inspection.Config.Labels).toMatchObject({
         "minos.run": runId,
         "minos.owner-pid": String(owner.pid),
         "minos.owner-start": owner.startTime,
         "minos.boot-id": owner.bootId,
       });
-      expect(facts.HostConfig).toMatchObject({
+      expect(inspection.HostConfig).toMatchObject({
         CapDrop: ["ALL"],
         CapAdd: null,
         Privileged: false,
@@ -44,13 +44,13 @@ await describeWithDocker("a Docker cluster at rest", () => {
         Init: true,
         LogConfig: { Type: "json-file", Config: { "max-size": "10m", "max-file": "2" } },
       });
-      expect(facts.Config.User).toBe("65532:65532");
+      expect(inspection.Config.User).toBe("65532:65532");
       const mb = 1024 * 1024;
       const limits =
         what === "toxiproxy"
           ? { Memory: 1024 * mb, MemorySwap: 1024 * mb, PidsLimit: 512 }
           : { Memory: 300 * mb, MemorySwap: 300 * mb, PidsLimit: 77, NanoCpus: 5e8 };
-      expect(facts.HostConfig).toMatchObject(limits);
+      expect(inspection.HostConfig).toMatchObject(limits);
     }
     const status = await evaluate(runId, "n1", 'console.log(require("fs").readFileSync("/proc/1/status", "utf8"))');
     expect(status).toMatch(/^CapEff:\t0{16}$/m);
@@ -64,8 +64,8 @@ await describeWithDocker("a Docker cluster at rest", () => {
 
   test("only Toxiproxy publishes ports, and only on 127.0.0.1", async () => {
     const { runId, cluster } = booted;
-    for (const [what, { facts }] of await containersOf(runId)) {
-      const bindings = Object.values(facts.NetworkSettings.Ports).flatMap((bound) => bound ?? []);
+    for (const [what, { inspection }] of await containersOf(runId)) {
+      const bindings = Object.values(inspection.NetworkSettings.Ports).flatMap((bound) => bound ?? []);
       // Its API, and a client and an admin port for each of three nodes.
       expect(bindings).toHaveLength(what === "toxiproxy" ? 7 : 0);
       for (const { HostIp } of bindings) expect(HostIp).toBe("127.0.0.1");
@@ -81,8 +81,8 @@ await describeWithDocker("a Docker cluster at rest", () => {
 
   test("a node can reach another node only through the link proxy", async () => {
     const { runId } = booted;
-    const other = Object.values((await containerOf(runId, "n2")).facts.NetworkSettings.Networks)[0]?.IPAddress;
-    const proxy = Object.values((await containerOf(runId, "toxiproxy")).facts.NetworkSettings.Networks);
+    const other = Object.values((await containerOf(runId, "n2")).inspection.NetworkSettings.Networks)[0]?.IPAddress;
+    const proxy = Object.values((await containerOf(runId, "toxiproxy")).inspection.NetworkSettings.Networks);
     if (other === undefined) throw new Error("n2 has no network");
     const { peer, client, admin } = tinySystem().ports;
     const around = [
@@ -104,7 +104,7 @@ await describeWithDocker("a Docker cluster at rest", () => {
   if (isNightly)
     test("a peer's name leads to Toxiproxy in the observer's own network, by the engine's name server too", async () => {
       const { runId } = booted;
-      const networks = (await containerOf(runId, "toxiproxy")).facts.NetworkSettings.Networks;
+      const networks = (await containerOf(runId, "toxiproxy")).inspection.NetworkSettings.Networks;
       for (const observer of ["n1", "n2", "n3"]) {
         const own = Object.entries(networks).find(([name]) => name.endsWith(`-${observer}`))?.[1].IPAddress;
         for (const peer of ["n1", "n2", "n3"].filter((name) => name !== observer)) {

@@ -33,7 +33,7 @@ import { createLimitedDisks, type LimitedDisks } from "./limited-disks.js";
 import { defaultNodeLimits, describeLimits, type ContainerLimits } from "./limits.js";
 import { createLoopDisks } from "./loop-disks.js";
 import { containerOptions } from "./node-plan.js";
-import { refusalsOf, usesBuiltinProxy, type DockerClusterOptions } from "./options.js";
+import { unsupportedReasonsOf, usesBuiltinProxy, type DockerClusterOptions } from "./options.js";
 import { createNetworks } from "./networks.js";
 import { NodeContainer } from "./node-container.js";
 import { chooseImage, type NodeImage } from "./node-image.js";
@@ -74,7 +74,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   #engineStops = false;
 
   constructor(private readonly options: DockerClusterOptions) {
-    super(options, refusalsOf(options));
+    super(options, unsupportedReasonsOf(options));
     this.#identity = newIdentity(options.runId);
     this.#limits = { ...defaultNodeLimits, ...options.nodeLimits };
   }
@@ -257,7 +257,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
     limitMemory: (node, how) => this.member(node).limitMemory(how),
     slowDisk: async (node, bytesPerS) => {
-      this.demand("disk-slow");
+      this.assertCapable("disk-slow");
       await this.member(node).limits.slowDisk(bytesPerS);
     },
     probeWrites: async (node, bytes) =>
@@ -268,7 +268,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       await made(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
       if (!full && this.damaged.get(node) === "full") this.damaged.delete(node);
     },
-    observeDisk: (node) => made(this.#disks, "disks of a limited size")("look", node),
+    observeDisk: (node) => made(this.#disks, "disks of a limited size")("measure", node),
   };
 
   readonly inspection: Inspection = {

@@ -27,9 +27,9 @@ export function withFilesOfCompanions(launch: Launch): Launch {
 
 /** The command of a container. `launch.program` is the program that was chosen with the image. */
 export function containerCommand(launch: Launch): readonly string[] {
-  const wordsOf = ({ program, args }: Started): readonly string[] => [...commandOf(program), ...args];
+  const argsOf = ({ program, args }: Started): readonly string[] => [...commandOf(program), ...args];
   const { program, companions = [] } = launch;
-  return withCompanions(wordsOf(launch), (program.kind === "image" ? companions : companions.map(onHost)).map(wordsOf));
+  return withCompanions(argsOf(launch), (program.kind === "image" ? companions : companions.map(onHost)).map(argsOf));
 }
 
 export function commandOf(program: Program): readonly string[] {

@@ -28,7 +28,7 @@ export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container
 }
 
 /** The state of a container from one start to its exit. */
-class Life {
+class Incarnation {
   /** The signal that this cluster sent, or `out-of-memory`. A matching exit is not a crash. */
   asked: string | null = null;
   outOfMemory = false;
@@ -56,7 +56,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   readonly log: ContainerLog;
   readonly limits: NodeLimits;
   #container: Docker.Container | null = null;
-  #life: Life | null = null;
+  #incarnation: Incarnation | null = null;
   #closed = false;
   /** The control groups since the last start; null if the host cannot see them. */
   #cgroups: Cgroups | null = null;
@@ -80,12 +80,12 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   /** From now on the node lives in this container. Its exits count from `start` or `adopt` on. */
   protected use(container: Docker.Container): void {
     this.#container = container;
-    this.#life = null;
+    this.#incarnation = null;
   }
 
   /** Takes the container over from another program that has started it. */
   protected async adopt(): Promise<void> {
-    this.#life = new Life();
+    this.#incarnation = new Incarnation();
     await this.#reportStart();
   }
 
@@ -94,12 +94,12 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const { State } = await this.inspect();
     if (State.Running) throw new ClusterError(`${node} runs already`);
     // Otherwise the previous exit could look like a crash after this start.
-    if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
+    if (this.#incarnation !== null) await Promise.race([this.#incarnation.reported, elapse(reportWithinMs)]);
     await this.beforeStart();
     const container = this.container();
     await this.options.interceptor?.beforeStart(this.options.follower);
     await this.log.follow(docker, container, node);
-    this.#life = new Life();
+    this.#incarnation = new Incarnation();
     await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
     await this.#reportStart();
   }
@@ -111,16 +111,16 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   async end(signal: string): Promise<void> {
-    const life = this.#life;
-    if (life === null) throw new ClusterError(`${this.node} has not been started`);
-    const before = life.asked;
-    life.asked = signal;
+    const incarnation = this.#incarnation;
+    if (incarnation === null) throw new ClusterError(`${this.node} has not been started`);
+    const before = incarnation.asked;
+    incarnation.asked = signal;
     this.options.interceptor?.expectEnd(signal);
     try {
       await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
     } catch (error) {
       // It did not run, so its end was not asked for.
-      if (error instanceof EngineError && error.status === 409) life.asked = before;
+      if (error instanceof EngineError && error.status === 409) incarnation.asked = before;
       throw error;
     }
   }
@@ -164,8 +164,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   /** Lowers the memory limit until the kernel kills the node. Null restores the limit. */
   async limitMemory(how: "until-killed" | null): Promise<void> {
     if (how === null) return this.limits.restoreMemory();
-    if (this.#life === null) throw new ClusterError(`${this.node} has not been started`);
-    this.#life.asked = "out-of-memory";
+    if (this.#incarnation === null) throw new ClusterError(`${this.node} has not been started`);
+    this.#incarnation.asked = "out-of-memory";
     this.options.interceptor?.expectEnd("out-of-memory");
     await this.limits.exhaustMemory();
   }
@@ -175,7 +175,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const { state } = await this.observe();
     if (state === "paused") await this.resume();
     await this.limits.restore();
-    const asked = this.#life?.asked === "out-of-memory" ? null : (this.#life?.asked ?? null);
+    const asked = this.#incarnation?.asked === "out-of-memory" ? null : (this.#incarnation?.asked ?? null);
     if (asked !== null) {
       // The signal may not have had its effect yet.
       await ask(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
@@ -204,7 +204,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
       incarnation: never ? null : `${Id.slice(0, 12)} started ${State.StartedAt}`,
       cpuTimeMs: pid === null ? null : cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeOfTree(pid),
       throttledMs: cgroups === null ? (engineStats?.throttledMs ?? null) : throttledTime(cgroups),
-      outOfMemory: ended && !never && (this.#life?.outOfMemory ?? false),
+      outOfMemory: ended && !never && (this.#incarnation?.outOfMemory ?? false),
       exitCode: never || !ended || signal !== null ? null : State.ExitCode,
       exitSignal: never || !ended ? null : signal,
     };
@@ -227,30 +227,30 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
   /** Handles an engine event for this container. */
   async take(event: ContainerEvent): Promise<void> {
-    const life = this.#life;
-    if (life === null || this.#closed || event.containerId !== this.#container?.id) return;
-    if (event.action === "oom") life.outOfMemory = true;
-    if (endsContainer(event)) life.signalled = true;
+    const incarnation = this.#incarnation;
+    if (incarnation === null || this.#closed || event.containerId !== this.#container?.id) return;
+    if (event.action === "oom") incarnation.outOfMemory = true;
+    if (endsContainer(event)) incarnation.signalled = true;
     if (event.action !== "die") return;
     try {
-      await this.#reportEnd(life, event.exitCode);
+      await this.#reportEnd(incarnation, event.exitCode);
     } finally {
-      life.markReported();
+      incarnation.markReported();
     }
   }
 
-  async #reportEnd(life: Life, code: number | null): Promise<void> {
+  async #reportEnd(incarnation: Incarnation, code: number | null): Promise<void> {
     const { node, emit, limits } = this.options;
     // The kernel's OOM kill has the same exit code as our SIGKILL.
     const state = await this.inspect().then(
       ({ State }) => State,
       () => null,
     );
-    const outOfMemory = life.outOfMemory || state?.OOMKilled === true;
+    const outOfMemory = incarnation.outOfMemory || state?.OOMKilled === true;
     if (outOfMemory)
       this.log.note(`minos: the kernel ended a process of ${node}: out of memory (limit ${limits.memoryMb} MB)`);
     const signal = code !== null && code > 128 ? signalName(code - 128) : null;
-    const { asked } = life;
+    const { asked } = incarnation;
     const isAsked =
       asked === "out-of-memory" ? outOfMemory : asked === "SIGKILL" ? signal === "SIGKILL" : asked !== null;
     emit({
@@ -258,7 +258,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
       node,
       code: signal === null ? code : null,
       signal,
-      expected: isAsked || (life.signalled && (await this.options.isEngineStopping())),
+      expected: isAsked || (incarnation.signalled && (await this.options.isEngineStopping())),
       logTail: await this.log.tail(),
     });
     void this.options.follower.finishLine();

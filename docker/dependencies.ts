@@ -9,9 +9,9 @@ export const isElf = (path: string): boolean => headOf(path).startsWith("\u007FE
 
 /** The programs in the `#!` line of a script: a path, and after `env` also a name. */
 export function interpretersOf(path: string): readonly string[] {
-  const [first, ...words] = /^#![ \t]*(\/.*)/.exec(headOf(path))?.[1]?.split(/\s+/) ?? [];
+  const [first, ...args] = /^#![ \t]*(\/.*)/.exec(headOf(path))?.[1]?.split(/\s+/) ?? [];
   if (first === undefined) return [];
-  return basename(first) === "env" ? [first, ...words.filter((word) => /^\w[^=]*$/.test(word)).slice(0, 1)] : [first];
+  return basename(first) === "env" ? [first, ...args.filter((arg) => /^\w[^=]*$/.test(arg)).slice(0, 1)] : [first];
 }
 
 /** Parses the paths that `ldd` prints. */

@@ -104,7 +104,7 @@ export const inspect = (container: Docker.Container, name: string): Promise<Dock
 
 const neverAborted = new AbortController().signal;
 
-export interface EngineFacts {
+export interface EngineInfo {
   readonly version: string;
   readonly apiVersion: string;
   readonly os: string;
@@ -116,7 +116,7 @@ export interface EngineFacts {
 }
 
 /** Reads the engine's version and abilities. Rejects if no engine answers. */
-export async function readEngine(docker: Docker, signal?: AbortSignal): Promise<EngineFacts> {
+export async function readEngine(docker: Docker, signal?: AbortSignal): Promise<EngineInfo> {
   const options = { timeoutMs: 5_000, ...(signal === undefined ? {} : { signal }) };
   try {
     const [version, info] = await Promise.all([

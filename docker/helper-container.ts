@@ -1,6 +1,6 @@
 // Helper containers. Each has Node.js and waits for programs to run in it.
 import type Docker from "dockerode";
-import { ask, type EngineFacts } from "./engine.js";
+import { ask, type EngineInfo } from "./engine.js";
 import { containerUser } from "./host-files.js";
 import { labelsOf, nameOf, type Role, type RunIdentity } from "./labels.js";
 import { hostConfig, proxyLimits } from "./limits.js";
@@ -8,7 +8,7 @@ import { hostConfig, proxyLimits } from "./limits.js";
 /** The context for creating a run's objects in the engine. */
 export interface RunInEngine {
   readonly docker: Docker;
-  readonly engine: EngineFacts;
+  readonly engine: EngineInfo;
   readonly identity: RunIdentity;
 }
 

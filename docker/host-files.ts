@@ -58,7 +58,7 @@ export class HostFiles {
   /** Changes when a file changes. It reads no content, because a JVM has hundreds of megabytes. */
   hash(): string {
     const hash = createHash("sha256").update(hashEntries(skeleton, this.searchPath));
-    for (const [path, facts] of this.#found) hash.update(`\0${path}\0${versionOf(facts)}`);
+    for (const [path, stats] of this.#found) hash.update(`\0${path}\0${versionOf(stats)}`);
     return hash.digest("hex");
   }
 
@@ -74,13 +74,13 @@ export class HostFiles {
 
   async #write(archive: Pack): Promise<void> {
     addEntries(archive, skeleton);
-    for (const [path, facts] of this.#found) {
+    for (const [path, stats] of this.#found) {
       // The engine refuses an archive that has a path twice.
       if (skeleton.some((entry) => `/${entry.path}` === path)) continue;
-      const header = { name: path.slice(1), mode: publicMode(facts.mode), mtime: facts.mtime };
-      if (facts.isSymbolicLink()) archive.entry({ ...header, type: "symlink", linkname: targetOf(path, facts) });
-      else if (facts.isDirectory()) archive.entry({ ...header, type: "directory" });
-      else if (facts.isFile()) await pipeline(contentOf(path, facts), archive.entry({ ...header, size: facts.size }));
+      const header = { name: path.slice(1), mode: publicMode(stats.mode), mtime: stats.mtime };
+      if (stats.isSymbolicLink()) archive.entry({ ...header, type: "symlink", linkname: targetOf(path, stats) });
+      else if (stats.isDirectory()) archive.entry({ ...header, type: "directory" });
+      else if (stats.isFile()) await pipeline(contentOf(path, stats), archive.entry({ ...header, size: stats.size }));
     }
     archive.finalize();
   }
@@ -100,11 +100,11 @@ export class HostFiles {
   }
 
   #partsOf(path: string): readonly string[] {
-    const facts = this.#found.get(path);
-    if (facts?.isDirectory() === true) return namesIn(path).map((name) => join(path, name));
-    if (facts?.isFile() !== true) return [];
+    const stats = this.#found.get(path);
+    if (stats?.isDirectory() === true) return namesIn(path).map((name) => join(path, name));
+    if (stats?.isFile() !== true) return [];
     if (path.endsWith(".jar")) return classPathOf(path);
-    if ((facts.mode & 0o111) === 0 && !/\.so(?:\.\d+)*$/.test(path)) return [];
+    if ((stats.mode & 0o111) === 0 && !/\.so(?:\.\d+)*$/.test(path)) return [];
     if (isElf(path)) this.#binaries.push(path);
     return interpretersOf(path);
   }
@@ -115,18 +115,18 @@ export class HostFiles {
     for (const name of path.split("/")) {
       real = join(real, name);
       if (real === "/" || mounted.test(real)) continue;
-      const facts = this.#found.get(real) ?? lstatSync(real);
-      this.#found.set(real, facts);
-      if (facts.isSymbolicLink()) real = this.#reach(readlinkSync(real), dirname(real));
+      const stats = this.#found.get(real) ?? lstatSync(real);
+      this.#found.set(real, stats);
+      if (stats.isSymbolicLink()) real = this.#reach(readlinkSync(real), dirname(real));
     }
     return real;
   }
 }
 
 /** Differs after each change of a file or a link. */
-const versionOf = (facts: Stats): string => (facts.isDirectory() ? "" : `${facts.ino} ${facts.size} ${facts.ctimeMs}`);
+const versionOf = (stats: Stats): string => (stats.isDirectory() ? "" : `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
 
-function demandUnchanged(path: string, found: Stats): void {
+function assertUnchanged(path: string, found: Stats): void {
   const now = lstatSync(path, { throwIfNoEntry: false });
   if (now === undefined || versionOf(now) !== versionOf(found)) throw new FileChanged(path);
 }
@@ -135,7 +135,7 @@ function targetOf(path: string, found: Stats): string {
   try {
     return readlinkSync(path);
   } finally {
-    demandUnchanged(path, found);
+    assertUnchanged(path, found);
   }
 }
 
@@ -149,7 +149,7 @@ async function* contentOf(path: string, found: Stats): AsyncGenerator<Buffer> {
     }
   } finally {
     // A change also explains an error of the read.
-    demandUnchanged(path, found);
+    assertUnchanged(path, found);
   }
   if (bytes !== found.size) throw new FileChanged(path);
 }

@@ -6,11 +6,11 @@ import { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { expect, onTestFinished, test } from "vitest";
 import { readArchive } from "./archive.js";
-import type { EngineFacts } from "./engine.js";
+import type { EngineInfo } from "./engine.js";
 import { HostFiles } from "./host-files.js";
 import { Images } from "./images.js";
 
-/** Makes an image of one file. `change` strikes after the hash, in the first `times` imports. */
+/** Makes an image of one file. `change` runs after the hash, in the first `times` imports. */
 function importing(change: (file: string) => void, times: number) {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "minos-images-")));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -28,7 +28,7 @@ function importing(change: (file: string) => void, times: number) {
     },
     modem: { followProgress: (_: unknown, done: (error: null, output: null) => void) => done(null, null) },
   };
-  const engine = { os: process.platform, arch: process.arch === "x64" ? "amd64" : process.arch } as EngineFacts;
+  const engine = { os: process.platform, arch: process.arch === "x64" ? "amd64" : process.arch } as EngineInfo;
   const images = new Images(docker as unknown as Docker, engine, {}, null, new AbortController().signal);
   return { folder, file, stored, made: images.withOnly("node", [folder]) };
 }

@@ -10,7 +10,7 @@ import type Docker from "dockerode";
 import { findProgram, ClusterError, type Program } from "../cluster/index.js";
 import { bundleProxyServer } from "../cluster/toxiproxy/index.js";
 import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive.js";
-import { ask, EngineError, engineTimeoutMs, messageOf, type EngineFacts } from "./engine.js";
+import { ask, EngineError, engineTimeoutMs, messageOf, type EngineInfo } from "./engine.js";
 import { FileChanged, HostFiles } from "./host-files.js";
 
 /** Names a registry that does not exist, so an engine finds these images only locally. */
@@ -37,7 +37,7 @@ export class Images {
 
   constructor(
     private readonly docker: Docker,
-    private readonly engine: EngineFacts,
+    private readonly engine: EngineInfo,
     private readonly labels: Readonly<Record<string, string>>,
     /** An image with Node.js that the user named. */
     private readonly named: string | null,

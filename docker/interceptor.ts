@@ -4,15 +4,15 @@ import { interceptorInside, type NodeInterceptor } from "../cluster/index.js";
 import { ask } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 
-type Words = string | readonly string[] | null | undefined;
+type Args = string | readonly string[] | null | undefined;
 
-const listOf = (words: Words): readonly string[] => [words ?? []].flat();
+const listOf = (args: Args): readonly string[] => [args ?? []].flat();
 
-/** What the engine would run. An own entry point also drops the image's command. `quote` applies to the image's words. */
+/** What the engine would run. An own entry point also drops the image's command. `quote` applies to the image's arguments. */
 export async function wholeCommand(
   docker: Docker,
-  { Image = "", Entrypoint = null, Cmd }: { Image?: string | undefined; Entrypoint?: Words; Cmd?: Words },
-  quote = (word: string) => word,
+  { Image = "", Entrypoint = null, Cmd }: { Image?: string | undefined; Entrypoint?: Args; Cmd?: Args },
+  quote = (arg: string) => arg,
 ): Promise<readonly string[]> {
   const command = listOf(Cmd);
   if (Entrypoint !== null) return [...(listOf(Entrypoint).join("") === "" ? [] : listOf(Entrypoint)), ...command];
@@ -28,7 +28,7 @@ export async function behindInterceptor(
   const { HostConfig = {} } = options;
   return {
     ...options,
-    Entrypoint: [...interceptor.words(dataDirectory, interceptorInside)],
+    Entrypoint: [...interceptor.args(dataDirectory, interceptorInside)],
     Cmd: [...(await wholeCommand(docker, options))],
     HostConfig: {
       ...HostConfig,

@@ -13,7 +13,7 @@ const diskMb = 32;
 const holderMb = 96;
 
 /** Fills a disk, frees that space again, or changes nothing. Then it reads the space from the file system. */
-export type LimitedDisks = (what: "fill" | "empty" | "look", node: NodeName) => Promise<DiskSpace>;
+export type LimitedDisks = (what: "fill" | "empty" | "measure", node: NodeName) => Promise<DiskSpace>;
 
 /** Creates each node's volume. Call this before creating the nodes' containers. */
 export async function createLimitedDisks(

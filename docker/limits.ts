@@ -1,6 +1,6 @@
 // What a container of a run may use, and what it may not do.
 import type Docker from "dockerode";
-import type { EngineFacts } from "./engine.js";
+import type { EngineInfo } from "./engine.js";
 
 export interface ContainerLimits {
   /** Megabytes of 2^20 bytes, swap included. Beyond it the kernel kills. */
@@ -24,10 +24,10 @@ export const proxyLimits: ContainerLimits = { memoryMb: 1024, pids: 512, cpus: 2
 /** Some engines allow a billion, and Erlang then reserves gigabytes for its table of ports. */
 const openFiles = 16_384;
 
-/** The engine's own copy of a container's output; ours goes to the store as it comes. */
+/** The engine's own copy of a container's output; ours goes to the results folder as it comes. */
 export const engineLog = { Type: "json-file", Config: { "max-size": "10m", "max-file": "2" } };
 
-export function hostConfig(limits: ContainerLimits, engine: EngineFacts): Docker.HostConfig {
+export function hostConfig(limits: ContainerLimits, engine: EngineInfo): Docker.HostConfig {
   const memory = Math.round(limits.memoryMb * 1024 * 1024);
   return {
     // Without an init a stop signal to process 1 is lost until the program has a handler for it.
@@ -46,7 +46,7 @@ export function hostConfig(limits: ContainerLimits, engine: EngineFacts): Docker
   };
 }
 
-export function describeLimits(limits: ContainerLimits, engine: EngineFacts): string {
+export function describeLimits(limits: ContainerLimits, engine: EngineInfo): string {
   const parts = [
     engine.memoryLimit ? `${limits.memoryMb} MB memory` : "memory unlimited (engine cannot)",
     engine.pidsLimit ? `${limits.pids} processes` : "processes unlimited (engine cannot)",

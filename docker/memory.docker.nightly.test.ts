@@ -20,7 +20,7 @@ await describeWithDocker("memory of containers", () => {
     expect(ends()[0]?.logTail.join("\n")).toContain("out of memory");
     await cluster.healEverything();
     await expect.poll(() => cluster.processes.observe(n1)).toMatchObject({ state: "running", outOfMemory: false });
-    expect((await containerOf(runId, "n1")).facts.HostConfig.Memory).toBe(300 * 1024 * 1024);
+    expect((await containerOf(runId, "n1")).inspection.HostConfig.Memory).toBe(300 * 1024 * 1024);
     await cluster.processes.kill(n1);
     await expect.poll(() => cluster.processes.observe(n1)).toMatchObject({ state: "exited", outOfMemory: false });
   });

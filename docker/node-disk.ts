@@ -90,7 +90,7 @@ function dataEntries(files: Launch["files"], anyUser: boolean): readonly Archive
   for (const { path } of files) {
     const parts = path.split("/");
     if (path.startsWith("/") || parts.includes(".."))
-      throw new ClusterError(`the configuration file ${path} lies outside of the data directory`);
+      throw new ClusterError(`the configuration file ${path} is outside of the data directory`);
     for (let depth = 1; depth < parts.length; depth++) directories.add(`${root}/${parts.slice(0, depth).join("/")}`);
   }
   return [

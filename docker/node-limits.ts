@@ -8,7 +8,7 @@ import { readCgroups } from "./process.js";
 import { limitWrites } from "./slow-disk.js";
 
 /** The lowest limit that the engine accepts. */
-const leastMemoryBytes = 6 * 1024 * 1024;
+const minMemoryBytes = 6 * 1024 * 1024;
 const memoryShares = [0.7, 0.85, 1] as const;
 const exhaustWithinMs = 8_000;
 const exhaustPollMs = 100;
@@ -83,7 +83,7 @@ export class NodeLimits {
     const inUse = (stats.memory_stats as { readonly usage?: number } | undefined)?.usage ?? 0;
     for (const share of memoryShares) {
       try {
-        return await this.#setMemoryLimit(Math.max(leastMemoryBytes, inUse * share));
+        return await this.#setMemoryLimit(Math.max(minMemoryBytes, inUse * share));
       } catch (error) {
         if (!(error instanceof EngineError) || error.status === null) throw error;
       }

@@ -2,7 +2,7 @@
 import type Docker from "dockerode";
 import type { Launch, NodeClock, NodeName } from "../cluster/index.js";
 import { commandOf, containerCommand } from "./companions.js";
-import type { EngineFacts } from "./engine.js";
+import type { EngineInfo } from "./engine.js";
 import { containerUser, dataDirectory } from "./host-files.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { nodeLayout, type ClusterLayout } from "./layout.js";
@@ -15,7 +15,7 @@ export interface NodePlan {
   readonly identity: RunIdentity;
   readonly layout: ClusterLayout;
   readonly limits: ContainerLimits;
-  readonly engine: EngineFacts;
+  readonly engine: EngineInfo;
   /** Null: the machine's clock. */
   readonly clock: NodeClock | null;
   /** The volume that is its data directory; null: a part of the container. */

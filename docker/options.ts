@@ -2,9 +2,9 @@
 import {
   kernelCountsOnly,
   mixesTraffic,
-  realRefusals,
+  unsupportedOnRealNodes,
   whyNoDiskHolder,
-  type Refusals,
+  type UnsupportedReasons,
   type RealClusterOptions,
 } from "../cluster/index.js";
 import type { DockerOptions } from "./backend.js";
@@ -25,10 +25,10 @@ export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: Doc
   return builtinProxy ?? (toxiproxy === null && isNeeded);
 }
 
-export function refusalsOf(options: DockerClusterOptions): Refusals {
+export function unsupportedReasonsOf(options: DockerClusterOptions): UnsupportedReasons {
   const { baseImage = null, noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoDiskHolder() } = options;
   return {
-    ...realRefusals(options, usesBuiltinProxy(options)),
+    ...unsupportedOnRealNodes(options, usesBuiltinProxy(options)),
     ...(baseImage === null
       ? {}
       : { clock: "this machine's libfaketime fits only images that are made of this machine's own programs" }),

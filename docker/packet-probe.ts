@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { findProgram, ClusterError, scriptText } from "../cluster/index.js";
-import { connectEngine, messageOf, readEngine, type EngineFacts } from "./engine.js";
+import { connectEngine, messageOf, readEngine, type EngineInfo } from "./engine.js";
 import { startHelper } from "./helper-container.js";
 import { Images, unlessImageGone } from "./images.js";
 import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
@@ -39,9 +39,9 @@ export async function probePackets(): Promise<Finding> {
   const identity = newIdentity("doctor");
   try {
     const docker = connectEngine();
-    const facts = await readEngine(docker);
+    const engineInfo = await readEngine(docker);
     try {
-      return judgePackets(await measure(docker, facts, identity));
+      return judgePackets(await measure(docker, engineInfo, identity));
     } finally {
       await removeCluster(docker, identity.cluster);
     }
@@ -64,7 +64,7 @@ function oneLine(text: string): string {
   return text.replaceAll(/\s+/g, " ").slice(0, 200);
 }
 
-async function measure(docker: Docker, engine: EngineFacts, identity: RunIdentity): Promise<PacketReading> {
+async function measure(docker: Docker, engine: EngineInfo, identity: RunIdentity): Promise<PacketReading> {
   const files = packetToolFiles();
   const images = new Images(docker, engine, imageLabelsOf(identity), null, AbortSignal.timeout(answerMs));
   const container = await unlessImageGone(async () => {

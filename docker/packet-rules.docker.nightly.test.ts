@@ -32,9 +32,9 @@ await describeWithDocker("packets of links", () => {
     // Toxiproxy counts bytes as delivered before the kernel drops them, so use the rules' counters.
     const later = (await partOf(cluster, "packets").observe())?.[0];
     expect(later?.offeredPackets).toBe(later?.droppedPackets);
-    const { facts } = await containerOf(runId, "packets");
-    expect(facts.HostConfig.CapAdd).toEqual(["NET_ADMIN"]);
-    expect(facts.HostConfig.NetworkMode).toMatch(/^container:/);
+    const { inspection } = await containerOf(runId, "packets");
+    expect(inspection.HostConfig.CapAdd).toEqual(["NET_ADMIN"]);
+    expect(inspection.HostConfig.NetworkMode).toMatch(/^container:/);
     await cluster.healEverything();
     expect(await partOf(cluster, "packets").observe()).toEqual([]);
     await grows("n1>n2");

@@ -22,12 +22,12 @@ import { runInside } from "./run-inside.js";
 
 /** A command that changes or lists something, and whether it matters that it succeeds. */
 interface Change {
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly must: boolean;
 }
 const filter = ["iptables-nft", "-w", "5", "-t", "mangle"];
-const must = (...words: readonly string[]): Change => ({ words: [...filter, ...words], must: true });
-const may = (...words: readonly string[]): Change => ({ words: [...filter, ...words], must: false });
+const must = (...args: readonly string[]): Change => ({ args: [...filter, ...args], must: true });
+const may = (...args: readonly string[]): Change => ({ args: [...filter, ...args], must: false });
 
 export interface PacketRulesOptions extends RunInEngine {
   readonly layout: ClusterLayout;
@@ -45,7 +45,7 @@ export class PacketRules {
 
   constructor(private readonly options: PacketRulesOptions) {}
 
-  /** Starts the sidecar. Rejects with the kernel's message if it refuses a trial rule. */
+  /** Starts the sidecar. Rejects with the kernel's message if it refuses a test rule. */
   async start(): Promise<void> {
     const { images, proxy } = this.options;
     this.#sidecar = await startHelper(this.options, {

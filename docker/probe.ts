@@ -37,14 +37,16 @@ export async function probeDocker(): Promise<DockerProbe> {
   };
   try {
     const docker = connectEngine();
-    const facts = await readEngine(docker);
+    const engineInfo = await readEngine(docker);
     const missing = [
-      ...(facts.memoryLimit ? [] : ["memory"]),
-      ...(facts.pidsLimit ? [] : ["processes"]),
-      ...(facts.cpuLimit ? [] : ["cores"]),
+      ...(engineInfo.memoryLimit ? [] : ["memory"]),
+      ...(engineInfo.pidsLimit ? [] : ["processes"]),
+      ...(engineInfo.cpuLimit ? [] : ["cores"]),
     ];
     return {
-      engine: works(`Docker ${facts.version}, API ${facts.apiVersion}, ${facts.os}/${facts.arch}, ${facts.cpus} cores`),
+      engine: works(
+        `Docker ${engineInfo.version}, API ${engineInfo.apiVersion}, ${engineInfo.os}/${engineInfo.arch}, ${engineInfo.cpus} cores`,
+      ),
       hint: null,
       internalNetworks: await probeNetworks(docker),
       officialToxiproxy: await probePull(docker),

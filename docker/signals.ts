@@ -6,9 +6,9 @@ import type { Cgroups } from "../cluster/index.js";
 import { foldersOf, isFrozen, numbersIn } from "./process.js";
 
 /** The limit of nested control groups to search. */
-const groupsMax = 1_000;
+const maxGroups = 1_000;
 const stopWithinMs = 1_000;
-const lookAgainMs = 1;
+const pollEveryMs = 1;
 
 /**
  * Stops all threads of a container. Returns false if that is not possible from here.
@@ -20,7 +20,7 @@ export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
     // Signal first. A repeated SIGSTOP is harmless.
     const processes = processesOf(cgroups);
     if (processes === null || !signal(processes, "SIGSTOP")) return false;
-    await new Promise((resolve) => setTimeout(resolve, lookAgainMs));
+    await new Promise((resolve) => setTimeout(resolve, pollEveryMs));
     // A stopped process cannot fork, so the list is complete when all are stopped.
     if (processesOf(cgroups)?.every(isStopped) === true) return true;
     if (isFrozen(cgroups) === true) {
@@ -63,7 +63,7 @@ export function processesOf(cgroups: Cgroups): readonly number[] | null {
 function listProcesses(root: string): readonly number[] {
   const processes: number[] = [];
   const open = [root];
-  for (let count = 0; count < groupsMax; count++) {
+  for (let count = 0; count < maxGroups; count++) {
     const group = open.pop();
     if (group === undefined) break;
     try {

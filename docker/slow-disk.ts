@@ -37,7 +37,7 @@ export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: n
 
 /** The "major:minor" of the engine's whole disk. The kernel cannot throttle a partition. */
 async function deviceOf(docker: Docker): Promise<string> {
-  const { DockerRootDir } = (await ask("ask where containers lie", () => docker.info())) as {
+  const { DockerRootDir } = (await ask("ask where containers are stored", () => docker.info())) as {
     readonly DockerRootDir: string;
   };
   const { dev } = statSync(DockerRootDir);

@@ -104,7 +104,7 @@ export default simulatedSystem({
   name: "primary-backup",
   initialValue: null,
   functions: ["get", "put", "cas"],
-  refuses: (nodes, replication) => (nodes === replication ? null : "there is one group only"),
+  validateSize: (nodes, replication) => (nodes === replication ? null : "there is one group only"),
   deterministic: {
     tickMs: 50,
     electionTimeoutMs: 500,

@@ -86,7 +86,7 @@ export interface TextPlace {
 export interface LeftOut {
   /** Lines, or operations: `why` says which. */
   readonly count: number;
-  /** The words after the count, such as `lines of other loggers`. */
+  /** The text after the count, such as `lines of other loggers`. */
   readonly why: string;
   /** The line of the first one, from 1, if it has a line. */
   readonly line: number | null;
@@ -118,7 +118,7 @@ export interface TransactionDocument extends TransactionsRead {
 }
 
 /** A second meaning of a file. A verdict holds only if both meanings give it. */
-export interface Doubt {
+export interface Ambiguity {
   /** What is unclear, and the options that settle it. A sentence without a full stop. */
   readonly problem: string;
   /** Each `when` is a condition that follows the word "if". */
@@ -140,7 +140,7 @@ export interface HistoryDocument {
   readonly torn: TornLine | null;
   /** Locates an event of `events` in the text. */
   readonly placeOf: (event: number) => TextPlace;
-  readonly doubt?: Doubt;
+  readonly ambiguity?: Ambiguity;
   /** What a reader guessed or left out, for people. */
   readonly warnings: readonly string[];
 }

@@ -17,7 +17,7 @@ const isBoolean: Check = (value) => (typeof value === "boolean" ? null : "true o
 const isPresent: Check = (value) => (value === undefined ? "a value (null where there is none)" : null);
 const isStrings: Check = (value) =>
   Array.isArray(value) && value.every((item) => typeof item === "string") ? null : "a list of strings";
-const isWords: Check = (value) =>
+const isFaultDescription: Check = (value) =>
   ["title", "begins", "ends"].every((name) => typeof Object(value)[name] === "string")
     ? null
     : "title, begins and ends";
@@ -65,7 +65,7 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
     spec: isPresent,
     targets: isStrings,
     evidence: isPresent,
-    words: optional(isWords),
+    words: optional(isFaultDescription),
   },
   node: {
     time: isTime,

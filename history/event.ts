@@ -74,7 +74,7 @@ export interface PhaseEvent {
  * - `requested`, `heal-requested`: recorded before the cluster is asked.
  * - `confirmed-on`, `confirmed-off`: recorded after the target was seen in that state.
  * - `unconfirmed`: requested, but never seen.
- * - `void`: impossible, for example without a leader or with a target that is already down.
+ * - `void`: skipped because it was impossible, for example without a leader or with a target that is already down.
  */
 export type FaultStage = "requested" | "confirmed-on" | "heal-requested" | "confirmed-off" | "unconfirmed" | "void";
 
@@ -91,7 +91,7 @@ export interface FaultEvent {
   readonly targets: readonly string[];
   /** What was observed at the target. */
   readonly evidence: JsonValue;
-  /** On a fault's first event: a few words for a table, and sentences for its start and its end. */
+  /** On a fault's first event: a short title for a table, and messages for its start and its end. */
   readonly words?: { readonly title: string; readonly begins: string; readonly ends: string };
 }
 

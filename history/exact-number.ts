@@ -1,7 +1,7 @@
 // One text for each number, so that equal numbers are equal however a file writes them.
 
 /** A number with more zeros than this keeps its exponent, and a longer one is not converted. */
-const mostDigits = 400;
+const maxDigits = 400;
 
 /**
  * The plain decimal text of an EDN number: `5N`, `0x5`, `5.0`, `50e-1M` and `10/2` are all "5".
@@ -9,7 +9,7 @@ const mostDigits = 400;
  */
 export function exactNumber(text: string): string {
   const [, sign = "", body = ""] = /^(-?)(.*)$/s.exec(text) ?? [];
-  const size = body.length > mostDigits ? body.replace(/[NM]$/, "") : sizeOf(body);
+  const size = body.length > maxDigits ? body.replace(/[NM]$/, "") : sizeOf(body);
   return size === "0" ? size : sign + size;
 }
 
@@ -26,7 +26,7 @@ function sizeOf(text: string): string {
   const digits = all.replace(/0+$/, "");
   const exponent = Number(power) - fraction.length + all.length - digits.length;
   if (digits === "") return "0";
-  if (Math.abs(exponent) > mostDigits) return `${digits}e${exponent}`;
+  if (Math.abs(exponent) > maxDigits) return `${digits}e${exponent}`;
   if (exponent >= 0) return digits + "0".repeat(exponent);
   const padded = digits.padStart(1 - exponent, "0");
   return `${padded.slice(0, exponent)}.${padded.slice(exponent)}`;

@@ -31,13 +31,13 @@ export { hasOne, listed, Picked, those, type Sequence } from "./table/sequence.j
 export { ReasonTally, type CountedReason } from "./tally.js";
 export { TransactionHistoryBuilder } from "./transactions/builder.js";
 export { grown } from "./transactions/column.js";
-export { tellsMore } from "./transactions/doubts.js";
+export { tellsMore } from "./transactions/ambiguities.js";
 export * from "./transactions/micro-operation.js";
 export * from "./transactions/operations.js";
-export { stepWords } from "./transactions/step-words.js";
+export { stepFormatter } from "./transactions/step-formatter.js";
 export * from "./transactions/transaction-history.js";
 export { startWorker } from "./worker-file.js";
-export { draftOf, syncToDisk, writerOfDraft, writeWhole } from "./write-whole.js";
+export { draftOf, syncToDisk, writerOfDraft, writeAtomically } from "./write-atomically.js";
 export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";
 export { digestOf } from "./digest.js";
 export { logTransaction } from "./jepsen/log.js";

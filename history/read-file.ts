@@ -71,7 +71,7 @@ export function readBounded(path: string, maxBytes: number): Buffer {
     const awaitsWriter = status.isFIFO() && !/^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/.test(path);
     if (size > maxBytes) throw new InputTooLarge(maxBytes);
     const fullParts: Buffer[] = [];
-    // The spare byte lets a regular file end within the first part, which then needs no copy.
+    // The extra byte lets a regular file end within the first part, which then needs no copy.
     let part = Buffer.allocUnsafe(size + 1);
     let filled = 0;
     for (let total = 0, pauses = 0; total <= maxBytes;) {
@@ -109,7 +109,7 @@ function readAvailable(descriptor: number, target: Buffer): number | null {
 
 const sleepMs = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-const stepsBetweenLooks = 4096;
+const stepsBetweenPolls = 4096;
 let steps = 0;
 
 /**
@@ -118,7 +118,7 @@ let steps = 0;
  * It also guards the time.
  */
 export function guardLimits(): void {
-  steps = (steps + 1) % stepsBetweenLooks;
+  steps = (steps + 1) % stepsBetweenPolls;
   if (steps > 0) return;
   guardTime();
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();

@@ -31,10 +31,10 @@ const whole = (history: TransactionHistory): string => JSON.stringify(operations
 
 /** `0 ok r,x,1 w,x,2` for each transaction. */
 function brief({ history }: TransactionDocument): readonly string[] {
-  const words = (index: number): string[] =>
+  const stepTexts = (index: number): string[] =>
     stepsOf(history, index).map((step) => asWritten(step).slice(1, -1).replaceAll(/[":]/g, ""));
   return operationsOfTransactions(history).map(({ index, process, outcome }) =>
-    [process, outcome, ...words(index)].join(" "),
+    [process, outcome, ...stepTexts(index)].join(" "),
   );
 }
 
@@ -232,7 +232,7 @@ describe("Jepsen's transactions", () => {
     },
   );
 
-  test("a note or a failure without steps excuses no read", () => {
+  test("a note or a failure without steps explains no read", () => {
     const note = line("info", 1, "nil");
     const text = note + line("invoke", 1, "nil") + line("fail", 1, "nil") + note + line("invoke", 2);
     expect(brief(read(text + line("ok", 2, "[[:r :x 7]]")))).toContain("2 ok r,x,7");

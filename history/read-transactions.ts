@@ -121,10 +121,10 @@ function formatOf(head: Buffer, text: string): ReadOptions["format"] | null {
 
 function readSessions(
   options: ReadOptions,
-  usualInitial: 0 | null,
+  defaultInitial: 0 | null,
   read: (sessions: Sessions) => void,
 ): TransactionsRead {
-  const { model = "rw-register", initial = usualInitial } = options;
+  const { model = "rw-register", initial = defaultInitial } = options;
   if (model !== "rw-register")
     throw new MalformedHistory(`this format holds transactions of rw-register, not ${model}`);
   if (options.transactionOrder !== undefined)

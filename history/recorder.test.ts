@@ -1,5 +1,5 @@
 // The recorder's order and clock rules: a fake clock that is coarse, stands still, or goes back; a
-// sink that keeps the text; and the lies that a run loop could tell it.
+// sink that keeps the text; and the false events that a run loop could give it.
 import { describe, expect, test, vi } from "vitest";
 import { readJsonLines } from "./jsonl.js";
 import { operationsOf } from "./operations.js";
@@ -35,7 +35,7 @@ describe("the recorder", () => {
     time.now = 10;
     const invoked = call(0);
     time.now = 25;
-    const completed = recorder.complete({ process: 0, ...ok }, recorder.ticket());
+    const completed = recorder.complete({ process: 0, ...ok }, recorder.receiveTime());
     recorder.record({ type: "phase", phase: "end" });
     const { events, torn } = readJsonLines(sink.text());
     expect(torn).toBeNull();
@@ -59,29 +59,29 @@ describe("the recorder", () => {
     const { recorder, call, ok } = setUp();
     call(0);
     call(1);
-    recorder.complete({ process: 1, ...ok }, recorder.ticket());
-    recorder.complete({ process: 0, ...ok }, recorder.ticket());
+    recorder.complete({ process: 1, ...ok }, recorder.receiveTime());
+    recorder.complete({ process: 0, ...ok }, recorder.receiveTime());
     const times = recorder.history.eventList().flatMap((event) => ("time" in event ? [event.time] : []));
     expect(times).toEqual([0, 1, 2, 3]);
   });
 
-  test("a completion is stamped with its ticket when nothing was written since", () => {
+  test("a completion is stamped with its receive time when nothing was written since", () => {
     const { time, recorder, call, ok } = setUp();
     call(0);
     time.now = 100;
-    const ticket = recorder.ticket();
+    const receiveTime = recorder.receiveTime();
     time.now = 900;
-    expect(recorder.complete({ process: 0, ...ok }, ticket).time).toBe(100);
+    expect(recorder.complete({ process: 0, ...ok }, receiveTime).time).toBe(100);
   });
 
-  test("a completion is put later, never earlier, when others were written after its ticket", () => {
+  test("a completion is put later, never earlier, when others were written after its receive time", () => {
     const { time, recorder, call, ok } = setUp();
     call(0);
     time.now = 100;
-    const ticket = recorder.ticket();
+    const receiveTime = recorder.receiveTime();
     time.now = 500;
     call(1);
-    expect(recorder.complete({ process: 0, ...ok }, ticket).time).toBe(501);
+    expect(recorder.complete({ process: 0, ...ok }, receiveTime).time).toBe(501);
   });
 
   test("a call is in the file before anything can be sent", () => {
@@ -134,7 +134,7 @@ describe("the recorder", () => {
 
   test("a return stamped before its call is refused", () => {
     const { time, recorder, call, ok } = setUp();
-    const early = recorder.ticket();
+    const early = recorder.receiveTime();
     time.now = 5;
     call(0);
     expect(() => recorder.complete({ process: 0, ...ok }, early)).toThrow(/answered before it called/);
@@ -208,11 +208,11 @@ describe("the recorder", () => {
     call(0);
     call(1);
     vi.advanceTimersByTime(1);
-    const repliedNs = recorder.ticket().timeNs;
+    const repliedNs = recorder.receiveTime().timeNs;
     vi.advanceTimersByTime(200);
-    const ticket = recorder.ticket();
-    recorder.complete({ process: 1, type: "ok", function: "get", key: "k", output: null }, ticket);
-    recorder.complete({ process: 0, type: "ok", function: "get", key: "k", output: null }, ticket);
+    const receiveTime = recorder.receiveTime();
+    recorder.complete({ process: 1, type: "ok", function: "get", key: "k", output: null }, receiveTime);
+    recorder.complete({ process: 0, type: "ok", function: "get", key: "k", output: null }, receiveTime);
     for (const operation of operationsOf(recorder.history.eventList())) {
       expect(operation.callNs).toBeLessThanOrEqual(repliedNs);
       expect(operation.returnNs).toBeGreaterThanOrEqual(repliedNs + 200_000_000);

@@ -25,9 +25,9 @@ import { History } from "./table/history.js";
 /** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
 export type MonotonicClock = () => TimeNs;
 
-declare const ticketBrand: unique symbol;
-/** The time a reply arrived. Take it with `Recorder.ticket` before parsing the reply. */
-export type Ticket = { readonly timeNs: TimeNs; readonly [ticketBrand]: true };
+declare const receiveTimeBrand: unique symbol;
+/** The time a reply arrived. Take it with `Recorder.receiveTime` before parsing the reply. */
+export type ReceiveTime = { readonly timeNs: TimeNs; readonly [receiveTimeBrand]: true };
 
 type Unstamped<T> = T extends { readonly time: TimeNs } ? Omit<T, "time"> : never;
 
@@ -47,7 +47,7 @@ export interface RecorderOptions {
   /** Where lines are written. With null, events stay only in memory. */
   readonly sink: AppendSink | null;
   readonly header: HeaderRecord;
-  /** No more than this many events are taken; the next throws. Default `mostEvents`. */
+  /** No more than this many events are taken; the next throws. Default `maxEvents`. */
   readonly maxEvents?: number;
   /**
    * Calls also wait, for 10 ms at most while events come. That saves a system call for each operation.
@@ -57,7 +57,7 @@ export interface RecorderOptions {
 }
 
 /** The limit of one run: 25 million operations take 2 GB of memory, and 7 GB of disk. */
-export const mostEvents = 50_000_000;
+export const maxEvents = 50_000_000;
 
 /** A clock of nanoseconds since this call, for real runs. */
 export function systemClock(): MonotonicClock {
@@ -102,7 +102,7 @@ export class Recorder {
     this.#clock = options.clock;
     this.#model = options.header.model;
     this.#sink = options.sink;
-    this.#maxEvents = options.maxEvents ?? mostEvents;
+    this.#maxEvents = options.maxEvents ?? maxEvents;
     this.#isBatched = options.isBatched ?? false;
     const clock = { unit: "ns", origin: "run-start" } as const;
     this.#append({ type: "header", format: "minos-history", version: 1, ...options.header, clock });
@@ -128,15 +128,15 @@ export class Recorder {
   }
 
   /** The moment of a reply; call it first thing in the data handler. */
-  ticket(): Ticket {
-    return { timeNs: this.#now() } as Ticket;
+  receiveTime(): ReceiveTime {
+    return { timeNs: this.#now() } as ReceiveTime;
   }
 
   /**
-   * Records a completion at the ticket's time, or just after the last event if that is later.
-   * Without a ticket (time-outs, refusals before sending) it uses the current time.
+   * Records a completion at its receive time, or just after the last event if that is later.
+   * Without a receive time (time-outs, refusals before sending) it uses the current time.
    */
-  complete(record: CompletionRecord, ticket: Ticket | null = null): CompleteEvent {
+  complete(record: CompletionRecord, receiveTime: ReceiveTime | null = null): CompleteEvent {
     const open = this.#open.get(record.process);
     if (open === undefined)
       throw new RecorderMisuse(`process ${record.process} completes an operation that it never called`);
@@ -146,8 +146,8 @@ export class Recorder {
     if (open.key !== record.key && canonical(open.key) !== canonical(record.key))
       throw new RecorderMisuse(`process ${record.process} completes an operation on another key than it called`);
     const now = this.#now();
-    const returned = ticket === null ? now : ticket.timeNs;
-    if (returned > now) throw new RecorderMisuse("a ticket from the future");
+    const returned = receiveTime === null ? now : receiveTime.timeNs;
+    if (returned > now) throw new RecorderMisuse("a receive time from the future");
     if (returned < open.clockNs) throw new RecorderMisuse(`process ${record.process} was answered before it called`);
     const { type, process, function: name, key, output, attempts, error, systemIndex } = record;
     const event: { -readonly [Name in keyof CompleteEvent]: CompleteEvent[Name] } = {

@@ -63,11 +63,11 @@ export class ReasonTally {
   }
 
   /** Lists the latest reason, then the most frequent: `timed out (once) and 3 other reasons`. */
-  text(most = 2): string {
+  text(max = 2): string {
     const latest = this.#latest === null ? [] : [rowOf(this.#latest)];
     const rows = [...latest, ...this.rows.filter(({ reason }) => reason !== latest[0]?.reason)];
     const shown = rows
-      .slice(0, most)
+      .slice(0, max)
       .map(({ reason, count }) => `${reason} (${count === 1 ? "once" : `${count} times`})`);
     const more = rows.length - shown.length;
     return `${shown.join(", ")}${more === 0 ? "" : ` and ${more} other ${more === 1 ? "reason" : "reasons"}`}`;

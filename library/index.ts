@@ -6,7 +6,7 @@ export type { Checker, Recorded, Result, Verdict } from "../checker/index.js";
 export { libraryClient } from "../cluster/index.js";
 export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus, System } from "../cluster/index.js";
 export type { ChangeSite, Joined, MemberChange, Membership, MemberSite } from "../cluster/index.js";
-export type { OperationSite, SystemOperation, UpgradeStep } from "../cluster/index.js";
+export type { AdminActionSite, AdminAction, UpgradeStep } from "../cluster/index.js";
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";
 export { describeClient, runningSystem, withClient, type DescribedClient } from "../cluster/clients/command/index.js";
 export { compose, type ComposeOptions } from "../docker/compose/index.js";

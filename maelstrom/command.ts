@@ -27,7 +27,7 @@ type Advised = "recoveryBound" | "keys" | "operationTimeout" | "checkerTime" | "
 /** The advice of an unknown verdict names options of `minos run`, so they must work here too. */
 const ofAdvice = (flags: string): Option => new Option(flags, "as for minos run").hideHelp();
 
-interface MaelstromWords extends Readonly<
+interface MaelstromFlags extends Readonly<
   Partial<Record<Texts | MoreTexts | Advised | "consistencyModels" | "keyCount", string>>
 > {
   readonly on?: string;
@@ -111,11 +111,11 @@ export function register(minos: Command, { numberOption, run }: CommandHost): vo
 
 /**
  * Public solutions have `–-nemesis` with an en dash in their commands. As an argument for the program
- * it would give a valid run without faults, so it is read as the option. Returns the other words.
+ * it would give a valid run without faults, so it is read as the option. Returns the other arguments.
  */
 function withoutDashedOptions(given: readonly string[], command: Command): readonly string[] {
-  const plain = given.map((word) => word.replace(/^(?:[–—]-?|-[–—])(?=[a-z])/, "--"));
-  const first = plain.findIndex((word, at) => word !== given[at] && command.options.some(({ long }) => long === word));
+  const plain = given.map((arg) => arg.replace(/^(?:[–—]-?|-[–—])(?=[a-z])/, "--"));
+  const first = plain.findIndex((arg, at) => arg !== given[at] && command.options.some(({ long }) => long === arg));
   if (first === -1) return given;
   const { operands, unknown } = command.parseOptions(plain.slice(first));
   return [...given.slice(0, first), ...operands, ...unknown];
@@ -123,19 +123,19 @@ function withoutDashedOptions(given: readonly string[], command: Command): reado
 
 async function performTests(
   given: readonly string[],
-  words: MaelstromWords,
+  options: MaelstromFlags,
   command: Command,
   run: CommandHost["run"],
 ): Promise<void> {
   // People replace either `./maelstrom` or `./maelstrom test -w`.
   const rest = given.slice(given[0] === "test" ? 1 : 0);
-  const [workload = "lin-kv", ...parameters] = words.workload === undefined ? rest : [words.workload, ...rest];
+  const [workload = "lin-kv", ...parameters] = options.workload === undefined ? rest : [options.workload, ...rest];
   const tail = parameters.length === 0 ? [] : ["--", ...parameters.map(quoted)];
   const rerun = (seed: number) =>
     ["minos maelstrom", workload, ...optionsOf(command), `--seed ${seed}`, ...tail].join(" ");
-  for (let test = 0; test < words.testCount; test += 1) {
-    const seed = words.seed === undefined ? undefined : (words.seed + test) % (largestSeed + 1);
-    const { flags, workloadOptions } = requestOf({ ...words, workload }, parameters, seed);
+  for (let test = 0; test < options.testCount; test += 1) {
+    const seed = options.seed === undefined ? undefined : (options.seed + test) % (largestSeed + 1);
+    const { flags, workloadOptions } = requestOf({ ...options, workload }, parameters, seed);
     if ((await run(flags, workloadOptions, rerun)) !== exitCodes.valid) return;
   }
 }
@@ -154,55 +154,55 @@ function optionsOf(command: Command): readonly string[] {
 const withUnit = (text: string | undefined): string | undefined => (/^[\d.]+$/.test(text ?? "") ? `${text}s` : text);
 
 function requestOf(
-  words: MaelstromWords & { readonly workload: string },
+  options: MaelstromFlags & { readonly workload: string },
   parameters: readonly string[],
   seed?: number,
 ) {
-  const { workload, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = words;
-  const program = words.program ?? words.bin;
+  const { workload, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = options;
+  const program = options.program ?? options.bin;
   if (program === undefined)
     throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
-  const nodes = words.nodeCount ?? words.nodes?.split(",").length.toString();
+  const nodes = options.nodeCount ?? options.nodes?.split(",").length.toString();
   // Public commands ask for partitions of a single node, and Maelstrom runs them.
-  const asked = words.nemesis === undefined ? [] : kindsIn(words.nemesis);
+  const asked = options.nemesis === undefined ? [] : kindsIn(options.nemesis);
   const possible = asked.filter((kind) => Number(nodes) !== 1 || !needsLinks(kind));
   const leavesOut = possible.length < asked.length;
   const settings = Object.entries({
-    "latency-ms": words.latency,
-    "latency-dist": words.latencyDist,
-    loss: words.loss,
-    topology: words.topology,
+    "latency-ms": options.latency,
+    "latency-dist": options.latencyDist,
+    loss: options.loss,
+    topology: options.topology,
     availability: availability === "total" ? 1 : availability,
     "fault-interval-ms": nemesisInterval === undefined ? undefined : Number(nemesisInterval) * 1000,
-    "service-memory-mb": words.serviceMemory,
+    "service-memory-mb": options.serviceMemory,
     "link-faults-left-out": leavesOut || undefined,
-    "log-stderr": words.logStderr,
-    "log-net-send": words.logNetSend,
-    "log-net-recv": words.logNetRecv,
+    "log-stderr": options.logStderr,
+    "log-net-send": options.logNetSend,
+    "log-net-recv": options.logNetRecv,
   }).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
   const definition = programWorkloads.get(workload);
   const flags = {
-    results: words.results,
-    on: words.on,
+    results: options.results,
+    on: options.on,
     program:
       parameters.length === 0
         ? program
-        : `${/\s/.test(program) && words.bin === undefined ? program : commandText([program])} ${commandText(parameters)}`,
+        : `${/\s/.test(program) && options.bin === undefined ? program : commandText([program])} ${commandText(parameters)}`,
     workload,
     nodes,
-    nemesis: leavesOut ? possible.join(",") || "none" : words.nemesis,
+    nemesis: leavesOut ? possible.join(",") || "none" : options.nemesis,
     seed,
     // The final reads need a client at each node.
-    concurrency: Number(words.concurrency) < Number(nodes ?? 5) ? "1n" : words.concurrency,
+    concurrency: Number(options.concurrency) < Number(nodes ?? 5) ? "1n" : options.concurrency,
     // Tutorials use the rate 0 to watch elections.
-    rate: Number(words.rate) === 0 ? "0.1" : words.rate,
-    timeLimit: withUnit(words.timeLimit),
-    recoveryBound: withUnit(words.recoveryBound ?? words.recoveryTime),
-    keys: words.keys ?? words.keyCount,
-    operationTimeout: words.operationTimeout,
-    checkerTime: words.checkerTime,
-    checkerMemory: words.checkerMemory,
-    isolation: definition !== undefined && hasTransactions(definition) ? levelOf(words.consistencyModels) : undefined,
+    rate: Number(options.rate) === 0 ? "0.1" : options.rate,
+    timeLimit: withUnit(options.timeLimit),
+    recoveryBound: withUnit(options.recoveryBound ?? options.recoveryTime),
+    keys: options.keys ?? options.keyCount,
+    operationTimeout: options.operationTimeout,
+    checkerTime: options.checkerTime,
+    checkerMemory: options.checkerMemory,
+    isolation: definition !== undefined && hasTransactions(definition) ? levelOf(options.consistencyModels) : undefined,
     set: settings.length === 0 ? undefined : settings.join(","),
   };
   // Maelstrom ignores the options of other workloads.

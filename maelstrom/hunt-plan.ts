@@ -2,11 +2,19 @@
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random } from "../history/index.js";
 import { generators, huntNemesisName, electionsPerRound, defaultElectionMs } from "../nemesis/index.js";
-import { isolationOf, noFloors, orRefusal, planOfHunt, UsageError, type HuntWishes, type Plan } from "../run/index.js";
+import {
+  isolationOf,
+  noFloors,
+  orRefusal,
+  planOfHunt,
+  UsageError,
+  type HuntPlanOptions,
+  type Plan,
+} from "../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
 import { freezeAfter } from "./workloads/lin-kv.js";
-import { leastCompleted, type ProgramWorkload } from "./workloads/load.js";
+import { minCompleted, type ProgramWorkload } from "./workloads/load.js";
 
 export interface HuntedProgram {
   /** Its command. */
@@ -50,12 +58,12 @@ function drawSettings(random: Random, pinned = ""): string {
   return [...pairs, pinned].filter(Boolean).join(",");
 }
 
-function drawSize(random: Random, wishes: HuntWishes, isPlain: boolean): Pick<Plan, "nodes" | "concurrency"> {
-  const { concurrency: clients = `${random.pick([2, 4, 8])}n` } = wishes;
+function drawSize(random: Random, options: HuntPlanOptions, isPlain: boolean): Pick<Plan, "nodes" | "concurrency"> {
+  const { concurrency: clients = `${random.pick([2, 4, 8])}n` } = options;
   const isPerNode = String(clients).endsWith("n");
   const count = Number.parseInt(String(clients), 10);
   const nodes =
-    wishes.nodes ??
+    options.nodes ??
     Math.min(random.pickWeighted<number>(isPlain ? plain.sizes : sizes), isPerNode ? Infinity : Math.max(3, count));
   const concurrency = isPerNode ? count * nodes : count;
   if (!(concurrency >= nodes))
@@ -63,28 +71,28 @@ function drawSize(random: Random, wishes: HuntWishes, isPlain: boolean): Pick<Pl
   return { nodes, concurrency };
 }
 
-/** The plan of a seed. It draws whatever `wishes` leaves open. Throws UsageError. */
-export function huntPlan(seed: number, wishes: HuntWishes, { program, system, workload }: HuntedProgram): Plan {
+/** The plan of a seed. It draws whatever `options` leaves open. Throws UsageError. */
+export function huntPlan(seed: number, options: HuntPlanOptions, { program, system, workload }: HuntedProgram): Plan {
   const random = createRandom(seed, "hunt of a program");
-  const isPlain = kindsIn(wishes.nemesis ?? roughName).includes(roughName) && random.fork("plain").chance(plain.share);
-  const { nodes, concurrency } = drawSize(random.fork("size"), wishes, isPlain);
-  const text = drawSettings(random.fork("settings"), wishes.settings);
+  const isPlain = kindsIn(options.nemesis ?? roughName).includes(roughName) && random.fork("plain").chance(plain.share);
+  const { nodes, concurrency } = drawSize(random.fork("size"), options, isPlain);
+  const text = drawSettings(random.fork("settings"), options.settings);
   const settings = orRefusal(() => parseProgramSettings(text), "maelstrom", "--set: ");
   const fitting = electionTimesMs.filter(
-    ([ms], at) => at === 0 || electionsPerRound * ms <= (wishes.timeLimitMs ?? Infinity),
+    ([ms], at) => at === 0 || electionsPerRound * ms <= (options.timeLimitMs ?? Infinity),
   );
   const electionMs =
     settings["fault-interval-ms"] || (isPlain ? plain.electionMs : random.fork("beat").pickWeighted(fitting));
-  const timeLimitMs = wishes.timeLimitMs ?? Math.max(1_000, Math.ceil((2 + 3 * electionsPerRound) * electionMs));
-  const ratePerS = wishes.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / electionMs);
+  const timeLimitMs = options.timeLimitMs ?? Math.max(1_000, Math.ceil((2 + 3 * electionsPerRound) * electionMs));
+  const ratePerS = options.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / electionMs);
   const frozen = { [freezeAfter.name]: random.fork("frozen").pick([0, 1, 3, 3, 6]) };
-  const asked = roughKindsIn(wishes.nemesis ?? roughName, nodes, true);
+  const asked = roughKindsIn(options.nemesis ?? roughName, nodes, true);
   const shape = { hopMs: hopMsOf(settings), endsInFault: workload.converges, isPlain };
   const limits = limitsOf(settings, workload.timeoutMs);
   const plan = planOfHunt({
     system,
     workload,
-    ...isolationOf(workload, system, wishes.isolation),
+    ...isolationOf(workload, system, options.isolation),
     nemesis: generators.rough({ name: huntNemesisName, ...asked, ...shape, electionTimesMs: [electionMs] }),
     seed,
     nodes,
@@ -93,33 +101,33 @@ export function huntPlan(seed: number, wishes: HuntWishes, { program, system, wo
       timeLimitMs,
       ratePerS,
       concurrency,
-      keys: wishes.keys ?? random.fork("keys").pick([2, 2, 4]),
+      keys: options.keys ?? random.fork("keys").pick([2, 2, 4]),
       operationTimeoutMs: limits.operation_timeout_ms,
       recoveryBoundMs: limits.recovery_bound_ms,
-      options: workload.ownOptions.includes(freezeAfter) && wishes.keys === undefined ? frozen : {},
+      options: workload.ownOptions.includes(freezeAfter) && options.keys === undefined ? frozen : {},
     },
-    floors: { ...noFloors, completed_operations: leastCompleted({ ratePerS, timeLimitMs }) },
+    floors: { ...noFloors, completed_operations: minCompleted({ ratePerS, timeLimitMs }) },
     labels: { program, settings: text },
   });
   // The replay files of programs have these fields in this order.
-  const { name, faults, options } = plan.nemesis;
-  return { ...plan, nemesis: { name, faults, options } };
+  const { name, faults, options: ofNemesis } = plan.nemesis;
+  return { ...plan, nemesis: { name, faults, options: ofNemesis } };
 }
 
 /**
- * The first success of a run without faults takes about one election. If that is slow, the returned settings pin an election time
- * that is a little longer. Undefined if the default ones fit, or if the user has chosen the timing.
+ * The first success of a run without faults takes about one election. If that is slow, the returned settings pin an
+ * election time that is a little longer. Undefined if the default ones fit, or if the user has chosen the timing.
  */
 export async function fitHunt(
-  wishes: HuntWishes,
+  options: HuntPlanOptions,
   firstOkMs: (plan: Plan) => Promise<number | undefined>,
   hunted: HuntedProgram,
 ): Promise<string | undefined> {
-  const { settings = "", timeLimitMs } = wishes;
+  const { settings = "", timeLimitMs } = options;
   if (timeLimitMs !== undefined || settings.includes("fault-interval-ms=")) return undefined;
   const withoutFaults = {
-    ...wishes,
-    nodes: wishes.nodes ?? 3,
+    ...options,
+    nodes: options.nodes ?? 3,
     concurrency: "8n",
     nemesis: "none",
     timeLimitMs: 8_000,

@@ -7,28 +7,28 @@ import {
   type Nemesis,
   type RoughOptions,
 } from "../nemesis/index.js";
-import { unknownWord, UsageError } from "../run/index.js";
+import { unknownName, UsageError } from "../run/index.js";
 import type { ProgramSettings } from "./cluster/settings.js";
 
 /** The kinds that `--nemesis` names. Most programs keep their state in memory, so kills must be asked for. */
-export const kindsIn = (words: string): readonly string[] =>
-  words === "standard" ? ["partition", "latency", "packet-loss"] : [...new Set(words.trim().split(/\s*,\s*/))];
+export const kindsIn = (text: string): readonly string[] =>
+  text === "standard" ? ["partition", "latency", "packet-loss"] : [...new Set(text.trim().split(/\s*,\s*/))];
 
-export const needsLinks = (kind: string): boolean => (programKinds[kind]?.leastNodes ?? 1) > 1;
+export const needsLinks = (kind: string): boolean => (programKinds[kind]?.minNodes ?? 1) > 1;
 
 export const roughName = "rough";
 
 /**
- * The kinds of rough faults for the words of `--nemesis`. `rough` stands for all that the cluster can take,
+ * The kinds of rough faults for the value of `--nemesis`. `rough` stands for all that the cluster can take,
  * except power cuts. Throws UsageError.
  */
-export function roughKindsIn(words: string, nodes: number, canPause: boolean): Pick<RoughOptions, "kinds" | "named"> {
-  const asked = words === "none" ? [] : kindsIn(words);
-  const named = asked.filter((word) => word !== roughName);
-  for (const kind of named) demand(kind, nodes, canPause);
+export function roughKindsIn(text: string, nodes: number, canPause: boolean): Pick<RoughOptions, "kinds" | "named"> {
+  const asked = text === "none" ? [] : kindsIn(text);
+  const named = asked.filter((name) => name !== roughName);
+  for (const kind of named) assertKindSupported(kind, nodes, canPause);
   // An unasked kill may have to become a pause.
-  const usual = [...(nodes > 1 ? kindsIn("standard") : []), ...(canPause ? ["pause", "kill"] : [])];
-  return { named, kinds: [...new Set([...(asked.includes(roughName) ? usual : []), ...named])] };
+  const defaultKinds = [...(nodes > 1 ? kindsIn("standard") : []), ...(canPause ? ["pause", "kill"] : [])];
+  return { named, kinds: [...new Set([...(asked.includes(roughName) ? defaultKinds : []), ...named])] };
 }
 
 /** A message takes its latency, and a little time in the pipes. */
@@ -48,14 +48,14 @@ export function nemesisOf(name: string, settings: ProgramSettings, converges: bo
       intervalMs > 0 ? [intervalMs] : [defaultElectionMs, 1_000, 3_000];
     const options = { name, kinds, named, electionTimesMs, hopMs: hopMsOf(settings), endsInFault: converges };
     const drawn = generators.rough(options).draw(seed, limits);
-    return { ...drawn, options: { ...drawn.options, [roughOptions.owedKinds]: named } };
+    return { ...drawn, options: { ...drawn.options, [roughOptions.requiredKinds]: named } };
   };
   return { name, ...(isRough ? { timeLimitMs: 20_000 } : {}), draw };
 }
 
-function demand(kind: string, nodes: number, canPause: boolean): void {
+function assertKindSupported(kind: string, nodes: number, canPause: boolean): void {
   if (!Object.hasOwn(programKinds, kind))
-    throw unknownWord("fault", kind, ["none", "standard", roughName, ...Object.keys(programKinds)], "for a program: ");
+    throw unknownName("fault", kind, ["none", "standard", roughName, ...Object.keys(programKinds)], "for a program: ");
   if (kind === "pause" && !canPause)
     throw new UsageError(
       "--nemesis pause needs Linux or macOS: Windows has no signal that stops a process",

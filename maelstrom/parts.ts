@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { nodeNames, type Backend, type PlanDefaults } from "../cluster/index.js";
-import { orRefusal, unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import { orRefusal, unknownName, UsageError, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "../plan/index.js";
 import type { Program } from "./cluster/cluster.js";
 import { commandOf } from "./cluster/command.js";
@@ -45,11 +45,11 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
   if (canary !== undefined || onViolation === "freeze")
     throw new UsageError("--program does not go with --canary or --on-violation freeze");
   const workload = programWorkloads.get(name);
-  if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
+  if (workload === undefined) throw unknownName("workload", name, programWorkloads.keys(), "for a program: ");
   const command = orRefusal(() => commandOf(text), "maelstrom", "--program: ");
   const settings = settingsOf(choice.settings);
   const program = { command, workload, settings };
-  const files = command.filter((word) => isAbsolute(word) && word !== process.execPath);
+  const files = command.filter((arg) => isAbsolute(arg) && arg !== process.execPath);
   const hash = createHash("sha256");
   for (const file of withImports(files)) hash.update(contentOf(file));
   const system: SystemWithParts = {
@@ -57,17 +57,17 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
       isClosed: true,
       workloads: [workload],
       backends: [stdio(program), simulation(program)],
-      nemesis: (words) => nemesisOf(words, settings, workload.converges),
-      fitHunt: (wishes, firstOkMs) => fitHunt(wishes, firstOkMs, { program: text, system, workload }),
-      huntPlan: (seed, wishes) => huntPlan(seed, wishes, { program: text, system, workload }),
-      calmSettings: ["latency-dist=constant", "loss=0"],
+      nemesis: (kinds) => nemesisOf(kinds, settings, workload.converges),
+      fitHunt: (options, firstOkMs) => fitHunt(options, firstOkMs, { program: text, system, workload }),
+      huntPlan: (seed, options) => huntPlan(seed, options, { program: text, system, workload }),
+      deterministicSettings: ["latency-dist=constant", "loss=0"],
     },
     name: basename(files[0] ?? command[0]),
     version: "",
     buildHash: hash.digest("hex"),
     initialValue: null,
     functions: workload.functions,
-    owesRecovery: false,
+    guaranteesRecovery: false,
     electsLeaders: false,
     peerAddressing: "per-observer",
     ports: { client: 0, peer: 0, admin: 0 },
@@ -78,7 +78,7 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
     crashPatterns: [],
     filesToCollect: [],
     wipedNodeMayRejoin: false,
-    refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
+    validateSize: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
     groupOfKey: () => 0,
     launch: noPorts,
     status: noPorts,

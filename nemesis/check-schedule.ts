@@ -1,5 +1,5 @@
 // Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
-import type { Capabilities, GroupLayout, NodeName, Operations, System } from "../cluster/index.js";
+import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
@@ -26,7 +26,7 @@ export interface ScheduleLimits {
   readonly electionTimeoutMs: number;
   readonly capabilities: Capabilities;
   /** What the cluster offers. Default: none. */
-  readonly operations?: Operations["offered"];
+  readonly adminActions?: AdminActions["offered"];
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
 }
@@ -99,9 +99,9 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
 function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly string[] {
   const problems = checkGroup(fault.group, limits);
   const members = fault.scope === "all" ? limits.nodes.length : smallest(fault.group, limits);
-  const least = shapeNamed(fault.shape).leastMembers;
+  const min = shapeNamed(fault.shape).minMembers;
   if (members < 2) problems.push("a single node has no link to cut");
-  else if (members < least) problems.push(`"${fault.shape}" needs ${least} nodes, and there are ${members}`);
+  else if (members < min) problems.push(`"${fault.shape}" needs ${min} nodes, and there are ${members}`);
   return problems;
 }
 

@@ -79,8 +79,8 @@ node during the whole series, even if another node leads later.
 ${table(
   ["shape", "which links are cut", "least nodes"],
   partitionShapes.map((shape) => {
-    const { description, leastMembers } = shapeNamed(shape);
-    return [code(shape), description, String(leastMembers)];
+    const { description, minMembers } = shapeNamed(shape);
+    return [code(shape), description, String(minMembers)];
   }),
 )}
 
@@ -129,8 +129,8 @@ ${table(
 
 - If nothing is seen within ${confirmMs / 1000} s, the fault is \`unconfirmed\` and ends at once. A system can ask for more time
   to start or stop (\`timing.bootTimeoutMs\`, \`timing.stopTimeoutMs\`).
-- If a fault finds no target within ${resolveMs / 1000} s or four election timeouts, whichever is longer, it is \`void\`.
-- The verdict on a run with an unconfirmed or void fault is unknown.
+- If a fault finds no target within ${resolveMs / 1000} s or four election timeouts, whichever is longer, it is skipped. The history records that as the stage \`void\`.
+- The verdict on a run with an unconfirmed or skipped fault is unknown.
 - A paused process must use no CPU time, and a cut link must be silent, for at least ${observationMs} ms.
 - A link can show nothing if for ${unusedMs / 1000} s it carries no bytes, or too few to reach the fault's limit. The evidence
   lists such links under \`unused_links\`. A fault that hit only such links does not count.
@@ -145,13 +145,13 @@ ${table(
 \`\`\`js
 ${example}\`\`\`
 
-- The seed draws each of the \`fields\`: a whole number from \`{ min, max }\`, or a word from a list.
+- The seed draws each of the \`fields\`: a whole number from \`{ min, max }\`, or a string from a list.
 - Each run gets it at least once. Minos refuses a load that is too short for that.
 - It targets one member of a group. \`target: "leader"\`, or another [target](#targets) of a group, changes that.
 - \`start\` gets the cluster, the nodes and the fields. Minos then calls \`seenOn\` until it confirms, later \`heal\`,
   and then \`seenOff\` until it confirms. Both give \`true\`, \`false\` or \`{ confirmed, evidence }\`.
 - Each of these four steps has ${confirmMs / 1000} s. If one fails or takes longer, the verdict is unknown. Minos cannot undo your
-  fault, so it demands no recovery unless the fault is seen off.
+  fault, so it requires no recovery unless the fault is seen off.
 - In a simulation, use only the cluster's parts: virtual time does not wait for files or sockets.
 
 For the command line, add the kind to [your system](system-module.md) as \`faults: [flood]\`. Then \`--nemesis kill,flood\` and

@@ -27,7 +27,7 @@ export * from "./executors/fault-host.js";
 export * from "./executors/overlapping.js";
 export { linksCutBy, targetsOfTrigger, parseTriggers, type Notice, type Trigger } from "./triggers.js";
 export { agreedLeader, linksBetween, type ClusterView } from "./faults/view.js";
-export type { Observation } from "./faults/watcher.js";
+export type { Observation } from "./faults/confirmation.js";
 export * from "./faults/describe.js";
 export { delayWithTimer } from "./executors/delay.js";
 export { damageChecker, isDamage } from "./faults/damage/checker.js";

@@ -7,7 +7,7 @@
 // Hand-over: after each new decision, a leader or follower is isolated, paused or killed, and the
 // previous target returns. `leads-twice` continues until the first leader leads again.
 //
-// Scenes name protocol events, never a planted bug. `nemesis/generators/hunt/scenes.ts` draws them.
+// Scenes name protocol events, never a mutant. `nemesis/generators/hunt/scenes.ts` draws them.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import * as fields from "./faults/fields.js";
@@ -16,8 +16,8 @@ import { cutModes } from "./faults/partitions.js";
 export const connectivityCases = ["quorum-loss", "constrained-election", "chained"] as const;
 export const stepActions = ["cut", "kill", "pause"] as const;
 export const stepTargets = ["leader", "follower"] as const;
-export const scenesMax = 20;
-const stepsMax = 12;
+export const maxScenes = 20;
+const maxSteps = 12;
 
 const timed = {
   group: fields.number(0),
@@ -46,7 +46,7 @@ const step = fields.object({
 });
 
 const handOvers = ["hand-over", "leads-twice"] as const;
-const handOver = fields.object({ scene: v.picklist(handOvers), ...timed, steps: fields.listOf(step, stepsMax) });
+const handOver = fields.object({ scene: v.picklist(handOvers), ...timed, steps: fields.listOf(step, maxSteps) });
 
 const scene = v.variant(
   "scene",
@@ -63,5 +63,5 @@ export const isConnectivity = (one: Scene): one is ConnectivityScene => "lag_ms"
 
 /** Parses a plan's scenes. Errors name the wrong field. */
 export function parseScenes(value: JsonValue = []): readonly Scene[] {
-  return fields.read(fields.listOf(scene, scenesMax), value, "scenes");
+  return fields.read(fields.listOf(scene, maxScenes), value, "scenes");
 }

@@ -1,4 +1,5 @@
-// A schedule is what a nemesis draws and an executor carries out. This file also stores one in a plan, and reads it again.
+// A schedule is what a nemesis draws and an executor carries out. This file also stores one in a plan, and reads it
+// again.
 import type { Plan } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "./faults/index.js";
@@ -11,7 +12,7 @@ export const timings = ["timetable", "paced", "overlapping"] as const;
 export interface Schedule {
   /**
    * When the faults begin.
-   * - `timetable`: at their times, with gaps between those of one group.
+   * - `timetable`: on a fixed schedule. They begin at their times, with gaps between those of one group.
    * - `paced`: in the order of the list, each when the system has served again. Each has `paced: true`.
    * - `overlapping`: at their times, whatever else is on. Only the simulation and Maelstrom programs act that fast.
    */

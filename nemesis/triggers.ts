@@ -1,5 +1,5 @@
 // Triggers are faults that wait for a kind of message and then target its sender or receiver. They
-// never name a planted bug. `nemesis/generators/hunt/triggers.ts` and `nemesis/generators/rough/patterns.ts` draw them.
+// never name a mutant. `nemesis/generators/hunt/triggers.ts` and `nemesis/generators/rough/patterns.ts` draw them.
 import * as v from "valibot";
 import { diskFaults, type DirectedLink, type NodeName } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -7,7 +7,7 @@ import * as fields from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
 import { linksBetween } from "./faults/view.js";
 
-export const triggersMax = 50;
+export const maxTriggers = 50;
 /** A trigger may wait for this like for a sent message: a node begins to sync a file that has grown. */
 export const newFile = "new file";
 
@@ -48,7 +48,7 @@ export type Trigger = fields.Frozen<v.InferOutput<typeof trigger>>;
 
 /** Parses a plan's triggers. Errors name the wrong field. */
 export function parseTriggers(value: JsonValue = []): readonly Trigger[] {
-  return fields.read(fields.listOf(trigger, triggersMax), value, "triggers");
+  return fields.read(fields.listOf(trigger, maxTriggers), value, "triggers");
 }
 
 /** The node that a trigger targets, with its companions. */

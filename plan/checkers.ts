@@ -7,7 +7,7 @@ import {
   modelNames,
   monotonicReads,
   objectModels,
-  refusedByMonotonic,
+  validateMonotonicOperation,
   type Checker,
 } from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
@@ -25,10 +25,10 @@ const withoutCode = {
 
 /** The models that promise neither linearizability nor an isolation level. */
 const fileModels: readonly FileModel[] = [
-  ...[...workloads.values()].flatMap(({ checker, problemOfOperation: refuses }) =>
-    refuses === undefined ? [] : { checker, refuses },
+  ...[...workloads.values()].flatMap(({ checker, problemOfOperation: validate }) =>
+    validate === undefined ? [] : { checker, validate },
   ),
-  { checker: monotonicReads, refuses: refusedByMonotonic },
+  { checker: monotonicReads, validate: validateMonotonicOperation },
   ...Object.values(objectModels),
   ...extensions.flatMap(({ models }) => models),
 ];

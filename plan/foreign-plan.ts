@@ -32,7 +32,7 @@ function codeOf(plan: NamesCode): readonly string[] {
 }
 
 /** Throws UsageError if the plan from the file at `path` names a module, a patch, a command, an image or a compose file. */
-export function refuseCode(plan: NamesCode, path: string): void {
+export function assertNoCode(plan: NamesCode, path: string): void {
   const code = codeOf(plan);
   if (code.length > 0)
     throw new UsageError(

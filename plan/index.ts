@@ -7,7 +7,7 @@ export {
   modelChoices,
   modelOfChoice,
 } from "./checkers.js";
-export { allowingCode, checkedPlan, parseContent, refuseCode } from "./foreign-plan.js";
+export { allowingCode, checkedPlan, parseContent, assertNoCode } from "./foreign-plan.js";
 export { exportsOf } from "./load-module.js";
 export {
   backendNamed,
@@ -25,14 +25,14 @@ export {
   knownBadOf,
   patchFileOf,
   settingOfMutant,
-  storyOf,
+  descriptionOf,
   subjectOf,
   withKnownBad,
   type BuildChoice,
-} from "./planted-bugs.js";
+} from "./mutants.js";
 export { prepareRun, storedTest, type PreparedRun } from "./prepare.js";
 export { entryNamed, installClient, installDebian, installVersion } from "./sources/catalogue.js";
-export { givenOptions, needsOf, refuseUnknownNames, type PlanRequest } from "./request.js";
+export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { moduleAdvice, type SetupAdvice } from "./sources/advice.js";

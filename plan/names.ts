@@ -1,6 +1,6 @@
 // Finds workloads and backends by name: those that ship with Minos, and those that a system brings.
 import type { Backend } from "../cluster/index.js";
-import { unknownWord, type SystemWithParts } from "../run/index.js";
+import { unknownName, type SystemWithParts } from "../run/index.js";
 import { fittingWorkload, workloads, type Workload } from "../workloads/index.js";
 import * as backends from "./backends.js";
 
@@ -32,7 +32,7 @@ export function backendsOf(system?: SystemWithParts, settings: ClusterSettings =
 function named<T extends { readonly name: string }>(what: string, name: string, known: readonly T[], place: string): T {
   const names = known.map((one) => one.name);
   const found = known[names.indexOf(name)];
-  if (found === undefined) throw unknownWord(what, name, names, place);
+  if (found === undefined) throw unknownName(what, name, names, place);
   return found;
 }
 
@@ -41,7 +41,7 @@ const defaultWorkloadOf = (system?: SystemWithParts): string | undefined =>
   system?.defaults?.workload ??
   (system?.clientCommand === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name);
 
-/** Without a name, the system's usual workload. Throws UsageError that begins with `place`. */
+/** Without a name, the system's default workload. Throws UsageError that begins with `place`. */
 export const workloadNamed = (name: string | undefined, system?: SystemWithParts, place = ""): Workload =>
   named("workload", name ?? defaultWorkloadOf(system) ?? "register", workloadsOf(system), place);
 

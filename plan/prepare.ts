@@ -1,6 +1,6 @@
 // Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import type { System } from "../cluster/index.js";
-import { lying, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
+import { withCanary, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
 import { faults, readSchedule, schedule, huntNemesisName, timingOf, type Nemesis } from "../nemesis/index.js";
 import {
   copiedOptions,
@@ -45,7 +45,7 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
   return { ...prepared, subject: reportSubjectOf(prepared.plan), provenance: provenanceOf(request, prepared) };
 }
 
-/** Lies and the tags of synced copies replace the values of registers, so they need the form by cas. */
+/** Canaries and the tags of synced copies replace the values of registers, so they need the form by cas. */
 function workloadOf(request: PlanRequest, system: SystemWithParts) {
   const given = givenOptions(request);
   const named = workloadNamed(given.workload, system);
@@ -70,7 +70,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     return Number(parseOption("concurrency", threads, `--concurrency ${perNode}`));
   };
   const test: Test = {
-    system: canary === undefined ? system : lying(system, canary),
+    system: canary === undefined ? system : withCanary(system, canary),
     on: backendNamed(given.on ?? "auto", system, cluster, "--on: "),
     workload,
     nemesis: nemesisOf(request, system),
@@ -106,11 +106,11 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */
 function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
-  const [{ file }, { nemesis: words }] = [request, givenOptions(request)];
+  const [{ file }, { nemesis: chosen }] = [request, givenOptions(request)];
   // A hunt may have shrunk all faults of a run away.
-  if (file?.faults?.length === 0 && words === huntNemesisName) return faults("none");
+  if (file?.faults?.length === 0 && chosen === huntNemesisName) return faults("none");
   if (file?.faults != null) {
-    const [name, options] = [words ?? system.defaults?.nemesis ?? "standard", file.nemesisOptions ?? {}];
+    const [name, options] = [chosen ?? system.defaults?.nemesis ?? "standard", file.nemesisOptions ?? {}];
     const listed = { ...schedule(file.faults), name };
     if (system.parts?.nemesis === undefined || timingOf({ name, options, faults: [] }) !== "overlapping") return listed;
     return {
@@ -118,5 +118,5 @@ function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | und
       draw: (seed, limits) => readSchedule({ name, options, faults: listed.draw(seed, limits).faults }),
     };
   }
-  return words === undefined ? undefined : (system.parts?.nemesis?.(words) ?? nemesisNamed(words, system));
+  return chosen === undefined ? undefined : (system.parts?.nemesis?.(chosen) ?? nemesisNamed(chosen, system));
 }

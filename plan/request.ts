@@ -5,7 +5,7 @@ import type { Floors, OptionValues, Plan } from "../run/index.js";
 import { backendNamed, workloadNamed } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { faultsFrom } from "./plan-file.js";
-import { patchFileOf, refuseUnknownBug, settingOfMutant } from "./planted-bugs.js";
+import { patchFileOf, assertKnownMutant, settingOfMutant } from "./mutants.js";
 import { sourceOf } from "./sources/index.js";
 
 export interface PlanRequest {
@@ -39,17 +39,17 @@ export function givenOptions({ flags, file }: PlanRequest): OptionValues {
  * Checks the names without loading anything, because workers may have what this machine lacks.
  * Some sources bring names of their own. Throws UsageError that begins with `place`.
  */
-export function refuseUnknownNames(options: OptionValues, place = "", faults: PlanFile["faults"] = null): void {
+export function assertKnownNames(options: OptionValues, place = "", faults: PlanFile["faults"] = null): void {
   const { system = "store", workload, nemesis, on, settings = "" } = options;
   if (sourceOf(options).bringsNames) return;
   workloadNamed(workload, undefined, place);
   if (on !== undefined) backendNamed(on, undefined, {}, place);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
   if (faults !== null) faultsFrom(faults, `${place}faults`, builtInKinds);
-  refuseUnknownBug({ system, settings });
+  assertKnownMutant({ system, settings });
 }
 
-/** What a machine needs for such a run besides Minos. `files` are in words, such as "the system etcd". */
+/** What a machine needs for such a run besides Minos. `files` are descriptions, such as "the system etcd". */
 export function needsOf(options: OptionValues) {
   const { on, system = "store", settings = "" } = options;
   const patch = patchFileOf({ system, settings });

@@ -54,15 +54,15 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
     return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
   const values = optionValuesOf(plan);
   const { implied = [] } = sourceOf(plan);
-  const words = runOptions.flatMap(({ name, flag, type }) => {
+  const args = runOptions.flatMap(({ name, flag, type }) => {
     const [value, from] = [values[name], provenance[name]?.from];
     if (value == null || implied.includes(name)) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];
-    const word = type.format(value);
-    return [`--${flag} ${quoted(name === "system" && isPath(word) ? shortPath(word) : word)}`];
+    const formatted = type.format(value);
+    return [`--${flag} ${quoted(name === "system" && isPath(formatted) ? shortPath(formatted) : formatted)}`];
   });
-  return ["minos run", ...words].join(" ");
+  return ["minos run", ...args].join(" ");
 }
 
 /** The command that repeats the stored run in this folder. */

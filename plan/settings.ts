@@ -1,6 +1,6 @@
 // Reads `--set NAME=VALUE,…` for a system that declares its settings.
 import * as v from "valibot";
-import { unknownWord } from "../run/index.js";
+import { unknownName } from "../run/index.js";
 
 /** By name: the allowed values, of which the first is the default; or a default, which allows any value. */
 export const declaredSettings = v.record(
@@ -25,9 +25,9 @@ export function chosenSettings(
   const chosen = new Map([...known].map(([name, values]) => [name, [values].flat()[0] ?? ""]));
   for (const [name, value] of pairs) {
     const values = known.get(name);
-    if (values === undefined) throw unknownWord(`setting of ${system}`, name, known.keys(), "--set: ");
+    if (values === undefined) throw unknownName(`setting of ${system}`, name, known.keys(), "--set: ");
     if (typeof values !== "string" && !values.includes(value))
-      throw unknownWord("value", value, values, `--set ${name}: `);
+      throw unknownName("value", value, values, `--set ${name}: `);
     chosen.set(name, value);
   }
   return Object.fromEntries(chosen);

@@ -8,10 +8,10 @@ import { planFileOf } from "./plan-file.js";
 
 const upgradeTo = (wanted: string) => ({ ...tinySystem(), version: wanted === "2" ? "2.0.1" : wanted });
 const system = { ...tinySystem(), upgradeTo, runningVersion: async () => "1" };
-const usual: Test = { system, on: local(), workload: builtInWorkloads.register, nodes: 3, upgradeTo: "2,3" };
+const baseTest: Test = { system, on: local(), workload: builtInWorkloads.register, nodes: 3, upgradeTo: "2,3" };
 
 test("a stored plan keeps the exact versions, and its faults are those of an upgrade", async () => {
-  const { plan } = await prepare(usual);
+  const { plan } = await prepare(baseTest);
   expect(planFileOf(plan, "plan.json").options).toMatchObject({ upgrade_to: "2.0.1,3", nemesis: "upgrade" });
 });
 
@@ -22,6 +22,6 @@ test.for<[string, Partial<Test>]>([
   ["two steps lead to 3", { upgradeTo: "3,4,3" }],
   ["describes no other versions", { system: tinySystem() }],
   ["which version a node runs", { system: { ...tinySystem(), upgradeTo } }],
-])("a run that could confirm no upgrade is refused: %s", async ([words, change]) => {
-  await expect(prepare({ ...usual, ...change })).rejects.toThrow(words);
+])("a run that could confirm no upgrade is refused: %s", async ([message, change]) => {
+  await expect(prepare({ ...baseTest, ...change })).rejects.toThrow(message);
 });

@@ -19,7 +19,7 @@ afterEach(() => {
   directory = null;
 });
 
-/** The hostile text in every place that a run's words can come from. */
+/** The hostile text in every place that a run's texts can come from. */
 function hostileRun(): ReportInput {
   const run = sampleRun({ outcome: "stale read", loadSeconds: 12, hostileValue: hostile });
   const [violation] = run.verdict.violations;
@@ -47,7 +47,7 @@ function hostileRun(): ReportInput {
   };
 }
 
-test("no word of a run is markup in the report: only escaped text and letters", () => {
+test("no text of a run is markup in the report: only escaped text and letters", () => {
   const html = fillViewer(shell, hostileRun());
   expect(html).not.toContain("<img");
   expect(html).not.toContain('onerror="');

@@ -3,12 +3,12 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { writeWhole } from "../history/index.js";
+import { writeAtomically } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { escapeHtml } from "./html.js";
-import { lettersOf } from "./letters.js";
+import { encodeAsText } from "./letters.js";
 import { payloadElement } from "./payload.js";
-import { nameOf, verdictNames } from "./verdict-words.js";
+import { nameOf, verdictNames } from "./verdict-labels.js";
 
 export type { ReportInput, StreamedReport } from "./encode-payload.js";
 
@@ -30,9 +30,9 @@ function viewer(): string {
 /** The verdict in one line, for the window's title and for browsers without scripts. */
 function headline(input: StreamedReport): string {
   const { valid, violations } = input.verdict;
-  const word = verdictNames[`${valid}`];
+  const label = verdictNames[`${valid}`];
   const classes = [...new Set(violations.map(nameOf))];
-  return classes.length === 0 ? word : `${word}: ${classes.join(", ")}`;
+  return classes.length === 0 ? label : `${label}: ${classes.join(", ")}`;
 }
 
 /** Builds the report from the viewer's HTML. The result needs no network. */
@@ -40,7 +40,7 @@ export function fillViewer(shell: string, input: StreamedReport): string {
   const end = shell.lastIndexOf("</body>");
   const title = /<title>[^<]*<\/title>/.exec(shell);
   if (end === -1 || title === null) throw new Error("the report's viewer has no title or no end of its body");
-  const data = lettersOf(encodePayload(input));
+  const data = encodeAsText(encodePayload(input));
   const line = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
   const noscript = `<noscript><p><strong>${escapeHtml(headline(input))}</strong>: ${escapeHtml(input.verdict.summary)}</p><p>${escapeHtml(input.rerun)}</p></noscript>`;
   return [
@@ -53,10 +53,10 @@ export function fillViewer(shell: string, input: StreamedReport): string {
   ].join("");
 }
 
-/** Like `writeWhole`, but it also makes the folder. */
+/** Like `writeAtomically`, but it also makes the folder. */
 export function writeFileWhole(path: string, content: string | Uint8Array): void {
   mkdirSync(dirname(path), { recursive: true });
-  writeWhole(path, content);
+  writeAtomically(path, content);
 }
 
 /** The report of a run as HTML. Throws if the viewer is not built. */

@@ -98,14 +98,14 @@ test("a valid campaign has no list of runs that are not valid", () => {
   expect(html).toContain('<header class="good"><h1>Valid</h1>');
 });
 
-test("no word of a run is markup, and the page loads nothing", () => {
+test("no text of a run is markup, and the page loads nothing", () => {
   const evil = `</style><img src=x onerror="alert(1)">`;
   const html = campaignPage({
     name: evil,
     valid: false,
     headline: evil,
     lines: [evil],
-    canary: [{ lie: evil, outcome: "caught", detail: evil }],
+    canary: [{ canary: evil, outcome: "caught", detail: evil }],
     runs: [
       run(1, evil, evil, "violation", {
         title: evil,
@@ -155,15 +155,15 @@ test("violations are grouped by fingerprint, each run once, the most frequent fi
   expect(marksIn(part)).toHaveLength(3);
 });
 
-test("a planted bug's score counts the runs that convicted it, and the headline says that the system is not to blame", () => {
+test("a mutant's score counts the runs that detected it, and the headline says that the system is not to blame", () => {
   const runs = [
     run(1, "set", "none", "violation", { settings: "bug=M14" }),
     run(2, "set", "none", "valid", { settings: "bug=M14" }),
     run(3, "set", "none", "valid", { settings: "bug=M3" }),
   ];
   const html = page(runs, false);
-  const part = sectionOf(html, "Settings and lies");
-  expect(part).toContain("convicted: 1 of 2");
+  const part = sectionOf(html, "Settings and canaries");
+  expect(part).toContain("detected: 1 of 2");
   expect(part).toContain("missed in all</span>: 0 of 1");
   expect(html).toContain("Only runs with bug=M14 have violations.");
   expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("Only runs with");

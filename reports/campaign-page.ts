@@ -1,9 +1,9 @@
 // The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
-import { htmlPage, looks, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
-import { verdictNames, verdictTitles } from "./verdict-words.js";
+import { htmlPage, stateStyles, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
+import { verdictNames, verdictTitles } from "./verdict-labels.js";
 import { extremes, fingerprints, mark, scores, seedMark, type CanaryRow } from "./campaign-sections.js";
 
-export type RunState = keyof typeof looks;
+export type RunState = keyof typeof stateStyles;
 
 export interface CampaignPageRun {
   /** Place in the campaign, from 1. */
@@ -14,7 +14,7 @@ export interface CampaignPageRun {
   readonly column: string;
   readonly state: RunState;
   readonly seed: number | null;
-  /** The planted bug; null: none. */
+  /** The mutant; null: none. */
   readonly settings: string | null;
   readonly violations: readonly { readonly fingerprint: string; readonly class: string; readonly sentence: string }[];
   /** The share of operations that were not answered; null without operations. */
@@ -75,7 +75,7 @@ export function campaignPage(page: CampaignPage): string {
   const confidence = section("Coverage and confidence", markup`<ul class="lines">${items}</ul>`);
   const top = {
     title: `${verdict} · ${name}`,
-    kind: looks[verdictNames[`${valid}`]].kind,
+    kind: stateStyles[verdictNames[`${valid}`]].kind,
     heading: verdict,
     live,
     headline: markup`<strong>${name}</strong> · ${headline}${combinations.length === 0 && onlyVariants(runs)}`,
@@ -110,14 +110,14 @@ export function campaignPage(page: CampaignPage): string {
   });
 }
 
-/** A note for the headline if only runs with settings of their own, such as a planted bug, have violations. */
+/** A note for the headline if only runs with settings of their own, such as a mutant, have violations. */
 function onlyVariants(runs: readonly CampaignPageRun[]): string {
   const wrong = runs.filter(({ state }) => state === "violation");
   if (wrong.length === 0 || wrong.some(({ settings }) => settings === null)) return "";
   return ` Only runs with ${[...new Set(wrong.map(({ settings }) => settings))].join(" or ")} have violations.`;
 }
 
-const distinct = (words: readonly string[]): readonly string[] => [...new Set(words)];
+const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
 
 function matrix(runs: readonly CampaignPageRun[]): Html {
   const columns = distinct(runs.map(({ column }) => column));
@@ -126,7 +126,7 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
       const here = runs.filter((run) => run.row === row && run.column === column);
       if (here.length === 0) return markup`<td></td>`;
       const worst = worstOf(here);
-      return markup`<td class="cell ${looks[worst].kind}"><strong>${looks[worst].sign} ${cellWord(here)}</strong><div class="marks">${here.map(seedMark)}</div></td>`;
+      return markup`<td class="cell ${stateStyles[worst].kind}"><strong>${stateStyles[worst].sign} ${cellLabel(here)}</strong><div class="marks">${here.map(seedMark)}</div></td>`;
     });
     return markup`<tr><th scope="row">${row}</th>${cells}</tr>`;
   });
@@ -155,7 +155,7 @@ function worstOf(runs: readonly CampaignPageRun[]): RunState {
 }
 
 /** `valid`, `2 of 5 violation`. */
-function cellWord(runs: readonly CampaignPageRun[]): string {
+function cellLabel(runs: readonly CampaignPageRun[]): string {
   const worst = worstOf(runs);
   const count = runs.filter(({ state }) => state === worst).length;
   return count === runs.length ? worst : `${count} of ${runs.length} ${worst}`;

@@ -1,30 +1,30 @@
 // The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
-// planted bugs, and the slowest and worst runs.
+// mutants, and the slowest and worst runs.
 import { grouped } from "../checker/index.js";
-import { looks, markup, section, stateSign, table, type Content, type Html } from "./html.js";
+import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
 export interface CanaryRow {
-  readonly lie: string;
-  readonly outcome: "caught" | "missed" | "not told" | "not finished" | "not applicable";
+  readonly canary: string;
+  readonly outcome: "caught" | "missed" | "not injected" | "not finished" | "not applicable";
   readonly detail: string;
 }
 
 export function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {
   const label = `run ${run}, ${title}: ${state}${detail === "" ? "" : `. ${detail}`}`;
-  const inside = markup`class="mark ${looks[state].kind}" title="${label}" aria-label="${label}"`;
-  const text = markup`${looks[state].sign}${seed !== "" && markup`<small>${seed}</small>`}`;
+  const inside = markup`class="mark ${stateStyles[state].kind}" title="${label}" aria-label="${label}"`;
+  const text = markup`${stateStyles[state].sign}${seed !== "" && markup`<small>${seed}</small>`}`;
   return link === null
     ? markup`<span role="img" ${inside}>${text}</span>`
     : markup`<a ${inside} href="${link}">${text}</a>`;
 }
 
 /** Longer seeds do not fit into a mark. */
-const seedDigitsMost = 6;
+const maxSeedDigits = 6;
 
 export function seedMark(run: CampaignPageRun): Html {
   const digits = run.seed === null ? "" : String(run.seed);
-  return mark(run, digits.length > seedDigitsMost ? "" : digits);
+  return mark(run, digits.length > maxSeedDigits ? "" : digits);
 }
 
 const rowsShown = 5;
@@ -58,10 +58,10 @@ export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.le
   ]);
 }
 
-const canaryLooks: Readonly<Record<CanaryRow["outcome"], RunState>> = {
+const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
   caught: "valid",
   missed: "violation",
-  "not told": "unknown",
+  "not injected": "unknown",
   "not finished": "unknown",
   "not applicable": "not run",
 };
@@ -71,7 +71,7 @@ const scoreOf = (canary: readonly CanaryRow[]) => ({
   of: canary.filter(({ outcome }) => outcome !== "not applicable").length,
 });
 
-/** Shows which settings, such as planted bugs, and which lies led to violations. */
+/** Shows which settings, such as mutants, and which canaries led to violations. */
 export function scores(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
   const varied = runs.filter(({ settings }) => settings !== null);
   const variants = grouped(varied, ({ settings }) => settings ?? "");
@@ -79,10 +79,10 @@ export function scores(runs: readonly CampaignPageRun[], canary: readonly Canary
   if (variants.size > 0) {
     const rows = [...variants].map(([settings, own]) => {
       const ran = own.filter(({ state }) => state !== "not run");
-      const convicted = ran.filter(({ state }) => state === "violation");
+      const detected = ran.filter(({ state }) => state === "violation");
       return [
         markup`<strong>${settings}</strong>`,
-        markup`${convicted.length === 0 ? markup`<span class="unsure">missed in all</span>` : "convicted"}: ${convicted.length} of ${ran.length}`,
+        markup`${detected.length === 0 ? markup`<span class="unsure">missed in all</span>` : "detected"}: ${detected.length} of ${ran.length}`,
         marks(own),
       ];
     });
@@ -90,20 +90,20 @@ export function scores(runs: readonly CampaignPageRun[], canary: readonly Canary
   }
   if (canary !== null) {
     const { caught, of } = scoreOf(canary);
-    const rows = canary.map(({ lie, outcome, detail }) => [
-      markup`${stateSign(canaryLooks[outcome])} ${outcome}`,
-      markup`<strong>${lie}</strong>`,
+    const rows = canary.map(({ canary: name, outcome, detail }) => [
+      markup`${stateSign(canaryStates[outcome])} ${outcome}`,
+      markup`<strong>${name}</strong>`,
       detail,
     ]);
-    parts.push(markup`<h3>Canary: ${caught} of ${of} lies caught</h3>${table(["outcome", "lie", "how"], rows)}`);
+    parts.push(markup`<h3>Canaries: ${caught} of ${of} caught</h3>${table(["outcome", "canary", "how"], rows)}`);
   }
-  return parts.length > 0 && section("Settings and lies", parts);
+  return parts.length > 0 && section("Settings and canaries", parts);
 }
 
 export function extremes(runs: readonly CampaignPageRun[]): Content {
   const ran = runs.filter(({ state }) => state !== "not run");
   if (ran.length < 2) return null;
-  const most = (title: string, unit: string, figureOf: (run: CampaignPageRun) => number): Content => {
+  const topRuns = (title: string, unit: string, figureOf: (run: CampaignPageRun) => number): Content => {
     const first = ran
       .filter((run) => figureOf(run) > 0)
       .toSorted((one, other) => figureOf(other) - figureOf(one))
@@ -111,7 +111,7 @@ export function extremes(runs: readonly CampaignPageRun[]): Content {
     const rows = first.map((run) => [mark(run), run.title, figureOf(run)]);
     return rows.length > 0 && markup`<div><h3>${title}</h3>${table(["verdict", "run", unit], rows)}</div>`;
   };
-  const slowest = most("Slowest", "seconds", ({ durationMs }) => durationMs / 1000);
-  const worst = most("Least available", "not answered, %", ({ unknownShare }) => (unknownShare ?? 0) * 100);
+  const slowest = topRuns("Slowest", "seconds", ({ durationMs }) => durationMs / 1000);
+  const worst = topRuns("Least available", "not answered, %", ({ unknownShare }) => (unknownShare ?? 0) * 100);
   return section("Slowest and worst", markup`<div class="columns">${slowest}${worst}</div>`);
 }

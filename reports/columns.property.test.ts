@@ -12,7 +12,7 @@ import { outcomes, pairs, type Operations } from "./columns.js";
 import { decodeOperations } from "./decode-operations.js";
 import { OperationsEncoder } from "./encode-operations.js";
 import { operationsByKey, readLinearization, writeLinearization, type KeyPlaces } from "./linearizations.js";
-import { bytesOfLetters, lettersOf } from "./letters.js";
+import { decodeFromText, encodeAsText } from "./letters.js";
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { textLimit } from "./compact-values.js";
 import { cases } from "../test/testing/cases.js";
@@ -240,11 +240,11 @@ test("an order of a key's operations comes back, and one that mixes keys as well
 test("any bytes survive base 91, and the encoding contains no markup", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
-      const letters = lettersOf(bytes);
+      const letters = encodeAsText(bytes);
       expect(letters).toMatch(/^[!-%'-;=?-~]*$/);
-      expect([...bytesOfLetters(letters)]).toEqual([...bytes]);
+      expect([...decodeFromText(letters)]).toEqual([...bytes]);
     }),
     { numRuns: cases(1000) },
   );
-  expect(() => bytesOfLetters("a<")).toThrow("not in its alphabet");
+  expect(() => decodeFromText("a<")).toThrow("not in its alphabet");
 });

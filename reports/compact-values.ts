@@ -3,14 +3,14 @@
 // were recently written to the same key, and are stored as an index into the key's recent numbers.
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { NumberWriter, type NumberReader } from "./numbers.js";
-import { Frequent, Recent, Words } from "./recent.js";
+import { Frequent, Recent, Dictionary } from "./recent.js";
 
 /** Stands for a number in a template. JSON text never holds a raw NUL, so it cannot be mistaken. */
 const hole = "\u0000";
 /** Longer values are cut for the page; the history file has them whole. */
 export const textLimit = 2000;
 const holesLimit = 16;
-const mostDigits = 15;
+const maxDigits = 15;
 const zero = "0".charCodeAt(0);
 
 /** Replaces each number by a hole, and adds it to `numbers`. A text with too many stays whole. */
@@ -22,7 +22,7 @@ function templateOf(text: string, numbers: number[]): string {
     for (let digit; at < text.length && (digit = text.charCodeAt(at) - zero) >= 0 && digit <= 9; at++)
       value = 10 * value + digit;
     // Printed again, the number must give the same digits.
-    if (at === from || at - from > mostDigits || (at - from > 1 && text.charCodeAt(from) === zero)) continue;
+    if (at === from || at - from > maxDigits || (at - from > 1 && text.charCodeAt(from) === zero)) continue;
     template += text.slice(copied, from) + hole;
     copied = at;
     numbers.push(value);
@@ -68,7 +68,7 @@ function ofContext(contexts: Map<number, Frequent>, context: number): Frequent {
 
 /** Writes string columns that share their templates and recent numbers. */
 export class TextWriter {
-  readonly templates = new Words();
+  readonly templates = new Dictionary();
   readonly #inContext = new Map<number, Frequent>();
   readonly #memory = new Memory();
   /** Numbers written so far, so that the reader can allocate once. */

@@ -15,7 +15,7 @@ import {
   type NumberColumn,
 } from "./columns.js";
 import { NumberWriter } from "./numbers.js";
-import { Positions, Recent, Words } from "./recent.js";
+import { Positions, Recent, Dictionary } from "./recent.js";
 import { TextWriter } from "./compact-values.js";
 
 /** The value if it is a safe integer, else the fallback. Malformed histories need a report too. */
@@ -51,11 +51,11 @@ export class OperationsEncoder {
   readonly #numbers: Readonly<Record<NumberColumn, NumberWriter>>;
   readonly #values = new TextWriter();
   readonly #errors = new TextWriter();
-  readonly #functions = new Words();
-  readonly #keys = new Words();
+  readonly #functions = new Dictionary();
+  readonly #keys = new Dictionary();
   readonly #textKeys = new Map<string, number>();
-  readonly #nodes = new Words();
-  readonly #phases = new Words();
+  readonly #nodes = new Dictionary();
+  readonly #phases = new Dictionary();
   readonly #lastProcess = new Map<number, number>();
   readonly #lastNode = new Map<number, number>();
   readonly #positions = new Positions();

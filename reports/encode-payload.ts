@@ -1,7 +1,7 @@
 // Encodes the data of a report in one pass over the events. Client events become columns, the
 // others become records. Millions of events can come from a generator and are never all in memory.
 import type { HistoryEvent, JsonValue } from "../history/index.js";
-import { keepsBound, measureWords, type Verdict } from "../checker/index.js";
+import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import { ByteWriter } from "./bytes.js";
 import { pairs } from "./columns.js";
@@ -75,7 +75,7 @@ function splitVerdict(
       return { ...key, linearization: null };
     }),
   }));
-  const strength = verdict.strength.map((one) => ({ ...one, ...measureWords(one), enough: keepsBound(one) }));
+  const strength = verdict.strength.map((one) => ({ ...one, ...describeMeasure(one), enough: keepsBound(one) }));
   return { verdict: { ...verdict, checkers, strength }, linearizations: writer.take() };
 }
 

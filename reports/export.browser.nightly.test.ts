@@ -88,7 +88,7 @@ describeInBrowser("exports of the timeline", ({ open }) => {
     expect(new Set(document.operations.map((operation) => operation.function))).toEqual(new Set(["cas"]));
   });
 
-  test("pictures are a PNG of the timeline's width and an SVG whose words are text, whatever the run says", async () => {
+  test("pictures are a PNG of the timeline's width and an SVG whose labels are text, whatever the run says", async () => {
     const hostile = '</svg><script>alert(1)</script><img onerror="alert(2)">';
     const sample = sampleRun({ outcome: "stale read", hostileValue: hostile });
     const page = await open({ ...sample, plan: { ...sample.plan, name: hostile } });

@@ -51,10 +51,10 @@ test("a fault that was never seen, never ended or never carried out is not shown
     stage(2, "confirmed-on", 6),
     stage(3, "requested", 7),
   ]);
-  expect(records.map((record) => record.state)).toEqual(["unconfirmed", "void", "still on", "unconfirmed"]);
+  expect(records.map((record) => record.state)).toEqual(["unconfirmed", "skipped", "still on", "unconfirmed"]);
 });
 
-test("a fault has the words of its first event, and its kind as title if the history has none", () => {
+test("a fault has the description from its first event, and its kind as title if the history has none", () => {
   const words = { title: "latency 40 ± 15 ms", begins: "latency n1", ends: "The latency ends" };
   expect(gatherFaults([{ ...stage(0, "requested", 1), words }, stage(0, "confirmed-on", 2)])).toMatchObject([words]);
   expect(gatherFaults([{ ...stage(0, "requested", 1), kind: "packet-duplicate" }])[0]?.title).toBe("packet-duplicate");

@@ -18,7 +18,7 @@ export function endOf(events: readonly HistoryEvent[]): TimeNs {
 
 function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
   const stages = new Set(events.map((event) => event.stage));
-  if (stages.has("void")) return "void";
+  if (stages.has("void")) return "skipped";
   if (stages.has("unconfirmed") || !stages.has("confirmed-on")) return "unconfirmed";
   return stages.has("confirmed-off") ? "confirmed" : "still on";
 }
@@ -29,7 +29,7 @@ export function gatherFaults(events: readonly HistoryEvent[]): readonly FaultRec
     const time = (stage: FaultEvent["stage"]): TimeNs | null =>
       own.find((event) => event.stage === stage)?.time ?? null;
     const { kind = "", spec = null } = own.at(-1) ?? {};
-    // Histories of other tools have no words.
+    // Histories of other tools do not describe their faults.
     const {
       title = kind,
       begins = kind,

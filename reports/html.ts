@@ -31,7 +31,7 @@ export const section = (title: string, body: Content): Html =>
   markup`<section>${title !== "" && markup`<h2>${title}</h2>`}${body}</section>`;
 
 /** The CSS class and the sign of each state of a run. */
-export const looks = {
+export const stateStyles = {
   valid: { kind: "good", sign: "✓" },
   violation: { kind: "bad", sign: "✗" },
   unknown: { kind: "unsure", sign: "?" },
@@ -40,8 +40,8 @@ export const looks = {
   "not run": { kind: "none", sign: "–" },
 };
 
-export const stateSign = (state: keyof typeof looks): Html =>
-  markup`<span class="mark ${looks[state].kind}" aria-hidden="true">${looks[state].sign}</span>`;
+export const stateSign = (state: keyof typeof stateStyles): Html =>
+  markup`<span class="mark ${stateStyles[state].kind}" aria-hidden="true">${stateStyles[state].sign}</span>`;
 
 /** A table cell. Numbers are right-aligned, with thousands separators. */
 function cell(content: Content): Html {
@@ -82,7 +82,7 @@ export interface HtmlPage {
 export function htmlPage({ title, kind, heading, headline, main, links = [], live = false }: HtmlPage): string {
   const navigation =
     links.length > 0 &&
-    markup`<nav aria-label="store">${links.map(([path, name]) => markup`<a href="${path}">${name}</a>`)}</nav>`;
+    markup`<nav aria-label="results">${links.map(([path, name]) => markup`<a href="${path}">${name}</a>`)}</nav>`;
   return markup`<!doctype html>
 <html lang="en">
 <head>
@@ -90,7 +90,7 @@ export function htmlPage({ title, kind, heading, headline, main, links = [], liv
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 ${live && markup`<meta http-equiv="refresh" content="10">`}<title>${title} · Minos</title>
-<style>${new Html(links.length === 0 ? style : style + storeStyle)}</style>
+<style>${new Html(links.length === 0 ? style : style + navigationStyle)}</style>
 </head>
 <body>
 ${navigation}
@@ -122,7 +122,7 @@ thead th{color:var(--muted);font-size:.85rem}tbody th{font-weight:600;white-spac
 ul{margin:0;padding-left:1.2rem}ul.runs{list-style:none;padding:0}ul.runs li{display:flex;gap:.7rem;margin:.35rem 0;align-items:baseline}`;
 
 /** Extra styles for the pages of `minos serve`. */
-const storeStyle = `
+const navigationStyle = `
 nav{display:flex;gap:1.2rem;padding:.6rem 1.5rem;border-bottom:1px solid var(--line);background:var(--panel)}nav a,main a{color:inherit}
 .filter{display:flex;flex-wrap:wrap;gap:.6rem 1rem;align-items:end}label{display:inline-flex;flex-direction:column;font-size:.85rem;color:var(--muted)}
 select,input,button,.button{font:inherit;color:var(--text);background:var(--page);border:1px solid var(--line);border-radius:4px;padding:.25rem .5rem}select{max-width:14rem}

@@ -12,7 +12,7 @@ export {
   type ListedCampaign,
   type ListedRun,
   type RunFilter,
-} from "./store-pages.js";
+} from "./results-pages.js";
 export { campaignPage, type CampaignPageRun } from "./campaign-page.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";
 export type { CanaryRow } from "./campaign-sections.js";
@@ -22,7 +22,7 @@ export { findBreaches } from "./trace/breaches.js";
 export { drawTrace } from "./trace/diagram.js";
 export { filterTrace, type TraceFilter } from "./trace/filter.js";
 export { traceText } from "./trace/text.js";
-export { figuresOf, isolationOf, meaningOf, verdictNames, systemOfPlan } from "./verdict-words.js";
+export { figuresOf, isolationOf, meaningOf, verdictNames, systemOfPlan } from "./verdict-labels.js";
 export { reportOfHistory } from "./recorded-history.js";
 export type { LogExcerpt, ReportPlan } from "./payload.js";
 export { PackedHistory } from "./pack-events.js";

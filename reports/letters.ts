@@ -9,7 +9,7 @@ const alphabet = Array.from({ length: 0x7f - 0x21 }, (_, place) => 0x21 + place)
 const pairMask = (1 << bitsOfPair) - 1;
 const base = alphabet.length;
 
-export function lettersOf(bytes: Uint8Array): string {
+export function encodeAsText(bytes: Uint8Array): string {
   const codes = new Uint8Array(Math.ceil((bytes.length * 8) / bitsOfPair) * 2);
   let at = 0;
   let pending = 0;
@@ -38,7 +38,7 @@ function bytesIn(letters: number): number {
 }
 
 /** Decodes base 91. Throws a RangeError on a character outside the alphabet. */
-export function bytesOfLetters(text: string): Uint8Array<ArrayBuffer> {
+export function decodeFromText(text: string): Uint8Array<ArrayBuffer> {
   const valueOf = new Int16Array(128).fill(-1);
   for (const [value, code] of alphabet.entries()) valueOf[code] = value;
   const value = (place: number): number => {

@@ -9,12 +9,12 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
   const run = sampleRun({ outcome: "stale read", ratePerSecond: 50 });
   const open = (trace: ReturnType<typeof lateAccept>, options?: OpenOptions) => suite.open({ ...run, trace }, options);
 
-  test("names the cause, numbers the story on the lanes and beside them, and goes by keys from event to event", async () => {
+  test("names the cause, numbers the causal trace on the lanes and beside them, and goes by keys from event to event", async () => {
     const page = await open(lateAccept(true));
     expect(await page.locator("#messages .cause").innerText()).toBe(
       "Cause: n2 takes “put a = 1” from n1, whose ballot 1.n1 is over: n2 has promised 2.n3 and should have ignored it.",
     );
-    const steps = await page.locator("#messages .story li").allInnerTexts();
+    const steps = await page.locator("#messages .causal-trace li").allInnerTexts();
     expect(await page.locator("#messages .disc").count()).toBe(steps.length);
     expect(steps.at(-1)).toContain("Wrong:");
     expect(await page.locator("#messages .lane text").allTextContents()).toEqual(["n1", "n2", "n3"]);
@@ -37,7 +37,7 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
     expect(await details.innerText()).toContain("n1 → n2, arrived after 50.0 ms (held by a cut): Accept 1.n1");
   });
 
-  test("topics can be hidden, the story stays, and the text shows the same events", async () => {
+  test("topics can be hidden, the causal trace stays, and the text shows the same events", async () => {
     const page = await open(lateAccept(true));
     const lines = page.locator("#messages line.message");
     expect(await lines.count()).toBe(2);
@@ -47,9 +47,9 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
     await page.getByText("The same as text").click();
     // The browser fires the toggle event in a later task than the click.
     await expect.poll(async () => await page.locator("#messages pre").innerText()).toContain("n2   ← n1  Accept 1.n1");
-    // Clicking a step zooms to it. Steps out of view leave the story's column.
-    await page.locator("#messages .story button").last().click();
-    await expect.poll(async () => await page.locator("#messages .story li").count()).toBe(1);
+    // Clicking a step zooms to it. Steps out of view leave the causal trace's column.
+    await page.locator("#messages .causal-trace button").last().click();
+    await expect.poll(async () => await page.locator("#messages .causal-trace li").count()).toBe(1);
   });
 
   test("the diagram shows only the causes or effects of a chosen event, until it is reset", async () => {
@@ -74,13 +74,13 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
     expect(await page.title()).not.toBe("broken in");
   });
 
-  test("a narrow screen does not scroll sideways, and paper keeps diagram and story", async () => {
+  test("a narrow screen does not scroll sideways, and paper keeps the diagram and the causal trace", async () => {
     const page = await open(lateAccept(true), { width: 390, height: 800, dark: true });
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
     await page.emulateMedia({ media: "print" });
     expect(await page.locator("#messages .toolbar").isVisible()).toBe(false);
     expect(await page.locator("#messages .space-time svg").isVisible()).toBe(true);
-    expect(await page.locator("#messages .story li").first().isVisible()).toBe(true);
+    expect(await page.locator("#messages .causal-trace li").first().isVisible()).toBe(true);
   });
 
   test("a run without a trace has no such section", async () => {

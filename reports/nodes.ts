@@ -77,7 +77,7 @@ function thinned(samples: readonly ReportStatusSample[]): readonly ReportStatusS
 
 function seriesOf(node: string, samples: readonly ReportStatusSample[]): Omit<NodeSeries, "silences"> {
   const last = samples.findLast(({ status }) => status !== null);
-  const looked = samples.some(({ cpu_time_ms: cpu }) => typeof cpu === "number");
+  const hasCpuTime = samples.some(({ cpu_time_ms: cpu }) => typeof cpu === "number");
   const weighed = samples.some(({ resident_bytes: bytes }) => typeof bytes === "number");
   const decided = samples.map((sample) => ownGroup(sample)?.decidedIndex ?? null);
   let before = 0;
@@ -92,7 +92,7 @@ function seriesOf(node: string, samples: readonly ReportStatusSample[]): Omit<No
     }),
     silentAt: samples.flatMap(({ status }, at) => (status === null ? [at] : [])),
     decided: decided.every((value) => value === null) ? null : decided,
-    cpuPercent: looked ? samples.map((sample, at) => cpuShare(samples[at - 1], sample)) : null,
+    cpuPercent: hasCpuTime ? samples.map((sample, at) => cpuShare(samples[at - 1], sample)) : null,
     memoryMb: weighed
       ? samples.map(({ resident_bytes: bytes }) => (typeof bytes === "number" ? Math.round(bytes / 1e5) / 10 : null))
       : null,

@@ -1,7 +1,7 @@
 // All the data that the page gets: a small JSON document and the large columns of operations. Each
 // section is deflated; then they are joined and encoded by `letters.ts`.
 import type { JsonValue, Reading, TimeNs } from "../history/index.js";
-import type { Measure, MeasureWords, Verdict } from "../checker/index.js";
+import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { Plan } from "../cluster/index.js";
 import type { Dictionaries } from "./columns.js";
 import type { ForkRecord, NodeSeries } from "./nodes.js";
@@ -54,7 +54,7 @@ export interface FaultRecord {
   readonly kind: string;
   /** `partition isolate-leader, stall`, `kill`, `latency 40 ± 15 ms`. */
   readonly title: string;
-  /** Its start and its end, for the story of a violation. */
+  /** Its start and its end, for the description of a violation. */
   readonly begins: string;
   readonly ends: string;
   readonly spec: JsonValue;
@@ -63,7 +63,7 @@ export interface FaultRecord {
   readonly confirmedOnNs: TimeNs | null;
   readonly healRequestedNs: TimeNs | null;
   readonly confirmedOffNs: TimeNs | null;
-  readonly state: "confirmed" | "still on" | "unconfirmed" | "void";
+  readonly state: "confirmed" | "still on" | "unconfirmed" | "skipped";
   readonly evidence: readonly { readonly stage: string; readonly timeNs: TimeNs; readonly evidence: JsonValue }[];
 }
 
@@ -117,8 +117,8 @@ export interface LogExcerpt {
   readonly timesNs?: readonly TimeNs[];
 }
 
-/** A measure with its words, and whether its value keeps its bound. */
-export type PayloadMeasure = Measure & MeasureWords & { readonly enough: boolean };
+/** A measure with its description, and whether its value keeps its bound. */
+export type PayloadMeasure = Measure & MeasureDescription & { readonly enough: boolean };
 /** Its linearizations are null, because they are stored in a separate section. */
 export interface PayloadVerdict extends Verdict {
   readonly strength: readonly PayloadMeasure[];

@@ -1,13 +1,13 @@
 // Predictors for compression. Writer and reader update them in the same way, so a small index or
 // difference can replace a number.
 
-/** Numbers words in the order of their first use. */
-export class Words {
+/** Numbers strings in the order of their first use. */
+export class Dictionary {
   readonly #indices = new Map<string, number>();
 
-  of(word: string): number {
-    let index = this.#indices.get(word);
-    if (index === undefined) this.#indices.set(word, (index = this.#indices.size));
+  of(text: string): number {
+    let index = this.#indices.get(text);
+    if (index === undefined) this.#indices.set(text, (index = this.#indices.size));
     return index;
   }
 

@@ -80,7 +80,7 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
       for (const row of rows) expect(row).toMatch(/\d s\t(never|[\d.]+ (µs|ms|s))\t/);
     });
 
-  test("the test strength names each floor that was not asked of the run, and why", async () => {
+  test("the test strength names each minimum that was not required of the run, and why", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     const strength = page.locator("#strength");
     expect(await strength.locator(".not-asked tbody tr").allInnerTexts()).toEqual([

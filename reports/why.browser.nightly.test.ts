@@ -41,18 +41,18 @@ function explained(): ReportInput {
 }
 
 describeInBrowser("why", ({ open }) => {
-  test("steps through an order to the operation that has no place in it, and through another one", async () => {
+  test("steps through an order to the operation that cannot be linearized, and through another one", async () => {
     const page = await open(explained());
     const orders = page.locator(".orders");
     const said = orders.locator("[aria-live]");
     expect(await said.innerText()).toMatch(
-      /^get \(returned \d+\) has no place: while it was under way there was only 2\.$/,
+      /^get \(returned \d+\) cannot be linearized: while it was under way there was only 2\.$/,
     );
     expect(await orders.locator("tbody td:first-child").allInnerTexts()).toEqual(["8", "9", "✕"]);
     await orders.getByRole("button", { name: "Step back" }).click();
-    await expect.poll(async () => await said.innerText()).toMatch(/^Step 9: put (\d+); then there is \1\.$/);
+    await expect.poll(async () => await said.innerText()).toMatch(/^Step 9: put (\d+); the state is now \1\.$/);
     await orders.getByRole("button", { name: "without 2" }).click();
-    await expect.poll(async () => await said.innerText()).toMatch(/^put \d+ has no place: after it, the get/);
+    await expect.poll(async () => await said.innerText()).toMatch(/^put \d+ cannot be linearized: after it, the get/);
     await orders.locator("tbody .value button").last().click();
     const [, newer] = explained().verdict.violations[0]?.operations ?? [];
     await expect.poll(async () => (await viewOf(page)).pinned).toBe(newer);

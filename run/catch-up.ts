@@ -20,15 +20,15 @@ export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> 
     const status = statusOf(node, group);
     return status === null ? 0 : (status.decidedIndex ?? null);
   };
-  const owed = groups.flatMap(({ group, members }) => {
-    const target = members.reduce((most, node) => Math.max(most, decided(node, group) ?? 0), 0);
+  const required = groups.flatMap(({ group, members }) => {
+    const target = members.reduce((max, node) => Math.max(max, decided(node, group) ?? 0), 0);
     return members.map((node) => ({ node, group, target }));
   });
-  const isBehind = ({ node, group, target }: (typeof owed)[number]): boolean =>
+  const isBehind = ({ node, group, target }: (typeof required)[number]): boolean =>
     (decided(node, group) ?? target) < target;
   // The judge compares samples, so the last one has to come from after the bound.
   const deadline = nowMs() + boundMs + sampleAllowanceMs;
-  while (owed.some(isBehind)) {
+  while (required.some(isBehind)) {
     if (nowMs() >= deadline || signal?.aborted === true) return false;
     await pause();
   }

@@ -4,8 +4,8 @@ import { History, type HistoryEvent, type JsonValue } from "../history/index.js"
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 
 /** Reads see 7, 8 and 7 again. The put of 7 ends at `endMs`, and that of 8 begins at 10 ms. */
-const sentenceIfPutEndsAt = (endMs: number) =>
-  sentenceOf([
+const messageIfPutEndsAt = (endMs: number) =>
+  messageOf([
     ["put", 7, 0, endMs],
     ["get", 7, 2, 3],
     ["put", 8, 10, 11],
@@ -13,7 +13,7 @@ const sentenceIfPutEndsAt = (endMs: number) =>
     ["get", 7, 30, 31],
   ]);
 
-function sentenceOf(
+function messageOf(
   operations: readonly (readonly [name: string, value: JsonValue, fromMs: number, toMs: number])[],
   advise = withClientCauses,
 ) {
@@ -31,13 +31,13 @@ function sentenceOf(
 }
 
 test("a value that returns may be a resent write only if that write was still under way", () => {
-  expect(sentenceIfPutEndsAt(20)).toMatch(/had replaced 7.* Possible cause: the client's library sent a write again/);
-  expect(sentenceIfPutEndsAt(5)).toMatch(/had replaced 7(?!.*Possible cause)/);
+  expect(messageIfPutEndsAt(20)).toMatch(/had replaced 7.* Possible cause: the client's library sent a write again/);
+  expect(messageIfPutEndsAt(5)).toMatch(/had replaced 7(?!.*Possible cause)/);
 });
 
 test("if no get ever saw a value, the client may not write at all", () => {
   expect(
-    sentenceOf([
+    messageOf([
       ["put", 7, 0, 1],
       ["get", null, 2, 3],
     ]),
@@ -46,7 +46,7 @@ test("if no get ever saw a value, the client may not write at all", () => {
 
 test("a flaw of a library is named only if the violation shows one of its functions", () => {
   const withFlawIn = (name: string) =>
-    sentenceOf(
+    messageOf(
       [
         ["put", 7, 0, 1],
         ["get", 8, 2, 3],

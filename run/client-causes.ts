@@ -14,7 +14,7 @@ const ofCopies: ReadonlySet<string> = new Set([
 const ifResent = "Possible cause: the client's library sent a write again by itself. Turn its retries off to find out.";
 const ifNeverSeen = "Possible cause: the client does not write or commit, or it reads elsewhere. No get saw a value.";
 /** Each costs a pass over the history. */
-const advisedAtMost = 10;
+const maxAdvised = 10;
 
 const writes = ({ function: name, input }: Operation, value: JsonValue): boolean =>
   (name === "put" || name === "cas") &&
@@ -41,7 +41,7 @@ function sawNoValue(history: History): boolean {
 /** Adds the advice to the first violations, where it fits. */
 export function withClientCauses(verdict: Verdict, history: History): Verdict {
   const violations = verdict.violations.map((one, at) => {
-    if (at >= advisedAtMost) return one;
+    if (at >= maxAdvised) return one;
     if (one.key !== null && sawNoValue(history)) return { ...one, sentence: `${one.sentence} ${ifNeverSeen}` };
     const fits = ofCopies.has(one.class) || mayBeWrittenAgain(one, history);
     return fits ? { ...one, sentence: `${one.sentence} ${ifResent}` } : one;

@@ -18,7 +18,7 @@ function faults() {
   return { clients, asked };
 }
 
-test("each client of the struck node dies once: those under way at once, the others with their next request", () => {
+test("each client of the target node dies once: those under way at once, the others with their next request", () => {
   const { clients, asked } = faults();
   clients.called(0, n1);
   clients.called(1, n2);
@@ -81,7 +81,7 @@ const duplicates: Fault = {
   every_ms: 20,
   ...timed,
 };
-const struck: readonly Fault[] = [
+const clientFaults: readonly Fault[] = [
   { kind: "client-death", target: { by: "all" }, ...timed },
   duplicates,
   { kind: "retry-storm", target: { by: "all" }, every_ms: 0.2, ...timed },
@@ -99,7 +99,7 @@ async function simulated(
   return simulateAndJudge({ ...plan, nemesis }, system, deterministic);
 }
 
-test.each(struck.map((fault) => [fault.kind, fault] as const))(
+test.each(clientFaults.map((fault) => [fault.kind, fault] as const))(
   "%s is confirmed on and off in simulation",
   async (_, fault) => {
     const { verdict, run } = await simulated([fault], null);

@@ -8,7 +8,7 @@ import { builtInSignatures } from "../workloads/index.js";
 export const deathAfterNs = 1e6;
 
 /** Each lost answer may leave an unknown outcome, and many of those make a history hard to judge. */
-const mostLossesOfThread = 3;
+const maxLossesOfThread = 3;
 
 /** A guess from the request, good enough to time a fault. No verdict depends on it. */
 export function onlyReads({ function: name, input }: ClientRequest): boolean {
@@ -90,7 +90,7 @@ export class ClientFaults implements ClientControl {
   /** Whether the thread needs a client that loses answers now. */
   losesAnswers(thread: number, node: NodeName): boolean {
     const { trouble, losses } = this.#clients(node);
-    return trouble?.how === "lose-answers" && (losses.get(thread) ?? 0) < mostLossesOfThread;
+    return trouble?.how === "lose-answers" && (losses.get(thread) ?? 0) < maxLossesOfThread;
   }
 
   answerLost(thread: number, node: NodeName): void {

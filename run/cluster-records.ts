@@ -24,7 +24,7 @@ export function historyHeader(test: PreparedTest, run: string, startedAt: Date):
   };
 }
 
-/** Lines of a dead node's log that the history keeps; the whole log is in the store. */
+/** Lines of a dead node's log that the history keeps; the whole log is in the results folder. */
 const tailLines = 20;
 
 export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {

@@ -1,7 +1,7 @@
 // The current groups and leaders according to recent statuses, for aiming faults.
 import type { GroupLayout, GroupStatus, NodeName, NodeStatus } from "../cluster/index.js";
 
-interface Seen {
+interface Observation {
   readonly status: NodeStatus;
   readonly atMs: number;
 }
@@ -10,7 +10,7 @@ interface Seen {
 const staleAfterMs = 1000;
 
 export class ClusterView {
-  readonly #latest = new Map<NodeName, Seen>();
+  readonly #latest = new Map<NodeName, Observation>();
   /** The greatest epoch that was reported of each group. */
   readonly #epochs = new Map<number, number>();
   /** A node is a spare if it is no member in its first report. */

@@ -6,8 +6,8 @@ import { DecisionArchive, type LogReader } from "./decision-archive.js";
 /** Limits an endless log. */
 const maxPages = 10_000;
 /** Fewer new decisions are not worth a request during the run. */
-const leastNew = 25;
-const leastNewInCalm = 250;
+const minNew = 25;
+const minNewWithoutSnapshot = 250;
 
 /** Fetches decisions before a node trims them. A failure during the run only leaves a gap. */
 export class DecisionCollector {
@@ -21,7 +21,7 @@ export class DecisionCollector {
     runtime.inside?.onSnapshot?.((node, group) => void this.#read(node, group).catch(() => undefined));
   }
 
-  /** Without a look inside, only the statuses tell when to read. */
+  /** Without access to the nodes' state, only the statuses tell when to read. */
   see({ node, status }: StatusSample): void {
     if (this.runtime.inside !== undefined || status === null || this.#isOver) return;
     this.#incarnations.set(node, status.incarnation);
@@ -31,7 +31,9 @@ export class DecisionCollector {
       if (reader.isFull()) return [];
       const from = reader.from();
       // A node trims only what a snapshot holds, so there is no hurry before it has one.
-      return decidedIndex - from < (snapshotIndex > from ? leastNew : leastNewInCalm) ? [] : [this.#read(node, group)];
+      return decidedIndex - from < (snapshotIndex > from ? minNew : minNewWithoutSnapshot)
+        ? []
+        : [this.#read(node, group)];
     });
     if (reads.length === 0) return;
     this.#reading.set(
@@ -66,7 +68,7 @@ export class DecisionCollector {
       // A simulated node is read in one go, because its next event may trim the log.
       const more = asked instanceof Promise ? await asked : asked;
       // Under load a real log never ends, and the next sample continues here.
-      const isEnough = asked instanceof Promise && !this.#isOver && more.length < 10 * leastNew;
+      const isEnough = asked instanceof Promise && !this.#isOver && more.length < 10 * minNew;
       if (!reader.take(more) || isEnough) return reader;
     }
     // A truncated log would look like lost writes.

@@ -51,7 +51,7 @@ test("rewrites a command in colour, and the advice to ask for help", () => {
 
 test("rewrites every command in a text, and leaves similar words alone", () => {
   const typed = (text: string): string => asTyped(text, () => "node a/$&/main.js");
-  expect(typed("again    minos run --seed 1")).toBe("again    node a/$&/main.js run --seed 1");
+  expect(typed("rerun    minos run --seed 1")).toBe("rerun    node a/$&/main.js run --seed 1");
   expect(typed("end others, or run `minos clean`; see minos check FILE")).toBe(
     "end others, or run `node a/$&/main.js clean`; see node a/$&/main.js check FILE",
   );
@@ -60,12 +60,7 @@ test("rewrites every command in a text, and leaves similar words alone", () => {
   expect([quoted("a/b.yaml"), quoted("it's mine")]).toEqual(["a/b.yaml", "'it'\\''s mine'"]);
 });
 
-test("a word for Windows gets double quotes, and keeps its own quotes and backslashes", () => {
-  const words = ["./node.js", "kill,partition", "C:\\my work\\", 'say "a\\"'];
-  expect(words.map(quotedForWindows)).toEqual([
-    "./node.js",
-    '"kill,partition"',
-    '"C:\\my work\\\\"',
-    '"say ""a\\\\"""',
-  ]);
+test("an argument for Windows gets double quotes, and keeps its own quotes and backslashes", () => {
+  const args = ["./node.js", "kill,partition", "C:\\my work\\", 'say "a\\"'];
+  expect(args.map(quotedForWindows)).toEqual(["./node.js", '"kill,partition"', '"C:\\my work\\\\"', '"say ""a\\\\"""']);
 });

@@ -50,17 +50,17 @@ export function asTyped(text: string, called: () => string = minosCommand): stri
   return text.includes("minos ") ? text.replaceAll(written, () => `${called()} `) : text;
 }
 
-/** Quotes a word for the user's shell. */
-export const quoted = (word: string): string =>
-  process.platform === "win32" ? quotedForWindows(word) : quotedForPosix(word);
+/** Quotes an argument for the user's shell. */
+export const quoted = (arg: string): string =>
+  process.platform === "win32" ? quotedForWindows(arg) : quotedForPosix(arg);
 
 /** cmd.exe knows only double quotes. PowerShell splits at a bare comma, and Git Bash drops a bare backslash. */
-export function quotedForWindows(word: string): string {
-  if (/^[\w./:=+-]+$/.test(word)) return word;
+export function quotedForWindows(arg: string): string {
+  if (/^[\w./:=+-]+$/.test(arg)) return arg;
   // Backslashes count as escapes only in front of a quote.
-  return `"${word.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
+  return `"${arg.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
 }
 
-export function quotedForPosix(word: string): string {
-  return /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+export function quotedForPosix(arg: string): string {
+  return /^[\w./:=@%+,-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`;
 }

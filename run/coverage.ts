@@ -1,4 +1,4 @@
-// Which faults struck which operations: pairs of a fault (kind and role) and a function.
+// Which faults hit which operations: pairs of a fault (kind and role) and a function.
 import { fieldOf, type History, type JsonValue } from "../history/index.js";
 
 export interface Coverage {

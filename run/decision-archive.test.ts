@@ -23,7 +23,7 @@ test("what a node has trimmed is kept, and what it never had is a gap", () => {
   expect(archive.logs[0]?.isPartial).toBeUndefined();
 });
 
-test("after a restart the node's word replaces the end of its log", () => {
+test("after a restart what the node reports replaces the end of its log", () => {
   const archive = new DecisionArchive();
   read(archive, 1, 1, 5);
   read(archive, 2, 3, 4);

@@ -25,9 +25,9 @@ export interface LogReader {
 }
 
 /** A decision takes about 400 bytes. Beyond this, only the hashes in the statuses compare the replicas. */
-const mostDecisions = 200_000;
+const maxDecisions = 200_000;
 
-const isFull = ({ decisions }: Pick<KeptLog, "decisions">): boolean => decisions.length >= mostDecisions;
+const isFull = ({ decisions }: Pick<KeptLog, "decisions">): boolean => decisions.length >= maxDecisions;
 
 export class DecisionArchive {
   readonly #logs = new Map<string, KeptLog>();

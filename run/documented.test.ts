@@ -26,6 +26,6 @@ test.each([
   ["long after the fault", { faultMs: 10 }],
   ["after an unconfirmed fault", { reached: 1 }],
   ["in a control run", { flush: true }],
-])("the documentation does not excuse a violation %s", (_, different) => {
+])("the documentation does not cover a violation %s", (_, different) => {
   expect(judged(different).violations[0]).not.toHaveProperty("documented");
 });

@@ -339,8 +339,8 @@ export class Execution {
   #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
     // A paced fault may last a millisecond, so it waits until it has met an operation.
-    const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = pace === undefined ? 0 : 1 } = plan.floors;
-    const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
+    const { in_flight_at_fault: inFlight, called_during_fault: minCalled = pace === undefined ? 0 : 1 } = plan.floors;
+    const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, minCalled };
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
     const options: ExecutorRun = {
       plan,
@@ -359,8 +359,8 @@ export class Execution {
       askStatuses: () => this.cluster.nodes.forEach((node) => this.#watch.refresh(node)),
       pace,
       clients: loop.clients,
-      // A schedule without such floors keeps to its times: a script may count on them.
-      ...(inFlight === undefined && leastCalled === 0 ? {} : { load }),
+      // A schedule without such requirements keeps to its times: a script may count on them.
+      ...(inFlight === undefined && minCalled === 0 ? {} : { load }),
     };
     return chooseExecutor(options, this.cluster, system);
   }

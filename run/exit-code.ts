@@ -1,7 +1,7 @@
 // Exit codes, the same for every command. A violation is never hidden by another run's crash.
 import type { Validity } from "../checker/index.js";
 
-export { either, unknownWord, UsageError } from "../cluster/index.js";
+export { either, unknownName, UsageError } from "../cluster/index.js";
 
 export const exitCodes = { valid: 0, violation: 1, unknown: 2, usage: 254, crash: 255 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];

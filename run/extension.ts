@@ -13,28 +13,28 @@ export interface Parts {
   readonly backends?: readonly Backend[];
   /** The system works only with these parts, and not with those that ship with Minos. */
   readonly isClosed?: boolean;
-  /** Reads the words of `--nemesis` in its own way. Throws UsageError. */
-  readonly nemesis?: (words: string) => Nemesis;
+  /** Reads the value of `--nemesis` in its own way. Throws UsageError. */
+  readonly nemesis?: (text: string) => Nemesis;
   /** The plan that a hunt draws from a seed, for a virtual one of `backends`. Throws UsageError. */
-  readonly huntPlan?: (seed: number, wishes: HuntWishes) => Plan;
+  readonly huntPlan?: (seed: number, options: HuntPlanOptions) => Plan;
   /** The settings of a hunt, fitted to the pace of the system. `firstOkMs` runs a plan, and gives the time of its first success. */
   readonly fitHunt?: (
-    wishes: HuntWishes,
+    options: HuntPlanOptions,
     firstOkMs: (plan: Plan) => Promise<number | undefined>,
   ) => Promise<string | undefined>;
   /** Settings, as `NAME=VALUE`, that take chance out of such a plan. The shrinker tries each. */
-  readonly calmSettings?: readonly string[];
+  readonly deterministicSettings?: readonly string[];
 }
 
 /** What all plans of a hunt share. Each seed draws what is missing. */
-export interface HuntWishes {
+export interface HuntPlanOptions {
   readonly timeLimitMs?: number | undefined;
   readonly ratePerS?: number | undefined;
   readonly nodes?: number | undefined;
   /** A number of clients, or `2n` for two at each node. */
   readonly concurrency?: number | string | undefined;
   readonly keys?: number | undefined;
-  /** The words of `--nemesis`. */
+  /** The value of `--nemesis`. */
   readonly nemesis?: string | undefined;
   readonly isolation?: string | undefined;
   /** As `NAME=VALUE,NAME=VALUE`. */
@@ -50,14 +50,19 @@ export interface SystemWithParts extends System {
 export interface FileModel {
   readonly checker: Checker;
   /** What is wrong with the shape of an operation that may have happened, or null. */
-  readonly refuses: (operation: Operation) => string | null;
+  readonly validate: (operation: Operation) => string | null;
   /** It judges what the reads at the end of a run show. */
   readonly needsFinalReads?: true;
 }
 
 /** What the command line lends to the command of an extension. */
 export interface CommandHost {
-  readonly numberOption: (flags: string, help: string, range: readonly [number, number?], usual?: number) => Option;
+  readonly numberOption: (
+    flags: string,
+    help: string,
+    range: readonly [number, number?],
+    defaultValue?: number,
+  ) => Option;
   /** Does what `minos run` does with these flags, and sets the exit code. `rerun` repeats the run. */
   readonly run: (
     flags: { readonly results: string; readonly [flag: string]: unknown },

@@ -39,9 +39,9 @@ test.each<[string, Partial<DeterministicSystem>, string]>([
   ["a client with a wrong outcome", answering({ outcome: "fine" }), '"outcome":"fine"'],
   ["a client that answers without a call", answering({ outcome: "ok", error: null }), "never called"],
   ["a client that never answers", withClient(() => []), "the client gave no answer"],
-])("%s is the system's failure", async (_, change, words) => {
+])("%s is the system's failure", async (_, change, message) => {
   const failed = await simulate({ ...prepared, deterministic: { ...sound, ...change } }).catch(failureOf);
-  expect(failed).toMatchObject({ code: "system", exitCode: 2, message: expect.stringContaining(words) as string });
+  expect(failed).toMatchObject({ code: "system", exitCode: 2, message: expect.stringContaining(message) as string });
 });
 
 const thrownAt = (place: string): Error =>

@@ -11,8 +11,8 @@ test.each([
   ["system", "onlyLeadersServe", "onlyLeaderServes"],
   ["system", "electLeaders", "electsLeaders"],
   ["system", "confine", "confined"],
-  ["system", "canotTake", "cannotTake"],
-  ["workload", "followAnswers", "followsAnswers"],
+  ["system", "unsuportedFaults", "unsupportedFaults"],
+  ["workload", "dependOnAnswers", "dependsOnAnswers"],
   ["workload", "chekcer", "checker"],
   ["workload", "checkers", "checker"],
 ])("%s.%s is refused, and the error names %s", (part, field, meant) => {
@@ -37,7 +37,7 @@ test("every included workload fits the schema", () => {
 
 test.each([
   [{ problems: undefined }, "test.workload lacks problems"],
-  [{ followsAnswers: "no" }, "test.workload.followsAnswers: expected true or false"],
+  [{ dependsOnAnswers: "no" }, "test.workload.dependsOnAnswers: expected true or false"],
 ])("a workload with %o is refused", (change, message) => {
   expect(() => assertFields({ workload: { ...workloads.get("register"), ...change } })).toThrow(message);
 });

@@ -1,4 +1,4 @@
-// Tests which additional floors apply, and that each omitted one has a reason.
+// Tests which additional requirements apply, and that each omitted one has a reason.
 import { expect, test } from "vitest";
 import { floorNames, floorTable } from "../checker/index.js";
 import { nodeNames } from "../cluster/index.js";
@@ -7,8 +7,8 @@ import { workloads, type WorkloadOptions } from "../workloads/index.js";
 import { floorsOf, noFloors } from "./floors.js";
 import type { Test } from "./test.js";
 
-const under = (...words: readonly string[]) => ({ beyondFaults: faults(...words).floorsBeyond ?? {} });
-const usual = {
+const under = (...kinds: readonly string[]) => ({ beyondFaults: faults(...kinds).floorsBeyond ?? {} });
+const defaults = {
   ...under("standard"),
   cutsLinks: true,
   faults: 9,
@@ -22,7 +22,7 @@ const usual = {
   groups: [{ group: 0, members: nodeNames(3) }],
   roles: {},
 };
-type PresetRun = typeof usual;
+type PresetRun = typeof defaults;
 function floorsOfPreset(run: PresetRun) {
   const test = {
     system: { electsLeaders: run.electsLeaders, timing: run, ...run.roles },
@@ -38,13 +38,13 @@ function floorsOfPreset(run: PresetRun) {
   const options = { ...run, nodes: nodeNames(3) } as unknown as WorkloadOptions;
   const { floors, floors_not_asked = {} } = floorsOf(test as unknown as Test, options, 3, schedule);
   const further = Object.entries(floors).filter(([name]) => !(name in noFloors) && name !== "leaders_deposed");
-  return { asked: Object.fromEntries(further) as Partial<typeof floors>, notAsked: floors_not_asked };
+  return { required: Object.fromEntries(further) as Partial<typeof floors>, waived: floors_not_asked };
 }
 const every = floorNames.filter((name) => floorTable[name].isOfPresets === true).toSorted();
 
-test.each(["standard", "brutal"] as const)("%s must meet every floor of presets", (preset) => {
-  const { asked, notAsked } = floorsOfPreset({ ...usual, ...under(preset) });
-  expect(asked).toMatchObject({
+test.each(["standard", "brutal"] as const)("%s must meet every requirement of presets", (preset) => {
+  const { required, waived } = floorsOfPreset({ ...defaults, ...under(preset) });
+  expect(required).toMatchObject({
     exposing_read_share: 0.3,
     exposing_reads_near_faults: 50,
     mean_concurrency: 2,
@@ -56,13 +56,13 @@ test.each(["standard", "brutal"] as const)("%s must meet every floor of presets"
     node_share: 0.05,
     max_runner_lag_p99_ms: 250,
   });
-  expect(notAsked).toEqual({});
+  expect(waived).toEqual({});
 });
 
-test("a load is exempt only from the floors that it names", () => {
-  const floors = floorsOfPreset({ ...usual, beyondLoad: { mean_concurrency: "one after the other" } });
-  expect(floors.notAsked["mean_concurrency"]).toBe("one after the other");
-  expect(Object.keys(floors.asked)).toHaveLength(every.length);
+test("a load is exempt only from the requirements that it names", () => {
+  const floors = floorsOfPreset({ ...defaults, beyondLoad: { mean_concurrency: "one after the other" } });
+  expect(floors.waived["mean_concurrency"]).toBe("one after the other");
+  expect(Object.keys(floors.required)).toHaveLength(every.length);
   const exempt = [...workloads.values()].flatMap(({ name, floorsBeyond = {} }) =>
     Object.keys(floorsBeyond).map((floor) => `${name}: ${floor}`),
   );
@@ -82,32 +82,32 @@ test.each([
   [500, 250],
   [50, 250],
 ])("with an election timeout of %d ms the runner may lag by %d ms", (electionTimeoutMs, limit) => {
-  expect(floorsOfPreset({ ...usual, electionTimeoutMs }).asked.max_runner_lag_p99_ms).toBe(limit);
+  expect(floorsOfPreset({ ...defaults, electionTimeoutMs }).required.max_runner_lag_p99_ms).toBe(limit);
 });
 
-test.each(presetNames)("%s asks for each floor or says why not", (preset) => {
-  const floors = floorsOfPreset({ ...usual, ...under(preset) });
-  const names = [...Object.keys(floors.asked), ...Object.keys(floors.notAsked)];
+test.each(presetNames)("%s sets each requirement or says why not", (preset) => {
+  const floors = floorsOfPreset({ ...defaults, ...under(preset) });
+  const names = [...Object.keys(floors.required), ...Object.keys(floors.waived)];
   expect(names.toSorted()).toEqual([...every, "max_runner_lag_p99_ms"].toSorted());
-  expect(Object.values(floors.notAsked).every((why) => why.length > 10)).toBe(true);
+  expect(Object.values(floors.waived).every((why) => why.length > 10)).toBe(true);
 });
 
-test("a seed that cuts no link is not asked to prove a cut, and one that does is", () => {
-  const floorsWith = (cutsLinks: boolean) => floorsOfPreset({ ...usual, ...under("varied"), cutsLinks });
-  expect(floorsWith(false).notAsked["cut_links_proved"]).toBe("the seed drew no fault that cuts links");
-  expect(floorsWith(true).asked.cut_links_proved).toBe(1);
+test("a seed that cuts no link is not required to prove a cut, and one that does is", () => {
+  const floorsWith = (cutsLinks: boolean) => floorsOfPreset({ ...defaults, ...under("varied"), cutsLinks });
+  expect(floorsWith(false).waived["cut_links_proved"]).toBe("the seed drew no fault that cuts links");
+  expect(floorsWith(true).required.cut_links_proved).toBe(1);
 });
 
 test("with slow elections, a run must see the changes of leader that its faults force, and at least one", () => {
   const floorOf = (deposingFaults: number) =>
-    floorsOfPreset({ ...usual, electionTimeoutMs: 5_000, deposingFaults }).asked.leader_changes_open;
+    floorsOfPreset({ ...defaults, electionTimeoutMs: 5_000, deposingFaults }).required.leader_changes_open;
   expect([0, 1, 2, 4].map(floorOf)).toEqual([1, 1, 2, 3]);
 });
 
-test("a system without leaders, and kinds of faults asked for by name, are not asked for changes of leader", () => {
+test("a system without leaders, and kinds of faults chosen by name, require no changes of leader", () => {
   const leaders = ["leader_changes_open", "sent_to_deposed"];
   const reasons = (change: Partial<PresetRun>) => {
-    return floorsOfPreset({ ...usual, ...change }).notAsked;
+    return floorsOfPreset({ ...defaults, ...change }).waived;
   };
   expect(Object.keys(reasons({ electsLeaders: false }))).toEqual(leaders);
   const only = Object.fromEntries(leaders.map((name) => [name, "only faults of kind pause, kill were asked for"]));
@@ -120,17 +120,17 @@ test.each([
   ["in virtual time, where a run is one of thousands", { isVirtual: true }],
   ["the run is shorter than 20 s", { timeLimitMs: 19_999 }],
   ["there are fewer than 100 operations/s", { ratePerS: 99 }],
-] as const)("a run is asked for none because %s", (why, change) => {
-  const { asked, notAsked } = floorsOfPreset({ ...usual, ...change });
-  expect(asked).toEqual({});
-  expect(notAsked).toEqual(Object.fromEntries(every.map((name) => [name, why])));
+] as const)("none is required of a run because %s", (why, change) => {
+  const { required, waived } = floorsOfPreset({ ...defaults, ...change });
+  expect(required).toEqual({});
+  expect(waived).toEqual(Object.fromEntries(every.map((name) => [name, why])));
 });
 
 test.each([
   [{ clientsRoute: true }, ["node_share", "sent_to_deposed"]],
   [{ servers: ["n1", "n2"] }, ["sent_to_deposed"]],
   [{ servers: ["n1", "n2", "n3", "proxy"] }, []],
-])("a system with %j is spared only the floors %j", (roles, spared) => {
-  const { notAsked } = floorsOfPreset({ ...usual, roles });
-  expect(Object.keys(notAsked).toSorted()).toEqual(spared);
+])("a system with %j is exempt only from the requirements %j", (roles, expected) => {
+  const { waived } = floorsOfPreset({ ...defaults, roles });
+  expect(Object.keys(waived).toSorted()).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-// Sets the floors of a test from their rows in checker/strength/floors.ts.
+// Sets the test-strength requirements of a test from their rows in checker/strength/floors.ts.
 import { floorNames, floorTable, maxRunnerLagMs, nodeIsUnknown } from "../checker/index.js";
 import type { FloorName, Floors, PlannedTest } from "../checker/index.js";
 import { servingOf } from "../cluster/index.js";
@@ -16,13 +16,13 @@ export const noFloors: Floors = {
   max_runner_lag_ms: maxRunnerLagMs,
 };
 
-/** Shorter or slower runs have no room for the floors of presets. `--rate max` counts as this rate. */
+/** Shorter or slower runs have no room for the requirements of presets. `--rate max` counts as this rate. */
 const minTimeMs = 20_000;
 const minRatePerS = 100;
 
 /**
- * The plan's floors, the reasons for those that are waived, and whether the load must come in bursts to meet them.
- * Throws UsageError for a floor that the test cannot measure.
+ * The plan's requirements, the reasons for those that are waived, and whether the load must come in bursts to meet
+ * them. Throws UsageError for a requirement that the test cannot measure.
  */
 export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, schedule: Schedule) {
   const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: minRatePerS } : asked;
@@ -85,7 +85,7 @@ function plannedTestOf(
     fitsFewElections: fitsFewElections({ timeLimitMs, electionTimeoutMs }),
     allNodesServe: nodes.every((node) => servers.includes(node)),
     clientsRoute,
-    mustRecover: system.owesRecovery !== false,
+    mustRecover: system.guaranteesRecovery !== false,
   };
 }
 

@@ -8,11 +8,11 @@ export {
   either,
   exitCodeOf,
   exitCodes,
-  unknownWord,
+  unknownName,
   UsageError,
   type ExitCode,
 } from "./exit-code.js";
-export type { CommandHost, FileModel, HuntWishes, SystemWithParts } from "./extension.js";
+export type { CommandHost, FileModel, HuntPlanOptions, SystemWithParts } from "./extension.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
 export { machineName, type MachineLoad } from "./machine-load.js";
@@ -47,7 +47,7 @@ export type { Floors } from "../checker/index.js";
 export type { Plan } from "../cluster/index.js";
 export { noFloors } from "./floors.js";
 export {
-  demandFunctions,
+  assertFunctionsSupported,
   assertFaultsSupported,
   isolationOf,
   serverCountOf,
@@ -79,7 +79,7 @@ export {
   createRunDirectory,
   jsonLines,
   makeFolder,
-  makeStoreFolder,
+  makeResultsFolder,
   readJson,
   readJsonLines,
   readText,
@@ -90,7 +90,7 @@ export {
   writeJson,
   writeText,
   type RunDirectory,
-} from "./stored-runs/store.js";
+} from "./stored-runs/results-folder.js";
 export type { Load, PreparedTest, Test } from "./test.js";
 export { spotsOfStatuses } from "./unseen.js";
 export { verdictOf } from "./verdict.js";

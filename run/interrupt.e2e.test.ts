@@ -27,8 +27,8 @@ function isRunning(pid: string): boolean {
 async function endedBy(ends: string) {
   isolateCleaning();
   const cwd = temporaryFolder();
-  const words = ["--input-type=module", "-e", scriptThat(ends)];
-  const { status, stdout, pid } = spawnSync(process.execPath, words, { cwd, encoding: "utf8", timeout: 60_000 });
+  const args = ["--input-type=module", "-e", scriptThat(ends)];
+  const { status, stdout, pid } = spawnSync(process.execPath, args, { cwd, encoding: "utf8", timeout: 60_000 });
   const children = [...stdout.matchAll(new RegExp(`^ *${pid} +(\\d+)`, "gm"))].map(([, child = ""]) => child);
   expect(children.length).toBeGreaterThanOrEqual(3);
   await until("the nodes have ended", () => !children.some(isRunning));

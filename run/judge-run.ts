@@ -23,7 +23,7 @@ import {
 import { systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped, quoted } from "./command-line.js";
 import { logExcerpt } from "./stored-runs/log-excerpts.js";
-import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/store.js";
+import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/results-folder.js";
 import { coverageOf } from "./coverage.js";
 import type { Environment } from "./environment.js";
 import { noProgress } from "./progress.js";
@@ -56,7 +56,7 @@ export function judgeRun(input: RunInput, folder: RunFolder, executed: Executed)
 }
 
 /** Writing more as EDN would take longer than all else. */
-const mostOperationsInEdn = 250_000;
+const maxOperationsInEdn = 250_000;
 
 function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   const { plan, system, observer } = input;
@@ -70,7 +70,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   if (sink?.hasFailed === false && stored.copy().digest("hex") !== sink.sha256())
     throw new DamagedFile(directory.historyFile, "was changed while the run wrote it");
   const verdict = verdictOf(recorded, input, history, {
-    ...(plan.floors_not_asked === undefined ? {} : { floorsNotAsked: plan.floors_not_asked }),
+    ...(plan.floors_not_asked === undefined ? {} : { waivedFloors: plan.floors_not_asked }),
     corruptions: { seed: plan.seed },
     nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
   });
@@ -79,7 +79,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   const lastLine = jsonLines(ends.map((event) => ({ ...event, findings })));
   appendFileSync(directory.historyFile, lastLine);
   writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault")));
-  if (history.length <= mostOperationsInEdn) writeText(directory.ednFile, formatEdn(listed(history.events)));
+  if (history.length <= maxOperationsInEdn) writeText(directory.ednFile, formatEdn(listed(history.events)));
   else if (statSync(directory.historyFile).size <= maxBytesOf.text)
     observer.note(
       `a run this long gets no history.edn; to write it: minos report ${quoted(directory.path)} --edn FILE`,

@@ -4,7 +4,7 @@ import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../workloads/index.js";
 import { servingIn, workloadOptionsOf } from "./prepare.js";
-import { sparingNodes } from "./spare-nodes.js";
+import { withBackOff } from "./back-off.js";
 import type { PreparedTest } from "./test.js";
 import { withinRoom } from "./within-room.js";
 
@@ -23,7 +23,7 @@ export type ListedOperation = {
 export const listOption = "operations";
 /** The option that leaves out the reads at the end; true when absent. */
 export const finalReadsOption = "final_reads";
-const operationsMax = 100_000;
+const maxOperations = 100_000;
 
 /** The operations of a run's load as a list. */
 export function listOperations(events: readonly HistoryEvent[]): readonly ListedOperation[] {
@@ -55,8 +55,8 @@ function roamingThreads(events: readonly HistoryEvent[]): ReadonlySet<number> {
 /** Parses a plan's operations; null if it lists none. Errors name the wrong field. */
 export function parseOperations(value: JsonValue | undefined): readonly ListedOperation[] | null {
   if (value === undefined) return null;
-  if (!Array.isArray(value) || value.length > operationsMax)
-    throw new Error(`operations: expected a list of at most ${operationsMax}`);
+  if (!Array.isArray(value) || value.length > maxOperations)
+    throw new Error(`operations: expected a list of at most ${maxOperations}`);
   return value.map((one: JsonValue, at) => {
     const fields = one as { readonly [name: string]: JsonValue } | null;
     const { at_ms: atMs, thread, function: name, key = null, input = null, node = null } = fields ?? {};
@@ -81,14 +81,14 @@ export function createLoad(
   const { ratePerS, nodes } = options;
   const { clientsRoute, onlyLeaderServes } = servingIn(test);
   // A script counts on its threads. The errors of a client that routes are not those of one node.
-  const spares = workload.floors === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
+  const backsOff = workload.floors === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
   if (operations === null) {
-    const load = spares ? sparingNodes(drawn.load, { nodes, ratePerS }) : drawn.load;
+    const load = backsOff ? withBackOff(drawn.load, { nodes, ratePerS }) : drawn.load;
     const room = { timeLimitMs: plan.time_limit_ms, onSlowed: note };
     return withLoad(drawn, ratePerS === Infinity ? withinRoom(load, room) : load);
   }
   const used = new Set(operations.flatMap(keysOf));
-  const touched = workload.bearsKeys === true ? [...used] : drawn.keys.filter((key) => used.has(key));
+  const touched = workload.createsKeys === true ? [...used] : drawn.keys.filter((key) => used.has(key));
   const keys = touched.length === 0 ? drawn.keys.slice(0, 1) : touched;
   return {
     keys,

@@ -46,8 +46,8 @@ test.each([
   [undefined, "it threw undefined"],
   [new TypeError(""), "TypeError"],
   [new Error('This error … The promise rejected with the reason "null".'), "a promise was rejected with null"],
-])("%j gets a readable message", (thrown, words) => {
-  expect(new ModuleError(module, thrown).message).toBe(`system.mts failed: ${words}`);
+])("%j gets a readable message", (thrown, message) => {
+  expect(new ModuleError(module, thrown).message).toBe(`system.mts failed: ${message}`);
 });
 
 const boom = (): never => {

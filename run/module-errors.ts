@@ -55,18 +55,18 @@ export function reportModuleError(error: ModuleError): boolean {
 
 /** Wraps a module's system. Rejections of clients and `status` pass through to the run. */
 export function systemOf(module: string, system: System): System {
-  const operations = Object.entries(system.operations ?? {}).map(
-    ([name, operation]) => [name, replaceCalls(operation, (_, call) => named(module, call))] as const,
+  const adminActions = Object.entries(system.adminActions ?? {}).map(
+    ([name, action]) => [name, replaceCalls(action, (_, call) => named(module, call))] as const,
   );
   const wrapped = replaceCalls(system, (name, call) => {
     if (name === "connect")
       return async (...given) => clientOf(module, (await actAs(module, () => call(...given))) as Client);
     return mustNotThrow.has(name) ? blamed(module, call) : named(module, call);
   });
-  return operations.length === 0 ? wrapped : { ...wrapped, operations: Object.fromEntries(operations) };
+  return adminActions.length === 0 ? wrapped : { ...wrapped, adminActions: Object.fromEntries(adminActions) };
 }
 
-const mustNotThrow: ReadonlySet<string> = new Set(["refuses", "launch", "setUp", "groupOfKey"]);
+const mustNotThrow: ReadonlySet<string> = new Set(["validateSize", "launch", "setUp", "groupOfKey"]);
 
 function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {

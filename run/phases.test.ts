@@ -31,7 +31,7 @@ const target = { by: "name", nodes: ["n1"] } as const;
 const pause: Fault = { kind: "pause", target, at_ms: 1_500, for_ms: 1_500 };
 const kill: Fault = { kind: "kill", target, at_ms: 1_500, for_ms: 1_500 };
 
-test("a deposed leader that serves on for five seconds and then forgets is convicted of lost writes", async () => {
+test("a deposed leader that serves on for five seconds and then forgets is detected by its lost writes", async () => {
   const { verdict, classes } = await run({ stepsDownAfterMs: 5_000 }, pause, 10_000, { on_violation: "continue" });
   expect(verdict.valid).toBe(false);
   expect([...classes]).toContain("lost write");

@@ -10,8 +10,8 @@ import { Settling } from "./settling.js";
 
 export interface PhasesOptions {
   readonly plan: Pick<Plan, "recovery_bound_ms">;
-  readonly system: Pick<System, "timing" | "groupOfKey" | "onlyLeaderServes" | "owesRecovery">;
-  /** The servers that each owe an answer. */
+  readonly system: Pick<System, "timing" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery">;
+  /** The servers that must each answer. */
   readonly nodes: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
@@ -34,8 +34,8 @@ export interface PhasesOptions {
   readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
 }
 
-const lookEveryMs = 20;
-const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(lookEveryMs, new AbortController().signal);
+const pollEveryMs = 20;
+const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(pollEveryMs, new AbortController().signal);
 const notNeeded: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
 
 /** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
@@ -45,7 +45,7 @@ const unaskedMs = 1_000;
 const defaultAfterReturnMs = 10_000;
 
 /**
- * Performs all phases; returns null if the run was broken off. Else returns the groups without
+ * Performs all phases; returns null if the run was aborted. Else returns the groups without
  * refusing nodes, and whether all replicas caught up.
  */
 export async function performPhases(options: PhasesOptions) {
@@ -136,12 +136,12 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   // Never interrupt healing: it must not leave paused nodes or cut links.
   const report = recording.decided.signal.aborted ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report), corrupt: report.corrupt ?? [] };
-  // The checkers demand no recovery of a run that was interrupted.
+  // The checkers require no recovery of a run that was interrupted.
   for (const detail of report.stillOn ?? []) recording.record({ type: "runner", what: "interrupted", detail });
   // Whatever was still broken is back only now.
   if (!report.healed) settling.returned(quiet.sinceNs);
   recording.record({ type: "phase", phase: "quiet" });
-  if (options.system.owesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoaded);
+  if (options.system.guaranteesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoaded);
   isOver = true;
   // Most of the load may still lie ahead, so a later violation must end it too.
   noMoreFaults.addEventListener("abort", endLoad, { once: true });

@@ -1,6 +1,6 @@
 // Completes the plan of a test, and finds every reason to refuse it before anything starts.
 import { randomInt } from "node:crypto";
-import { defaultIsolation, demandChecker, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
+import { defaultIsolation, assertChecker, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
 import {
   capabilitiesOf,
   nodeNames,
@@ -37,7 +37,7 @@ import { floorsOf } from "./floors.js";
 import { optionTable } from "./options/table.js";
 import { checkTest, type PreparedTest, type Test } from "./test.js";
 import { thresholdsOf } from "./thresholds/draw.js";
-import { mostPlannedOperations } from "./within-room.js";
+import { maxPlannedOperations } from "./within-room.js";
 
 /**
  * Fills in the defaults of a test, draws its faults and sets its test-strength requirements. It starts nothing.
@@ -50,8 +50,8 @@ export async function prepare(given: Test): Promise<PreparedTest> {
   const system = withKindsOf(test);
   const numbers = numbersOf(test);
   const { nodes, replication, concurrency, seed } = numbers;
-  const refusal = system.refuses(nodes, replication);
-  if (refusal !== null) throw new UsageError(refusal, `nodes ${nodes}, replication ${replication}`);
+  const problem = system.validateSize(nodes, replication);
+  if (problem !== null) throw new UsageError(problem, `nodes ${nodes}, replication ${replication}`);
   const servers = serverCountOf(test);
   if (servers === 0 || new Set(system.servers).size < (system.servers?.length ?? 0))
     throw new UsageError(`the servers of ${system.name} must be one or more different names`);
@@ -67,15 +67,15 @@ export async function prepare(given: Test): Promise<PreparedTest> {
       "give a number, or run real nodes with --on local",
     );
   const planned = numbers.rate_per_s === "max" ? 0 : Math.round((numbers.rate_per_s * numbers.time_limit_ms) / 1000);
-  if (planned > mostPlannedOperations)
+  if (planned > maxPlannedOperations)
     throw new UsageError(
-      `--rate and --time-limit ask for ${planned} operations, and one run holds ${mostPlannedOperations}`,
+      `--rate and --time-limit ask for ${planned} operations, and one run holds ${maxPlannedOperations}`,
       "lower one of them, use --rate max, or make several runs with minos campaign",
     );
-  on.demandMachine?.(numbers);
-  demandFunctions(workload, system);
+  on.assertMachineSuffices?.(numbers);
+  assertFunctionsSupported(workload, system);
   for (const { name, checker } of [workload, system])
-    if (checker !== undefined) orRefusal(() => demandChecker(checker, `the "checker" of ${name}`), "library");
+    if (checker !== undefined) orRefusal(() => assertChecker(checker, `the "checker" of ${name}`), "library");
   const upgrade = await upgradeOf(test);
   const sized = { ...numbers, ...upgrade, workload: { name: workload.name, options: test.load?.options ?? {} } };
   const limits = await scheduleLimits({ system, on, workload, plan: sized });
@@ -83,9 +83,10 @@ export async function prepare(given: Test): Promise<PreparedTest> {
   const problems = workload.problems(options);
   if (problems.length > 0) throw new UsageError(problems.join("; "));
   const own = workload.ownFaults?.(options);
-  const nemesis = test.nemesis ?? (test.upgradeTo === undefined ? usualNemesis(system, nodes, own) : faults("upgrade"));
+  const nemesis =
+    test.nemesis ?? (test.upgradeTo === undefined ? defaultNemesis(system, nodes, own) : faults("upgrade"));
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
-  demandFaults(test, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
+  assertHasFaults(test, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
   const { needsBursts, ...floors } = floorsOf({ ...test, system, nemesis }, options, replication, drawn);
   const burst = needsBursts ? { burst: 3 } : {};
   const decided = { numbers, upgrade, options: { ...burst, ...options.own }, drawn, floors };
@@ -193,7 +194,7 @@ export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
 }
 
 /** Throws UsageError, because the run would otherwise be valid under faults that never were. */
-function demandFaults(test: Test, nemesis: Nemesis, { faults: drawn }: Schedule, whyNone: () => string): void {
+function assertHasFaults(test: Test, nemesis: Nemesis, { faults: drawn }: Schedule, whyNone: () => string): void {
   if (test.upgradeTo !== undefined && !hasUpgrade(drawn))
     throw new UsageError(
       `--upgrade-to: the faults (${nemesis.name}) upgrade no node`,
@@ -217,14 +218,15 @@ function withKindsOf({ system, nemesis }: Test): System {
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }
 
-function usualNemesis(
+function defaultNemesis(
   { defaults, electsLeaders }: System,
   nodes: number,
   own: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
-  // `standard` spares a group that cannot lose a member. A pause of its only node would block all clients.
-  const usual = nodes === 1 && electsLeaders === true ? "kill" : "standard";
-  const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? usual);
+  // `standard` injects no faults into a group that cannot lose a member. A pause of its only node would block all
+  // clients.
+  const fallback = nodes === 1 && electsLeaders === true ? "kill" : "standard";
+  const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? fallback);
   return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
 }
 
@@ -251,21 +253,21 @@ export const servingIn = ({ system, on, plan }: SizedTest): Serving => servingOf
 /** The size and the load of a test, with all defaults. */
 function numbersOf(test: Test) {
   const [{ defaults }, { prefers }, load = {}] = [test.system, test.workload, test.load];
-  const usual = (
+  const defaultOf = (
     name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms" | "recovery_bound_ms",
   ): number => defaults?.[name] ?? optionTable[name].default;
   const nodes = nodeCountOf(test);
-  const replication = defaults === undefined ? usual("replication") : (defaults.replication ?? nodes);
+  const replication = defaults === undefined ? defaultOf("replication") : (defaults.replication ?? nodes);
   return {
     nodes,
     replication: test.replication ?? (nodes === 1 ? 1 : replication),
     seed: test.seed ?? randomInt(optionTable.seed.type.max),
-    time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? usual("time_limit_ms"),
+    time_limit_ms: load.timeLimitMs ?? test.nemesis?.timeLimitMs ?? defaultOf("time_limit_ms"),
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? optionTable.rate_per_s.default,
     concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * serverCountOf(test),
-    keys: load.keys ?? prefers?.keys ?? usual("keys"),
-    operation_timeout_ms: load.operationTimeoutMs ?? usual("operation_timeout_ms"),
-    recovery_bound_ms: load.recoveryBoundMs ?? usual("recovery_bound_ms"),
+    keys: load.keys ?? prefers?.keys ?? defaultOf("keys"),
+    operation_timeout_ms: load.operationTimeoutMs ?? defaultOf("operation_timeout_ms"),
+    recovery_bound_ms: load.recoveryBoundMs ?? defaultOf("recovery_bound_ms"),
   };
 }
 
@@ -298,7 +300,7 @@ export async function scheduleLimits({
     operationTimeoutMs: plan.operation_timeout_ms,
     electionTimeoutMs: system.timing.electionTimeoutMs,
     capabilities: capabilitiesOf(cluster, system),
-    operations: cluster.operations?.offered ?? [],
+    adminActions: cluster.adminActions?.offered ?? [],
     upgradeTo: plan.upgrade_to?.split(","),
   };
 }
@@ -333,7 +335,7 @@ export function workloadOptionsOf(test: SizedTest, groups: readonly GroupLayout[
 export function isolationOf(workload: Workload, system: System, asked?: string): Pick<Plan, "isolation"> {
   const { name, checker } = workload;
   if (checker.level !== undefined && (asked ?? checker.level) !== checker.level)
-    throw new UsageError(`--isolation: the checker of the workload ${name} demands ${checker.level}`);
+    throw new UsageError(`--isolation: the checker of the workload ${name} requires ${checker.level}`);
   if (checker.level !== undefined) return { isolation: checker.level };
   if (!hasTransactions(workload)) {
     if (asked === undefined) return {};
@@ -346,7 +348,7 @@ export function isolationOf(workload: Workload, system: System, asked?: string):
 }
 
 /** Throws UsageError if the system cannot run the workload. */
-export function demandFunctions(workload: Workload, system: System): void {
+export function assertFunctionsSupported(workload: Workload, system: System): void {
   const lacking = workload.functions.filter((name) => !system.functions.includes(name));
   if (lacking.length === 0) return;
   const lacks = system.clientCommand === undefined ? `${system.name} lacks` : "the client's answer to describe lacks";

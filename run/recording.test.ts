@@ -75,12 +75,12 @@ test.for(crashes)("a node is blamed if the disk has room ($type)", (crash) => {
   expect(afterCrash(crash, false)).toEqual({ accusations: 1, brokenOff: null, diskFull: null });
 });
 
-test.for(crashes)("no node is blamed once the disk was full, and the run breaks off ($type)", (crash) => {
+test.for(crashes)("no node is blamed once the disk was full, and the run is aborted ($type)", (crash) => {
   const reason = expect.stringContaining("had no room") as string;
   expect(afterCrash(crash, true, false)).toEqual({ accusations: 0, brokenOff: reason, diskFull: reason });
 });
 
-test("a crash on a full disk breaks off a run that has a violation, ends its waits and keeps the last words", () => {
+test("a crash on a full disk aborts a run that has a violation, ends its waits and keeps the last log lines", () => {
   const { recorder, recording, emit } = following(() => true);
   recording.cut({ reason: "a violation was seen", cause: "violation" });
   emit({ type: "exited", node, code: 1, signal: null, expected: false, logTail: ["ENOSPC"], endsRun: true });

@@ -1,6 +1,6 @@
 // The loop of real and simulated runs: sends generated operations to a driver and records them.
 import { ClientFailed, neverCalled, type Driver, type NodeName } from "../cluster/index.js";
-import { countWhile, type Recorder, type Ticket } from "../history/index.js";
+import { countWhile, type Recorder, type ReceiveTime } from "../history/index.js";
 import type { Generator, PlannedOperation } from "../workloads/index.js";
 import { ClientFaults, deathAfterNs, onlyReads } from "./client-faults.js";
 
@@ -174,7 +174,7 @@ class Drive {
     }
     thread.open = operation;
     this.#free.splice(placeIn(this.#free, thread.thread), 1);
-    const call = { called: false, ticket: null as Ticket | null };
+    const call = { called: false, receiveTime: null as ReceiveTime | null };
     const { driver, recorder, operationTimeoutMs, clients, counts, clientsRoute = false } = this.loop;
     const node = clientsRoute ? thread.node : (operation.node ?? thread.node);
     if (node !== thread.connected) {
@@ -223,7 +223,7 @@ class Drive {
         repeated: (what) => clients.repeated(node, what),
         answerLost: () => clients.answerLost(thread.thread, node),
         returned: () => {
-          call.ticket ??= recorder.ticket();
+          call.receiveTime ??= recorder.receiveTime();
           thread.isUnderWay = false;
         },
         done: (reply) => {
@@ -244,7 +244,7 @@ class Drive {
                 error: reply.error ?? undefined,
                 systemIndex: reply.systemIndex ?? undefined,
               },
-              reply.outcome === "info" ? null : call.ticket,
+              reply.outcome === "info" ? null : call.receiveTime,
             );
           } catch (error) {
             this.#fail(error);

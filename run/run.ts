@@ -4,18 +4,18 @@ import { nodesOn, steadyUnixMs, type BootReport, type Plan } from "../cluster/in
 import { FileSink, messageOf, plural, type Recorder } from "../history/index.js";
 import { kindsWith, needsOf } from "../nemesis/index.js";
 import { PackedHistory } from "../reports/index.js";
-import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
+import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 import type { Coverage } from "./coverage.js";
 import { describeEnvironment, type Environment, type Provenance } from "./environment.js";
 import { Execution } from "./execution.js";
-import { unknownWord } from "./exit-code.js";
+import { unknownName } from "./exit-code.js";
 import { untilInterrupted } from "./interrupt.js";
 import { judgeRun } from "./judge-run.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
 import { prepare, withKindsLoaded } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
-import { explainBootFailure, refuseHarmfulClocks } from "./real/boot-failure.js";
-import { spareCompiler } from "./real/compiler.js";
+import { explainBootFailure, assertClocksHarmless } from "./real/boot-failure.js";
+import { limitInlining } from "./real/compiler.js";
 import type { FrozenReport } from "./real/freeze.js";
 import { keepInside, speedOf } from "./simulated/keep-inside.js";
 import { isPrepared, type PreparedTest, type Test } from "./test.js";
@@ -56,7 +56,7 @@ export interface Run {
   readonly teardownMs: number;
   /** What teardown could not remove. */
   readonly leftBehind: readonly string[];
-  /** Which faults struck which operations. */
+  /** Which faults hit which operations. */
   readonly coverage: Coverage;
   /** How busy the machine was meanwhile. */
   readonly machine: MachineLoad;
@@ -86,9 +86,9 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),
   };
   const unknown = Object.keys(options).find((name) => !(name in chosen));
-  if (unknown !== undefined) throw unknownWord("option of a run", unknown, Object.keys(chosen));
+  if (unknown !== undefined) throw unknownName("option of a run", unknown, Object.keys(chosen));
   const input: RunInput = { ...(isPrepared(test) ? withKindsLoaded(test) : await prepare(test)), ...chosen };
-  const restore = input.on.isVirtual === true ? null : spareCompiler(input.plan);
+  const restore = input.on.isVirtual === true ? null : limitInlining(input.plan);
   return perform(input).finally(restore);
 }
 
@@ -114,7 +114,7 @@ async function perform(input: RunInput): Promise<Run> {
   const cluster = await on.create(clusterOptions);
   const cpuBefore = process.cpuUsage();
   const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
-    if (!folder.hasBooted) await refuseHarmfulClocks(on, clusterOptions, input.signal, error);
+    if (!folder.hasBooted) await assertClocksHarmless(on, clusterOptions, input.signal, error);
     throw explainBootFailure(directory.path, error);
   });
   const inside = cluster.runtime?.inside;

@@ -70,10 +70,10 @@ export class StatusWatch {
     const expected = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
     const limitMs = system.timing.bootTimeoutMs;
     const deadlineMs = runtime.nowMs() + limitMs;
-    const owesLeader = (group: number): boolean =>
+    const needsLeader = (group: number): boolean =>
       runtime.inside?.leaderless !== undefined || this.#view.reportsLeaders(group);
     const leaderless = (): GroupLayout[] =>
-      this.groups().filter(({ group }) => this.leaderOf(group) === null && owesLeader(group));
+      this.groups().filter(({ group }) => this.leaderOf(group) === null && needsLeader(group));
     while ((this.groups().length < expected || leaderless().length > 0) && runtime.nowMs() <= deadlineMs) {
       if (signal.aborted) throw new BootInterrupted();
       await runtime.idle();
@@ -84,7 +84,7 @@ export class StatusWatch {
     return leaderless();
   }
 
-  /** Faults that strike a new leader must learn of it soon. */
+  /** Faults that target a new leader must learn of it soon. */
   #isElecting(): boolean {
     const lacksLeader = ({ group }: GroupLayout): boolean => {
       const leader = this.leaderOf(group);
@@ -100,7 +100,7 @@ export class StatusWatch {
       this.#latest.set(sample.node, sample);
       if (recording.isOn) this.#keep(sample);
     }
-    // Real samples come one by one, and a fault may strike before the first of the load.
+    // Real samples come one by one, and a fault may be injected before the first of the load.
     if (recording.isOn || runtime.inside === undefined) this.#leaders.update(samples[0]?.time_ns ?? 0, this.#latest);
   }
 

@@ -74,13 +74,13 @@ export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
 function within(
   { type: { min, max } }: { readonly type: { readonly min: number; readonly max: number } },
   isWhole = true,
-  word?: string,
+  literal?: string,
 ) {
   const fits = (value: unknown): boolean =>
-    value === word ||
+    value === literal ||
     (typeof value === "number" && value >= min && value <= max && (!isWhole || Number.isInteger(value)));
-  const orWord = word === undefined ? "" : `, or "${word}"`;
-  return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${min} to ${max}${orWord}`));
+  const orLiteral = literal === undefined ? "" : `, or "${literal}"`;
+  return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${min} to ${max}${orLiteral}`));
 }
 
 /** A part of a test. One method tells it from a name, a promise, or a function that was not called. */
@@ -96,7 +96,7 @@ const fields = <const T extends v.ObjectEntries>(entries: T) =>
   );
 
 const testSchema = fields({
-  system: part("refuses", "a system, such as await store()"),
+  system: part("validateSize", "a system, such as await store()"),
   on: part("create", "a backend, such as local()"),
   workload: part("create", "a workload, such as workloads.register"),
   nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),

@@ -8,15 +8,15 @@ const sample = (group: Partial<GroupStatus>, node = n1) => ({
   node,
   status: { node, ready: true, groups: [{ group: 0, members: [n1, n2], ...group }] },
 });
-const about = (word: RegExp, evidence: Partial<Evidence>): readonly string[] =>
+const about = (pattern: RegExp, evidence: Partial<Evidence>): readonly string[] =>
   unseenIn({ system: {}, kinds: [], events: [], samples: [], ...evidence })
     .map(({ sentence }) => sentence)
-    .filter((sentence) => word.test(sentence));
+    .filter((sentence) => pattern.test(sentence));
 const one = (text: string) => [expect.stringContaining(text)];
 
 test.each([
-  ["no status tells", [sample({})], "Snapshots and compaction are not known to have run"],
-  ["there is no status", [], "Snapshots and compaction are not known to have run"],
+  ["no status tells", [sample({})], "Snapshots and compaction may not have been tested"],
+  ["there is no status", [], "Snapshots and compaction may not have been tested"],
   ["none is taken", [sample({ snapshotIndex: 0 }), sample({ snapshotIndex: 0 })], "No node took a snapshot"],
   ["all precede the load", [sample({ snapshotIndex: 5 }), sample({ snapshotIndex: 9 }, n2)], "No node took"],
   ["one is taken", [sample({ snapshotIndex: 0 }), sample({ snapshotIndex: 9 })], "Nodes took snapshots, but"],
@@ -29,7 +29,7 @@ test("elections count as tested only if a leader changed, whatever the faults we
   const samples = [sample({ leader: n1 })];
   const change = { type: "node", what: "leader-change" } as HistoryEvent;
   expect(about(elections, { samples, kinds: ["kill", "partition"] })).toEqual(one("No leader changed"));
-  expect(about(elections, { samples: [sample({})] })).toEqual(one("not known to have run"));
+  expect(about(elections, { samples: [sample({})] })).toEqual(one("may not have been tested"));
   expect(about(elections, { samples, events: [change] })).toEqual([]);
   expect(about(elections, { system: { electsLeaders: false } })).toEqual([]);
 });
@@ -37,7 +37,7 @@ test("elections count as tested only if a leader changed, whatever the faults we
 test.each([
   [0, 0, one("No node took a snapshot")],
   [3, 0, one("no log shows that one was sent")],
-  [3, null, one("is not known to have run")],
+  [3, null, one("may not have been tested")],
   [3, 1, []],
 ])("with %s snapshots taken and %s sent, the verdict names what did not run", (taken, sent, expected) => {
   expect(about(/snapshot/i, { snapshots: { taken, sent } })).toEqual(expected);

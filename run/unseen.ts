@@ -1,4 +1,4 @@
-// What a run cannot have seen: the faults that it lacked, and the code of the system that never ran.
+// What a run has not tested: the faults that it lacked, and the code of the system that never ran.
 import type { StatusSample, System } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import { blindSpots, type BlindSpot } from "../nemesis/index.js";
@@ -21,7 +21,7 @@ const spots = {
   untoldElections: {
     topic: "elections",
     isUnknown: true,
-    sentence: "Elections are not known to have run: no status names a leader.",
+    sentence: "Elections may not have been tested: no status names a leader.",
   },
   noSnapshot: {
     topic: "snapshots",
@@ -30,7 +30,7 @@ const spots = {
   untoldSnapshots: {
     topic: "snapshots, compaction",
     isUnknown: true,
-    sentence: "Snapshots and compaction are not known to have run: no status has a snapshotIndex.",
+    sentence: "Snapshots and compaction may not have been tested: no status has a snapshotIndex.",
   },
   noTransfer: {
     topic: "catching up from a snapshot",
@@ -38,7 +38,7 @@ const spots = {
       "Nodes took snapshots, but no log shows that one was sent. So catching up from a snapshot was not tested.",
   },
   untoldTransfer: {
-    sentence: "Nodes took snapshots, but catching up from another node's snapshot is not known to have run.",
+    sentence: "Nodes took snapshots, but catching up from another node's snapshot may not have been tested.",
   },
 } as const satisfies Record<string, BlindSpot>;
 

@@ -34,7 +34,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     setup: run.workload?.setup,
     groups: run.groups,
     groupOfKey: (key) => system.groupOfKey(key, run.groups),
-    ...(system.owesRecovery === false
+    ...(system.guaranteesRecovery === false
       ? {}
       : { recoveryBoundMs: plan.recovery_bound_ms, statuses: judgedStatuses(run.samples), decisions: run.decisions }),
     endedByViolation: run.endedByViolation,

@@ -32,18 +32,18 @@ export interface PrefixWatch {
 const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
 /** Each check judges some old operations again, so rare checks cost far less. */
-const leastRealPauseNs = { usual: 500e6, urgent: 50e6 };
+const minRealPauseNs = { normal: 500e6, urgent: 50e6 };
 /** So many answers are checked before the pause is over, because a long check would delay the clients. */
-const mostUnchecked = 2_000;
+const maxUnchecked = 2_000;
 /** A longer pause would only leave more for the next check. */
-const mostRealPauseNs = 1e9;
+const maxRealPauseNs = 1e9;
 /** A pause is this many times as long as the check before it. */
 const pausePerCheck = 12;
 /** A simulated run can be repeated, so it need not end promptly. Few checks keep a hunt fast. */
-const leastVirtualPauseNs = 1e9;
+const minVirtualPauseNs = 1e9;
 /** The clients wait during a check. So the checks end when slow ones in a row add up to much. */
 const slowMs = 100;
-const mostSlowMs = 2_000;
+const maxSlowMs = 2_000;
 
 /** Starts the checks. Returns a function that ends them. */
 export function watchPrefix(watch: PrefixWatch): () => void {
@@ -52,7 +52,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   if (early.length === 0) return () => undefined;
   const checker = all(...early);
   const { history } = recorder;
-  const leastPauseNs = leastRealPauseNs[watch.isUrgent === true ? "urgent" : "usual"];
+  const minPauseNs = minRealPauseNs[watch.isUrgent === true ? "urgent" : "normal"];
   const prefix = growingRun({
     ...watch.known,
     mode: "run",
@@ -62,7 +62,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
       return faultSpans(history.others);
     },
   });
-  let dueNs = isVirtual ? leastVirtualPauseNs : 0;
+  let dueNs = isVirtual ? minVirtualPauseNs : 0;
   /** No number of answers brings a check before this. */
   let soonestNs = 0;
   let [slowNs, unchecked] = [0, 0];
@@ -70,7 +70,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   // Only an answer can make a history wrong.
   const unsubscribe = recorder.subscribe(({ type }) => {
     if (type !== "ok" && type !== "fail") return;
-    if (!isVirtual && ++unchecked === mostUnchecked && soonestNs < dueNs) {
+    if (!isVirtual && ++unchecked === maxUnchecked && soonestNs < dueNs) {
       cancel?.();
       [cancel, dueNs] = [null, soonestNs];
     }
@@ -103,13 +103,13 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     // A busy machine makes a check long but not costly. On a virtual clock a check takes no time.
     const tookNs = Math.min(nowNs - beganNs, (user + system) * 1e3);
     const pauseNs = isVirtual
-      ? Math.max(leastVirtualPauseNs, nowNs / 2)
-      : Math.min(mostRealPauseNs, pausePerCheck * tookNs);
+      ? Math.max(minVirtualPauseNs, nowNs / 2)
+      : Math.min(maxRealPauseNs, pausePerCheck * tookNs);
     soonestNs = nowNs + Math.round(pauseNs);
-    [dueNs, unchecked] = [Math.max(soonestNs, nowNs + leastPauseNs), 0];
+    [dueNs, unchecked] = [Math.max(soonestNs, nowNs + minPauseNs), 0];
     // One long check alone may have met the garbage collector.
-    slowNs = tookNs > slowMs * 1e6 ? slowNs + Math.min(tookNs, mostRealPauseNs) : 0;
-    return slowNs < mostSlowMs * 1e6 ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
+    slowNs = tookNs > slowMs * 1e6 ? slowNs + Math.min(tookNs, maxRealPauseNs) : 0;
+    return slowNs < maxSlowMs * 1e6 ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
   }
 
   function end(found: ReturnType<typeof judge>): void {

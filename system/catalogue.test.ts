@@ -15,8 +15,8 @@ test("each folder with a table of errors is in the catalogue", () => {
 describe.each(entries)("$name", (entry) => {
   test("has optional peers as its client", () => {
     const settings = Object.entries(entry.settings);
-    const usual = Object.fromEntries(settings.map(([name, { values }]) => [name, values[0]]));
-    const choices = settings.flatMap(([name, { values }]) => values.map((value) => ({ ...usual, [name]: value })));
+    const defaults = Object.fromEntries(settings.map(([name, { values }]) => [name, values[0]]));
+    const choices = settings.flatMap(([name, { values }]) => values.map((value) => ({ ...defaults, [name]: value })));
     for (const name of [...entry.packages, ...choices.flatMap((chosen) => entry.packagesFor?.(chosen) ?? [])]) {
       expect(manifest["peerDependenciesMeta"]?.[name], name).toEqual({ optional: true });
       expect(manifest["devDependencies"]?.[name], name).toMatch(/^\d/);

@@ -27,7 +27,7 @@ import { expectValid } from "../test/testing/verdicts.js";
 import { catalogue } from "./catalogue.js";
 import { asRegisters } from "./common/as-registers.js";
 import { entry as etcd } from "./etcd/index.js";
-import { faultRefusalsOf } from "./faults.js";
+import { faultSupportOf } from "./faults.js";
 import { describeInstalled } from "./testing/installed.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };
@@ -85,13 +85,13 @@ function describeCluster(system: System): void {
   /** Waits until the nodes, except one, agree on a leader among them. */
   const leaderWithout = (absent: NodeName | null): Promise<NodeName> => {
     const { cluster } = bench;
-    const look = async () => {
+    const poll = async () => {
       const asked = cluster.nodes.filter((node) => node !== absent);
       const statuses = await Promise.all(asked.map((node) => cluster.status(node, AbortSignal.timeout(5_000))));
       const leader = agreedLeader(statuses, { group: 0, members: cluster.nodes });
       return leader !== absent && leader;
     };
-    return until("the nodes agree on a leader", look, patiently);
+    return until("the nodes agree on a leader", poll, patiently);
   };
 
   test("a write whose answer is lost is unknown, and the client does not send it again", async () => {
@@ -168,7 +168,7 @@ for (const entry of isNightly ? await catalogue() : [etcd]) {
   const { name } = entry;
   await describeInstalled(entry, name, () => {
     test("`minos run` is valid when a node dies and returns", () => runsValid(name, "local"));
-    if (isNightly && faultRefusalsOf(name)["clock-jump"]?.local === null)
+    if (isNightly && faultSupportOf(name)["clock-jump"]?.local === null)
       test("`minos run` is valid when a node's clock jumps", () => runsValid(name, "local", { faults: [jump] }));
     if (isNightly && name === "nats")
       test("a stream is valid when a node dies and returns", () =>

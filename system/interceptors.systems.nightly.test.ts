@@ -14,7 +14,7 @@ import { entry as zookeeper } from "./zookeeper/index.js";
 
 const node = nodeName("n1");
 
-function testInterceptors(name: string, usual: RegExp, ...more: readonly CapabilityName[]): void {
+function testInterceptors(name: string, expectedPoint: RegExp, ...more: readonly CapabilityName[]): void {
   const create: CreateCluster = (options) =>
     createLocalCluster({ ...options, prepare: ["crash-points", "power-cut", ...more] });
   describeWithPowerCuts(name, () =>
@@ -28,7 +28,7 @@ function testInterceptors(name: string, usual: RegExp, ...more: readonly Capabil
       const [interceptors, events] = [partOf(cluster, "interceptors"), [] as InterceptorEvent[]];
       interceptors.listen((event) => events.push(event));
       await cluster.boot(AbortSignal.timeout(120_000));
-      await until("its usual point is seen", () => events.some(({ point }) => usual.test(point)));
+      await until("its usual point is seen", () => events.some(({ point }) => expectedPoint.test(point)));
 
       await cluster.processes.kill(node);
       await interceptors.arm(node, { point: "write *", skip: 0, act: "hang" });
@@ -40,9 +40,9 @@ function testInterceptors(name: string, usual: RegExp, ...more: readonly Capabil
       expect(await partOf(cluster, "power").cut(node, { hangMs: 50, flush: true })).toBe("kept");
       await cluster.processes.start(node);
       await bench.untilReady([node]);
-      const isUsual = (event: (typeof bench.events)[number]) =>
+      const isDefault = (event: (typeof bench.events)[number]) =>
         event.type === "started" || (event.type === "exited" && event.expected);
-      expect(bench.events.filter((event) => !isUsual(event))).toEqual([]);
+      expect(bench.events.filter((event) => !isDefault(event))).toEqual([]);
     }, 180_000),
   );
 }

@@ -28,8 +28,8 @@ for (const entry of (await catalogue()).filter(({ name }) => ["etcd", "nats", "z
       const events: ClusterEvent[] = [];
       cluster.onEvent((event) => events.push(event));
       await cluster.boot(new AbortController().signal);
-      const look = async () => agreedLeader(await statusesOf(cluster), { group: 0, members: cluster.nodes });
-      const leader = await until("the nodes agree on a leader", look, { withinMs: 60_000, everyMs: 200 });
+      const poll = async () => agreedLeader(await statusesOf(cluster), { group: 0, members: cluster.nodes });
+      const leader = await until("the nodes agree on a leader", poll, { withinMs: 60_000, everyMs: 200 });
       const limits = { ...defaultExecutorLimits, ...limitsOf(system.timing) };
       const control = new NodeControl({
         cluster,

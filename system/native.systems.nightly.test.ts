@@ -8,7 +8,7 @@ import { describeInstalled } from "./testing/installed.js";
 
 const natives = [builtInWorkloads.bank, ...[...workloads.values()].flatMap(({ native }) => native ?? [])];
 
-/** With its usual settings, Galera loses updates. */
+/** With its default settings, Galera loses updates. */
 const ownFields: Readonly<Record<string, object>> = { galera: { settings: "innodb_snapshot_isolation=on" } };
 
 for (const entry of await catalogue())

@@ -87,8 +87,8 @@ function passwordOf(pids: readonly number[], data: string): string | undefined {
 
 function start(name: string, environment = {}) {
   const cwd = temporaryFolder();
-  const words = ["--nemesis", "none", "--time-limit", "5s", "--rate", "20", "--operation-timeout", "10s"];
-  return startMinos(["run", "--system", name, ...patientPlan(), ...words], { cwd, environment });
+  const args = ["--nemesis", "none", "--time-limit", "5s", "--rate", "20", "--operation-timeout", "10s"];
+  return startMinos(["run", "--system", name, ...patientPlan(), ...args], { cwd, environment });
 }
 
 for (const entry of await catalogue()) {

@@ -16,7 +16,7 @@ const workflows = readdirSync("examples/workflows").map((name) => ({
 /** A stub command. The environment sets the exit code of each subcommand. */
 function endingAs(codes: Readonly<Record<string, number>>, cwd: string): string {
   const path = join(cwd, "fake-minos");
-  const cases = Object.entries(codes).map(([word, code]) => `  ${word}) exit ${code} ;;`);
+  const cases = Object.entries(codes).map(([command, code]) => `  ${command}) exit ${code} ;;`);
   writeFileSync(
     path,
     [
@@ -48,8 +48,8 @@ test.each([
   expect(out.match(/^(?:ci|hunt|run) --/gm)).toHaveLength(3);
 });
 
-test.each(Object.entries(allParts))("%s that ends with 0 and no results is an error", (input, words) => {
-  const { code, out } = runAction({ [input]: words, minos: "true" }, temporaryFolder());
+test.each(Object.entries(allParts))("%s that ends with 0 and no results is an error", (input, args) => {
+  const { code, out } = runAction({ [input]: args, minos: "true" }, temporaryFolder());
   expect([code, out]).toEqual([254, expect.stringContaining("nothing was tested")]);
 });
 
@@ -68,7 +68,7 @@ test("inputs are never executed, and a system's output cannot start a workflow c
   expect(out).toMatch(/^::error title=minos run::exit code 1.*%0A::error::from a system$/m);
 });
 
-test("a client's command arrives as one word, and seeds make a campaign", () => {
+test("a client's command arrives as one argument, and seeds make a campaign", () => {
   const cwd = temporaryFolder();
   const inputs = {
     compose: "my compose.yml",
@@ -91,10 +91,10 @@ test.each([{}, { hunt: "--search-time 1s" }])(
   },
 );
 
-test.each(["\n", "\r\n"])("words after the line break %j reach the command", (end) => {
+test.each(["\n", "\r\n"])("arguments after the line break %j reach the command", (end) => {
   const cwd = temporaryFolder();
-  const words = `--system a${end}--nodes 3${end}`;
-  const { out } = runAction({ hunt: words, run: words, minos: `sh${end}${endingAs({}, cwd)}` }, cwd);
+  const args = `--system a${end}--nodes 3${end}`;
+  const { out } = runAction({ hunt: args, run: args, minos: `sh${end}${endingAs({}, cwd)}` }, cwd);
   expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --results store$/gm)).toHaveLength(2);
 });
 
@@ -127,18 +127,18 @@ test("the action and the example workflows use only existing flags", async () =>
   const inputs = { ...allParts, plan: "a", compose: "a", client: "a", budget: "1m", minos: endingAs({}, cwd) };
   const printed = runAction(inputs, cwd).out + runAction({ seeds: "1", minos: inputs.minos }, cwd).out;
   const given = [...printed.matchAll(/^(ci|hunt|run|campaign) (.*)$/gm)].map(
-    ([, word = "", flags = ""]) => [word, flags] as const,
+    ([, command = "", flags = ""]) => [command, flags] as const,
   );
   for (const { file } of workflows)
     for (const step of Object.values(file.jobs).flatMap((job) => job.steps)) {
-      for (const word of ["hunt", "run"] as const)
-        if (typeof step.with?.[word] === "string") given.push([word, step.with[word]]);
+      for (const command of ["hunt", "run"] as const)
+        if (typeof step.with?.[command] === "string") given.push([command, step.with[command]]);
     }
   expect(given.length).toBeGreaterThanOrEqual(5);
-  for (const [word, flags] of given) {
-    const help = (await perform([word, word === "ci" ? "--help" : "--help-all"])).out;
+  for (const [command, flags] of given) {
+    const help = (await perform([command, command === "ci" ? "--help" : "--help-all"])).out;
     const named = flags.match(/(?<=^|\s)--[a-z-]+/g) ?? [];
-    expect(named.length, word).toBeGreaterThan(0);
-    for (const flag of named) expect(help, `${word} ${flag}`).toContain(flag);
+    expect(named.length, command).toBeGreaterThan(0);
+    for (const flag of named) expect(help, `${command} ${flag}`).toContain(flag);
   }
 });

@@ -22,7 +22,7 @@ const bug = "M15";
 test("a user's module is loaded from each commit; a good commit that also fails is reported", async () => {
   const cwd = temporaryFolder();
   const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
-  const git = (...words: readonly string[]): unknown => execFileSync("git", [...who, ...words], { cwd });
+  const git = (...args: readonly string[]): unknown => execFileSync("git", [...who, ...args], { cwd });
   mkdirSync(join(cwd, "node_modules"));
   symlinkSync(resolve("."), join(cwd, "node_modules", "minos-suite"));
   copyFileSync("examples/primary-backup.mjs", join(cwd, "system.js"));
@@ -53,8 +53,8 @@ test("bad arguments are refused before any build; Ctrl-C prints the remaining co
   const [first = "", , last = ""] = hashes;
   const hunted = await minos(["hunt", "--mutant", bug, "--seed", "7", "--shrink-time", "2s", "--json"], { cwd });
   const replay = (documentOf(hunted) as { readonly replay: { readonly file: string } }).replay.file;
-  const refused = async (...words: readonly string[]): Promise<unknown> => {
-    const { code, err } = await minos(["bisect", ...words], { cwd });
+  const refused = async (...args: readonly string[]): Promise<unknown> => {
+    const { code, err } = await minos(["bisect", ...args], { cwd });
     return [code, err];
   };
   const told = (pattern: RegExp): unknown => [254, expect.stringMatching(pattern)];

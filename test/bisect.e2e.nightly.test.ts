@@ -66,8 +66,7 @@ test.each(tries)(
 test("a user's system is rebuilt at each commit and run on real processes", async () => {
   const cwd = temporaryFolder();
   const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
-  const git = (...words: readonly string[]): string =>
-    execFileSync("git", [...who, ...words], { cwd, encoding: "utf8" });
+  const git = (...args: readonly string[]): string => execFileSync("git", [...who, ...args], { cwd, encoding: "utf8" });
   cpSync(resolve("examples/own-system/shelf"), join(cwd, "shelf"), { recursive: true });
   const source = readFileSync(resolve("examples/own-system/shelf.js"), "utf8");
   const fixed = source.replace('["local", "primary"]', '["primary", "local"]');
@@ -81,9 +80,9 @@ test("a user's system is rebuilt at each commit and run on real processes", asyn
   // The loaded file is a build output and is not committed.
   const prepare = "cp shelf.source.js shelf.js";
   execFileSync("sh", ["-c", prepare], { cwd });
-  const words = ["run", "--system", "./shelf.js", "--on", "local", "--nodes", "3", "--replication", "3"];
+  const args = ["run", "--system", "./shelf.js", "--on", "local", "--nodes", "3", "--replication", "3"];
   const load = ["--nemesis", "none", "--time-limit", "3s", "--rate", "40", "--keys", "1", "--seed", "1"];
-  const recorded = await minos([...words, ...load], { cwd });
+  const recorded = await minos([...args, ...load], { cwd });
   expect(recorded.code, recorded.out).toBe(1);
   const ended = await minos(
     ["bisect", "store/latest", "--good", "HEAD~1", "--prepare", prepare, "--allow-code", "--json"],

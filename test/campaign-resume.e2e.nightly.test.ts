@@ -63,12 +63,12 @@ test("a campaign resumes to the same result after a kill and an interrupt", asyn
 test.each([
   ["campaign", "--on simulation --nodes 3 --nemesis none --keys 1 --rate 100 --seeds 1..2 --parallel 1", 2],
   ["hunt", "--seed 1 --runs 20 --rate 20 --parallel 1 --search-time 1h", 20],
-])("a killed %s resumes after its last whole line", async (kind, words, runs) => {
+])("a killed %s resumes after its last whole line", async (kind, args, runs) => {
   isolateCleaning();
   const cwd = temporaryFolder();
   const records = join(cwd, "store", `${kind}s`, "latest", "records");
   const record = (): string => join(records, readdirSync(records)[0] ?? "");
-  const { child, ended } = startMinos([kind, "--time-limit", "2s", ...words.split(" ")], { cwd });
+  const { child, ended } = startMinos([kind, "--time-limit", "2s", ...args.split(" ")], { cwd });
   await expect
     .poll(() => readFileSync(record(), "utf8"), { timeout: 60_000, interval: 10 })
     .toMatch(/"(ended|valid)":\[[^\]]/);

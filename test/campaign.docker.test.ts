@@ -6,7 +6,7 @@ import { defaultCampaign, defaultFaults, expectValid } from "./testing/verdicts.
 
 await describeWithDocker("docker", () => {
   test("a campaign finds the store valid, with its faults confirmed", async () => {
-    const words = [...defaultCampaign(), "--on", "docker", "--seed", "26"];
-    expectValid(await minos(words, { cwd: temporaryFolder() }), defaultFaults);
+    const args = [...defaultCampaign(), "--on", "docker", "--seed", "26"];
+    expectValid(await minos(args, { cwd: temporaryFolder() }), defaultFaults);
   });
 });

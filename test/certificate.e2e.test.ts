@@ -11,8 +11,8 @@ export async function load(url, context, next) {
   const loaded = await next(url, context);
   const name = "function verifyLinearization(";
   if (!url.includes("/dist/") || !String(loaded.source).includes(name)) return loaded;
-  const planted = "function verifyLinearization() { return 'planted'; }\\nfunction unused(";
-  return { ...loaded, source: String(loaded.source).replace(name, planted) };
+  const injected = "function verifyLinearization() { return 'injected'; }\\nfunction unused(";
+  return { ...loaded, source: String(loaded.source).replace(name, injected) };
 }`;
 
 function withBrokenVerifier(): { readonly cwd: string; readonly environment: Readonly<Record<string, string>> } {
@@ -33,7 +33,7 @@ test.each(isNightly ? ["run --on local", "campaign --on local"] : ["run --on sim
     expect(ended.code).toBe(255);
     const { error } = documentOf(ended) as { readonly error: { readonly code: string; readonly message: string } };
     expect(error.code).toBe("crash");
-    const kept = /does not stand up to the verifier: planted; the history is kept in (\S+history\.jsonl)$/.exec(
+    const kept = /does not stand up to the verifier: injected; the history is kept in (\S+history\.jsonl)$/.exec(
       error.message,
     )?.[1];
     expect(kept).toBeDefined();
@@ -67,7 +67,7 @@ if (isNightly)
     write("good.jsonl", [event("invoke", 1, "get", null), event("ok", 2, "get", null)]);
     write("bad.jsonl", [event("invoke", 1, "get", null), event("ok", 2, "get", 7)]);
     const good = await minos(["check", "good.jsonl"], options);
-    expect(good.err).toMatch(/good\.jsonl: Minos failed: .*does not stand up to the verifier: planted/);
+    expect(good.err).toMatch(/good\.jsonl: Minos failed: .*does not stand up to the verifier: injected/);
     expect(good.code).toBe(255);
     const both = await minos(["check", "good.jsonl", "bad.jsonl"], options);
     expect(both.out).toContain("value from nowhere");

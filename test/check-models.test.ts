@@ -30,7 +30,7 @@ const sends = '0 send [[:send "k" 7]] -> [[:send "k" [0 7]]]; 0 send [[:send "k"
 const third = '0 send [[:send "k" 9]] -> [[:send "k" [2 9]]]';
 const poll = (process: number, pairs: string) => `${process} poll [[:poll]] -> [[:poll {"k" [${pairs}]}]]`;
 
-test.each<[model: string, rows: string, code: number, words: string]>([
+test.each<[model: string, rows: string, code: number, message: string]>([
   ["unique-ids", "0 generate nil -> 7; 1 generate nil -> ?; 2 generate nil -> 8", 0, "2 ids differ"],
   ["", "0 generate nil -> 7; 1 generate nil -> 7", 1, "by process 0 on line 2, and by process 1 on line 4"],
   ["unique-ids", "0 generate nil -> 7; 1 generate nil -> ?", 2, "fewer than two ids"],
@@ -65,16 +65,16 @@ test.each<[model: string, rows: string, code: number, words: string]>([
   ["txn-list-append", "0 txn [[:append 1 1]]; 0 txn [[:r 1 nil]] -> [[:r 1 [1]]]", 0, "model list-append"],
   ["scenario-1", "0 write 1; 0 read nil -> 1", 2, "only the history of its own run"],
   ["set", '0 add 1; 0 read nil -> #{1 "x"}', 1, "value from nowhere"],
-])("--model %s of Jepsen's %s gives %i", async (model, rows, code, words) => {
+])("--model %s of Jepsen's %s gives %i", async (model, rows, code, message) => {
   const { cwd } = folderWith({ "history.edn": jepsen(rows) });
   const result = await perform(["check", "history.edn", ...(model === "" ? [] : ["--model", model])], cwd);
-  expect([result.code, result.out + result.err]).toEqual([code, expect.stringContaining(words)]);
+  expect([result.code, result.out + result.err]).toEqual([code, expect.stringContaining(message)]);
 });
 
 test("the name of a workload judges its stored run by the workload's own checker", async () => {
   const { cwd } = folderWith({});
-  const words = "run --on simulation --workload unique-ids --time-limit 1s --rate 50 --nemesis none --seed 1";
-  expect((await perform(words.split(" "), cwd)).err).not.toContain("error");
+  const args = "run --on simulation --workload unique-ids --time-limit 1s --rate 50 --nemesis none --seed 1";
+  expect((await perform(args.split(" "), cwd)).err).not.toContain("error");
   const { out } = await perform(["check", "store/latest", "--model", "unique-ids", "--json"], cwd);
   expect(out).toContain("ids were handed out");
 });

@@ -1,5 +1,5 @@
 // Tests `minos ci` on copies of this repository's regressions. It passes on the store, and fails on
-// a weakened regression or a planted bug. A run on real processes can be a regression too.
+// a weakened regression or a mutant. A run on real processes can be a regression too.
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -8,12 +8,12 @@ import { turnsRed } from "./testing/turns-red.js";
 
 const own = resolve("system/store/regressions");
 
-test("regressions that hold, lies that are found and seeds without a violation are green in every form of output", async () => {
+test("regressions that pass, canaries that are detected and seeds without a violation are green in every form of output", async () => {
   const cwd = temporaryFolder();
   for (const name of ["m13", "m47"]) cpSync(join(own, name), join(cwd, "regressions", name), { recursive: true });
-  const words = ["ci", "--junit", "j.xml", "--sarif", "s.json", "--json"];
+  const args = ["ci", "--junit", "j.xml", "--sarif", "s.json", "--json"];
   const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
-  const ended = await minos(words, { cwd, environment });
+  const ended = await minos(args, { cwd, environment });
   const document = documentOf(ended) as {
     readonly passed: unknown;
     readonly checks: readonly { readonly part: string }[];

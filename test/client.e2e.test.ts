@@ -19,16 +19,16 @@ function project() {
   const [cwd, data] = [temporaryFolder(), temporaryFolder()];
   const client = `${process.execPath} ${resolve("cluster/clients/command/testing/client.mjs")} ${data}`;
   const size = ["--concurrency", "2", "--keys", "1", "--operation-timeout", "10s", "--nemesis", "none"];
-  return { cwd, data, client, words: ["run", ...size, ...patientPlan({ floors })] };
+  return { cwd, data, client, args: ["run", ...size, ...patientPlan({ floors })] };
 }
 
 test("a system that already runs is judged on keys of the run's own, also when its plan runs again", async () => {
-  const { cwd, data, client, words } = project();
+  const { cwd, data, client, args } = project();
   writeFileSync(join(data, "k0"), '"mine"');
-  const first = await minos([...words, "--client", client, "--time-limit", "1s"], { cwd });
+  const first = await minos([...args, "--client", client, "--time-limit", "1s"], { cwd });
   expect(first.code, first.out + first.err).toBe(0);
   expect(first.err).toContain(`with the client "${client}"`);
-  const [, ...again] = /^again +(.*)/m.exec(first.out)?.[1]?.split(" ") ?? [];
+  const [, ...again] = /^rerun +(.*)/m.exec(first.out)?.[1]?.split(" ") ?? [];
   const second = await minos(again, { cwd });
   expect(second.code, second.out + second.err).toBe(0);
   const keys = [first, second].map(({ err }) => `${/begin with (\S+),/.exec(err)?.[1]}k0`);
@@ -39,8 +39,8 @@ test("a system that already runs is judged on keys of the run's own, also when i
 });
 
 test("a client that prints to standard output makes the run unknown, and the terminal shows its line", async () => {
-  const { cwd, client, words } = project();
-  const { code, err } = await minos([...words, "--client", client, "--set", "MODE=prints"], { cwd });
+  const { cwd, client, args } = project();
+  const { code, err } = await minos([...args, "--client", client, "--set", "MODE=prints"], { cwd });
   expect(code).toBe(2);
   expect(err).toMatch(/the run ends early: the client answered `writing minos-\w+-k0`, which is not JSON/);
 });
@@ -55,17 +55,17 @@ test("a client of a system that Minos starts gets the password of its nodes", as
   expect(out + err).toContain("the client answered `length 32`");
 });
 
-test("a command that does not exist is a usage error with the shell's words", async () => {
-  const { cwd, words } = project();
-  const { code, err } = await minos([...words, "--client", "no-such-client"], { cwd });
+test("a command that does not exist is a usage error with the shell's message", async () => {
+  const { cwd, args } = project();
+  const { code, err } = await minos([...args, "--client", "no-such-client"], { cwd });
   expect([code, err]).toEqual([254, expect.stringMatching(/exited \(code 127\).*no-such-client: .*not found/s)]);
 });
 
 test("a client and its children end after a SIGKILL of Minos, even if they ignore their input", async () => {
   isolateCleaning();
-  const { cwd, data, client, words } = project();
+  const { cwd, data, client, args } = project();
   const lingering = `sh -c "sleep 600; :" ${data}`;
-  const started = startMinos([...words, "--client", `${lingering} & ${client}; wait`], { cwd });
+  const started = startMinos([...args, "--client", `${lingering} & ${client}; wait`], { cwd });
   await started.errMatches(/all keys of this run/);
   expect(processesWith(data).length).toBeGreaterThan(1);
   started.child.kill("SIGKILL");

@@ -17,8 +17,8 @@ const environment = { IMAGE_PREFIX: "minos.local/stand-in/" };
 const seed = 3;
 
 /** The arguments of `minos` in a line of a README. */
-const wordsOf = (line = ""): string[] =>
-  [...line.replace(/^npx minos | +#.*/g, "").matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+const argsOf = (line = ""): string[] =>
+  [...line.replace(/^npx minos | +#.*/g, "").matchAll(/"([^"]*)"|\S+/g)].map(([arg, quoted]) => quoted ?? arg);
 
 /** Builds the client of the example, and returns its two runs. */
 async function prepared(example: string) {
@@ -27,9 +27,9 @@ async function prepared(example: string) {
   const lines = /```sh\n([^]*?)\n```/.exec(readFileSync(join(cwd, "README.md"), "utf8"))?.[1]?.split("\n") ?? [];
   await execute("bash", ["-ec", lines.slice(0, -2).join("\n")], { cwd });
   const [correct, wrong] = lines.slice(-2);
-  // Valkey's client chooses its nodes, so no floor can count by node.
+  // Valkey's client chooses its nodes, so no minimum can count by node.
   const plan = patientPlan({ seed, floors: { ...patientFloors, operations_per_node: 0 } });
-  const run = (line?: string) => minos([...wordsOf(line), ...plan], { cwd, environment, program });
+  const run = (line?: string) => minos([...argsOf(line), ...plan], { cwd, environment, program });
   return { correct: () => run(correct), wrong: () => run(wrong) };
 }
 

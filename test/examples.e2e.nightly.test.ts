@@ -33,7 +33,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
   [
     "maelstrom",
-    "node examples/maelstrom/raft/plant.cjs local-reads raft.cjs && " +
+    "node examples/maelstrom/raft/mutate.cjs local-reads raft.cjs && " +
       "npx minos hunt --program raft.cjs --seed 1 --parallel 1 --shrink-time 1s",
     1,
     /stale read/,

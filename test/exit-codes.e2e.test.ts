@@ -31,11 +31,11 @@ function shell(
 test("a full device as standard output: never 0, a violation stays 1, and the reason on standard error", () => {
   const cwd = temporaryFolder();
   contradiction(cwd);
-  for (const words of ["check history.edn", "check history.edn --json", "--help"]) {
-    const { code, err } = shell(`${program} ${words} > /dev/full`, cwd);
-    expect([words, code, err]).toEqual([
-      words,
-      words === "--help" ? 2 : 1,
+  for (const args of ["check history.edn", "check history.edn --json", "--help"]) {
+    const { code, err } = shell(`${program} ${args} > /dev/full`, cwd);
+    expect([args, code, err]).toEqual([
+      args,
+      args === "--help" ? 2 : 1,
       expect.stringContaining("standard output cannot be written"),
     ]);
   }
@@ -50,8 +50,8 @@ test("too few file descriptors to load Minos: 255 and the document of --json", (
 test("a reader that stops early does not change the exit code", () => {
   const cwd = temporaryFolder();
   contradiction(cwd);
-  for (const words of ["check history.edn --explain", "check history.edn --json"])
-    expect(shell(`${program} ${words} | true; exit \${PIPESTATUS[0]}`, cwd)).toMatchObject({ code: 1, err: "" });
+  for (const args of ["check history.edn --explain", "check history.edn --json"])
+    expect(shell(`${program} ${args} | true; exit \${PIPESTATUS[0]}`, cwd)).toMatchObject({ code: 1, err: "" });
 });
 
 test("Ctrl-C during a command without its own handler is reported in the --json document", async () => {

@@ -40,7 +40,7 @@ const withCode = [
 ] as const;
 
 test.each(withCode.slice(0, cases(withCode.length)))(
-  "the line `again` of minos triage shows the violation of a %s again",
+  "the line `rerun` of minos triage shows the violation of a %s again",
   async (flag, path, more) => {
     const cwd = temporaryFolder();
     const first = await minos(["run", flag, resolve(path), ...`${more} --on simulation --seed 1`.split(" ")], { cwd });

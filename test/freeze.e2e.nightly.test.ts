@@ -15,7 +15,7 @@ interface Frozen {
 
 const shelf = resolve("examples/own-system/shelf.js");
 // The violation ends the run. On a busy machine, a read may take long to meet a fresh write.
-const words = (on: string): readonly string[] =>
+const args = (on: string): readonly string[] =>
   `run --system ${shelf} --on ${on} --nodes 3 --replication 3 --nemesis none --keys 1 --time-limit 3m --on-violation freeze --json`.split(
     " ",
   );
@@ -35,7 +35,7 @@ function expectFrozen(document: Record<string, unknown>, attach: RegExp, release
 }
 
 test("local: nodes are frozen until Ctrl-C, then the run ends as a violation and leaves nothing behind", async () => {
-  const started = startMinos([...words("local"), "--freeze-for", "10m"], { cwd: temporaryFolder() });
+  const started = startMinos([...args("local"), "--freeze-for", "10m"], { cwd: temporaryFolder() });
   const [, pid = ""] = await started.errMatches(/frozen: n2 {2}process (\d+), data/);
   await started.errMatches(/frozen: for \d+ s more/);
   expect(readFileSync(`/proc/${pid}/stat`, "utf8")).toMatch(/\) T /);
@@ -48,14 +48,14 @@ test("local: nodes are frozen until Ctrl-C, then the run ends as a violation and
 });
 
 test("local: without a terminal or a duration, the run does not wait", async () => {
-  const ended = await minos(words("local"), { cwd: temporaryFolder() });
+  const ended = await minos(args("local"), { cwd: temporaryFolder() });
   expect(ended.code, ended.err).toBe(1);
   expectFrozen(documentOf(ended), /^process \d+, data/, "nobody waits");
 });
 
 await describeWithDocker("docker", () => {
   test("docker: containers are paused and copied, and removed in the end", async () => {
-    const ended = await minos(words("docker"), { cwd: temporaryFolder() });
+    const ended = await minos(args("docker"), { cwd: temporaryFolder() });
     expect(ended.code, ended.err).toBe(1);
     expectFrozen(documentOf(ended), /^docker run .*--pid container:/, "nobody waits");
   });

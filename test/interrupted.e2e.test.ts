@@ -25,18 +25,18 @@ test("Ctrl-C during the boot is no crash", async () => {
   expect(await started.ended).toMatchObject({ code: 2 });
 });
 
-test("a signal during the build of a planted bug leaves no temporary files", async () => {
+test("a signal during the build of a mutant leaves no temporary files", async () => {
   const cwd = temporaryFolder();
   const builds = () => readdirSync(join(cwd, `minos-${process.getuid?.()}`, "tmp"));
-  const words = ["run", ...long, "--mutant", "M15", "--on-violation", "continue"];
-  const { child, ended } = startMinos(words, { cwd, environment: { TMPDIR: cwd } });
+  const args = ["run", ...long, "--mutant", "M15", "--on-violation", "continue"];
+  const { child, ended } = startMinos(args, { cwd, environment: { TMPDIR: cwd } });
   await expect.poll(builds, { ...patient, interval: 5 }).toHaveLength(1);
   child.kill("SIGTERM");
   await ended;
   expect(builds()).toEqual([]);
 });
 
-test("clean removes the drafts of dead processes from the store, and nothing else", async () => {
+test("clean removes the drafts of dead processes from the results folder, and nothing else", async () => {
   isolateCleaning();
   const cwd = temporaryFolder();
   const dead = 2 ** 22 + 1;

@@ -24,15 +24,15 @@ import { minos, patientFloors, temporaryFolder } from "./testing/minos.js";
 
 const image = `minos.local/jobs:${process.pid}`;
 
-/** Simulated runs give equal results on every machine. Some find the planted bug. */
-const campaignOf = (healthy: string, planted: string): string => `name: night
+/** Simulated runs give equal results on every machine. Some find the mutant. */
+const campaignOf = (healthy: string, mutated: string): string => `name: night
 plan: { on: simulation, nodes: 3, time_limit_ms: 6s, rate_per_s: 50, keys: 2 }
 matrix:
   - { nemeses: [gentle, partitions], seeds: ${healthy} }
-  - { nemeses: partitions, mutants: M14, seeds: ${planted} }
+  - { nemeses: partitions, mutants: M14, seeds: ${mutated} }
 `;
 
-/** A folder with night.yaml, and a store that containers can write to. */
+/** A folder with night.yaml, and a results folder that containers can write to. */
 function project(campaign: string) {
   const cwd = mkdtempSync(join(tmpdir(), "minos-jobs-"));
   const store = join(cwd, "shared");
@@ -55,8 +55,8 @@ function project(campaign: string) {
     );
     rmSync(cwd, { recursive: true });
   });
-  const jobs = async (engine: string, ...words: readonly string[]): Promise<string> =>
-    (await perform(["jobs", engine, "night.yaml", "--image", image, ...words], cwd)).out;
+  const jobs = async (engine: string, ...args: readonly string[]): Promise<string> =>
+    (await perform(["jobs", engine, "night.yaml", "--image", image, ...args], cwd)).out;
   return { cwd, store, jobs };
 }
 
@@ -65,7 +65,7 @@ const filesIn = (store: string, name: RegExp): readonly string[] =>
     .filter((path) => name.test(path) && !path.includes("latest"))
     .map((path) => join(store, path));
 
-/** The summary of the store's only campaign, without what tells of times. */
+/** The summary of the only campaign in the results folder, without what tells of times. */
 function pageIn(store: string): string {
   const [page = "", ...others] = filesIn(store, /^campaigns\/night\/[^/]+\/summary\.html$/);
   expect(others).toEqual([]);
@@ -107,10 +107,10 @@ await describeWithDocker("the image of Minos", () => {
     const plan = { on: "local", nodes: 3, keys: 1, time_limit_ms: "8s", rate_per_s: 20, operation_timeout_ms: "3s" };
     const file = join(temporaryFolder(), "plan.json");
     writeFileSync(file, JSON.stringify({ ...plan, faults, seed: 1, floors: patientFloors }), { mode: 0o644 });
-    const words = ["-v", `${file}:/plan.json`, image, "campaign", "--plan", "/plan.json", "--results", "/tmp/store"];
-    const { status, stdout, stderr } = spawnSync("docker", ["run", ...confined, ...words], { encoding: "utf8" });
+    const args = ["-v", `${file}:/plan.json`, image, "campaign", "--plan", "/plan.json", "--results", "/tmp/store"];
+    const { status, stdout, stderr } = spawnSync("docker", ["run", ...confined, ...args], { encoding: "utf8" });
     expect(status, stdout + stderr).toBe(0);
-    expect(/faults: [^]*?cannot see/.exec(stdout)?.[0]).toMatch(/kill[^]*clock|clock[^]*kill/);
+    expect(/faults: [^]*?not tested {3}/.exec(stdout)?.[0]).toMatch(/kill[^]*clock|clock[^]*kill/);
   });
 
   test("the containers of the manifest for Kubernetes, started by hand, give the page of one machine", async () => {
@@ -138,8 +138,8 @@ await describeWithDocker("the image of Minos", () => {
       });
       const { runAsUser, runAsGroup } = pod.securityContext;
       const { cpu, memory } = container.resources.limits;
-      const [program, ...words] = [...container.command, ...container.args].map((word) =>
-        expandedByKubernetes(word, variables),
+      const [program, ...args] = [...container.command, ...container.args].map((arg) =>
+        expandedByKubernetes(arg, variables),
       );
       const options = [
         ...Object.entries(variables).map(([name, value]) => `--env=${name}=${value}`),
@@ -147,7 +147,7 @@ await describeWithDocker("the image of Minos", () => {
         ...`--user ${runAsUser}:${runAsGroup} --cpus ${cpu} --memory ${memory.replace("Gi", "g")}`.split(" "),
         ...`--rm --cap-drop ALL --security-opt no-new-privileges --network none --entrypoint ${program}`.split(" "),
       ];
-      const child = spawn("docker", ["run", ...options, container.image, ...words], { stdio: "ignore" });
+      const child = spawn("docker", ["run", ...options, container.image, ...args], { stdio: "ignore" });
       onTestFinished(() => void child.kill());
       return once(child, "exit").then(([code]: unknown[]) => code);
     };
@@ -198,7 +198,7 @@ describeUnless(validator === null ? lack : null, "the published schemas of Kuber
     });
     return { status, said: stdout + stderr };
   }
-  const manifest = async (...words: readonly string[]) => (await perform(["jobs", "kubernetes", ...words])).out;
+  const manifest = async (...args: readonly string[]) => (await perform(["jobs", "kubernetes", ...args])).out;
 
   test.each(["1.29", "1.37"])("of %s accept the manifests of a campaign and of a hunt", async (version) => {
     const hunt = await manifest(..."hunt --volume own --image a.b/c:1 -- --seed 1 --runs 9".split(" "));

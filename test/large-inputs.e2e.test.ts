@@ -8,8 +8,8 @@ const round = ["write", "read"]
   .flatMap((f) => ["invoke", "ok"].map((type) => `{:process 0, :type :${type}, :f :${f}, :value 1}\n`))
   .join("");
 
-const piped = (words: string, input: string) =>
-  spawnSync("sh", ["-c", `cat | "$0" dist/cli/main.js ${words}`, process.execPath], { input, encoding: "utf8" });
+const piped = (args: string, input: string) =>
+  spawnSync("sh", ["-c", `cat | "$0" dist/cli/main.js ${args}`, process.execPath], { input, encoding: "utf8" });
 
 test("a history that does not fit in the heap is refused, and the next file is still judged", async () => {
   const cwd = temporaryFolder();

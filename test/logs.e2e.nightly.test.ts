@@ -15,8 +15,8 @@ interface Entry {
 
 const nodes = ["--nodes", "3", "--replication", "3", "--time-limit", "6s"];
 
-async function logsOf(cwd: string, words: readonly string[]): Promise<readonly Entry[]> {
-  const ended = await minos(["logs", ...words, "--json"], { cwd });
+async function logsOf(cwd: string, args: readonly string[]): Promise<readonly Entry[]> {
+  const ended = await minos(["logs", ...args, "--json"], { cwd });
   expect(ended.code, ended.err).toBe(0);
   const entries = documentOf(ended)["entries"] as readonly Entry[];
   expect(entries.map((entry) => entry.time_ns)).toEqual(

@@ -46,9 +46,9 @@ test.each([
 
 test("a program is paused and killed, and both faults are confirmed without /proc", async () => {
   const options = likeMacos();
-  const words = "--workload echo --nodes 2 --rate 20 --time-limit 5s --nemesis pause,kill --seed 1 --json".split(" ");
+  const args = "--workload echo --nodes 2 --rate 20 --time-limit 5s --nemesis pause,kill --seed 1 --json".split(" ");
   const ended = await minos(
-    ["run", ...patientPlan(), "--program", resolve("examples/maelstrom/node.js"), ...words],
+    ["run", ...patientPlan(), "--program", resolve("examples/maelstrom/node.js"), ...args],
     options,
   );
   const document = documentOf(ended);

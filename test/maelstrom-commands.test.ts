@@ -7,10 +7,10 @@ import { prepareRun } from "../plan/index.js";
 import { exitCodes, type CommandHost, type Plan } from "../run/index.js";
 
 /** The plan of the command's first test. Nothing runs. */
-async function planOf(words: string): Promise<Plan> {
+async function planOf(args: string): Promise<Plan> {
   const [minos, plans] = [new Command().exitOverride(), [] as Plan[]];
   const host: CommandHost = {
-    numberOption: (flags, help, _, usual) => new Option(flags, help).argParser(Number).default(usual),
+    numberOption: (flags, help, _, defaultValue) => new Option(flags, help).argParser(Number).default(defaultValue),
     async run(flags, workloadOptions) {
       const file = { options: {}, faults: null, floors: {}, workloadOptions };
       plans.push((await prepareRun({ flags: optionsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
@@ -18,7 +18,7 @@ async function planOf(words: string): Promise<Plan> {
     },
   };
   register(minos, host);
-  await minos.parseAsync(`maelstrom test --bin examples/maelstrom/node.js ${words}`.split(" "), { from: "user" });
+  await minos.parseAsync(`maelstrom test --bin examples/maelstrom/node.js ${args}`.split(" "), { from: "user" });
   if (plans[0] === undefined) throw new Error("the command made no plan");
   return plans[0];
 }
@@ -40,8 +40,8 @@ test.each([
   "-w txn-list-append --time-limit 10 --node-count 2 --consistency-models serializable --max-writes-per-key 10000000",
   `${challenge6} --node-count 1 --consistency-models read-uncommitted`,
   `${challenge6} --node-count 2 --consistency-models read-committed --nemesis partition`,
-])("%s is accepted", async (words) => {
-  expect((await planOf(words)).workload.name).toBe(words.split(" ")[1]);
+])("%s is accepted", async (args) => {
+  expect((await planOf(args)).workload.name).toBe(args.split(" ")[1]);
 });
 
 test.each([

@@ -8,7 +8,7 @@ import { recordedMistakes } from "../maelstrom/checkers/checkers.js";
 import { programWorkloads } from "../maelstrom/workloads/registry.js";
 import { mistakes } from "./testing/maelstrom-mistakes.js";
 
-test.each(mistakes)("%s: the verdict on a recorded history names the node's mistake", (workload, words) => {
+test.each(mistakes)("%s: the verdict on a recorded history names the node's mistake", (workload, message) => {
   const lines = readFileSync(`test/histories/maelstrom-mistakes/${workload}.jsonl`, "utf8").trimEnd().split("\n");
   const [, ...events] = lines.map((line): unknown => JSON.parse(line));
   const checker = programWorkloads.get(workload)?.checker;
@@ -21,5 +21,5 @@ test.each(mistakes)("%s: the verdict on a recorded history names the node's mist
     initial: null,
     nodes: ["n0", "n1"],
   });
-  expect(verdict).toMatchObject({ valid: false, summary: expect.stringMatching(words) });
+  expect(verdict).toMatchObject({ valid: false, summary: expect.stringMatching(message) });
 });

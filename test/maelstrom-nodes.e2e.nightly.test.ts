@@ -5,9 +5,9 @@ import { expect, test } from "vitest";
 import { mistaken } from "./testing/maelstrom-mistakes.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
-async function run(program: string, words: string) {
+async function run(program: string, args: string) {
   const cwd = temporaryFolder();
-  const ended = await minos(["maelstrom", "--program", program, ...`${words} --seed 1 --json`.split(" ")], { cwd });
+  const ended = await minos(["maelstrom", "--program", program, ...`${args} --seed 1 --json`.split(" ")], { cwd });
   const { summary, directory } = documentOf(ended) as { summary: string; directory: string };
   return { ...ended, summary, check: () => minos(["check", directory], { cwd }) };
 }
@@ -29,16 +29,16 @@ test.each([
   ["odd-total", "-w g-counter --node-count 1", /in full or not at all/],
   ["add-twice", "-w g-set --node-count 1", /stricter than Maelstrom here: Maelstrom adds each element only once/],
   ["counter-ids", "-w unique-ids --node-count 1 --nemesis kill", /must never repeat an id/],
-])("%s with %s is a violation, also in its stored history", async (name, words, sentence) => {
-  const { code, summary, check } = await run(node(name), words);
+])("%s with %s is a violation, also in its stored history", async (name, args, sentence) => {
+  const { code, summary, check } = await run(node(name), args);
   expect([code, summary, (await check()).code]).toEqual([1, expect.stringMatching(sentence), 1]);
 });
 
 test.each([
   [node("lagging-log"), "-w kafka --node-count 2 --concurrency 2n --max-writes-per-key 10000000"],
   [`${mistaken("txn-list-append")} fixed`, "-w txn-list-append --time-limit 10 --node-count 2 --rate 1"],
-])("%s with %s is valid", async (program, words) => {
-  const { code, summary } = await run(program, words);
+])("%s with %s is valid", async (program, args) => {
+  const { code, summary } = await run(program, args);
   expect([code, summary]).toEqual([0, expect.stringMatching(/^Valid/)]);
 });
 

@@ -59,7 +59,7 @@ test("a few seeds of a hunt only leave their leaders alone for seconds", async (
   expect(plain.length).toBeLessThan(12);
 });
 
-test("a hand-over strikes the leader and then each successor, whose cut ends that of the one before", async () => {
+test("a hand-over targets the leader and then each successor, whose cut ends that of the one before", async () => {
   const rareMessage = {
     on: { place: 3, quiet_ms: 120 },
     what: "sent",
@@ -95,13 +95,13 @@ test("a program without files is paused in place of an unasked kill, and the ver
   expect(runs.map(({ verdict }) => verdict.warnings.join().includes("writes no file"))).toEqual([true, false, false]);
 });
 
-test("a run is unknown if a kind that was asked for never strikes", async () => {
+test("a run is unknown if a kind that was asked for is never injected", async () => {
   const faults = [fault("pause", 100, 1_000), fault("kill", 200, 10)];
   expect((await runOverlapping(echo, faults, { owed_kinds: ["pause"] })).verdict.valid).toBe(true);
   expect((await runOverlapping(echo, faults, { owed_kinds: ["kill"] })).verdict.valid).toBe("unknown");
 });
 
-test("a node owes no answer that a power cut has taken with it", async () => {
+test("a node need not give an answer that a power cut has taken with it", async () => {
   const faults = Array.from({ length: 20 }, (_, at) => fault("power-cut", 100 + 20 * at, 1, { target: { by: "all" } }));
   const { run, verdict } = await runOverlapping({ ...echo, rate_per_s: 400, time_limit_ms: 1_000 }, faults);
   expect(run.events.some(({ type }) => type === "info")).toBe(true);
@@ -148,8 +148,8 @@ if (isNightly) {
     ["vote-forgotten", 11],
   ])("a hunt shows %s with seed %i, which the correct node passes", async (name, seed) => {
     const bugs = JSON.parse(readFileSync(join(raft, "../bugs.json"), "utf8"));
-    const planted = saved(readFileSync(raft, "utf8").replace(bugs[name].find, bugs[name].replace));
-    expect((await hunted(planted, "lin-kv", seed)).valid).toBe(false);
+    const mutated = saved(readFileSync(raft, "utf8").replace(bugs[name].find, bugs[name].replace));
+    expect((await hunted(mutated, "lin-kv", seed)).valid).toBe(false);
     expect((await hunted(raft, "lin-kv", seed)).valid).toBe(true);
   });
 }

@@ -38,7 +38,7 @@ function nodeWith(handle: string, initMs = 1): string {
   return join(folderWith({ "node.cjs": code }).cwd, "node.cjs");
 }
 
-describe.each(mistakes.filter(([workload]) => isNightly || workload === "broadcast"))("%s", (workload, words) => {
+describe.each(mistakes.filter(([workload]) => isNightly || workload === "broadcast"))("%s", (workload, message) => {
   const nemesis = workload === "broadcast" ? "partition" : "none";
   const flags = { workload, nemesis, rate_per_s: isNightly ? 100 : 20, settings: "latency-ms=5" };
 
@@ -46,7 +46,7 @@ describe.each(mistakes.filter(([workload]) => isNightly || workload === "broadca
     const { verdict } = await judged({ ...flags, program: mistaken(workload) });
     expect(verdict.valid).toBe(false);
     // The typical cause needs witnesses that overlap, and here the two readers do not.
-    expect(verdict.summary).toMatch(workload === "txn-list-append" ? /incompatible orders/ : words);
+    expect(verdict.summary).toMatch(workload === "txn-list-append" ? /incompatible orders/ : message);
   });
 
   test("the node without it is valid", async () => {
@@ -74,7 +74,8 @@ test("a seed repeats the anomalies of the services", async () => {
     for (const to of ["lin-kv", "seq-kv", "lww-kv"]) send(to, { type: dest === "n0" ? "write" : "read", key: 1, value: body.echo });`);
   const logs = async () => [...(await judged({ program, workload: "echo" })).run.logs.values()].join();
   const first = await logs();
-  for (const words of ["lin-tso 1", "lin-kv Please", "seq-kv Please", "lww-kv Please"]) expect(first).toContain(words);
+  for (const message of ["lin-tso 1", "lin-kv Please", "seq-kv Please", "lww-kv Please"])
+    expect(first).toContain(message);
   expect(await logs()).toBe(first);
 });
 
@@ -90,7 +91,7 @@ test.each([
   expect(verdict.valid, verdict.summary).toBe(valid);
 });
 
-test.each(["kill", "pause"])("a node owes no init_ok during a %s that follows its restart", async (kind) => {
+test.each(["kill", "pause"])("a node need not send init_ok during a %s that follows its restart", async (kind) => {
   const program = nodeWith("reply({ id: Math.random() });", 2_000);
   const faults = [
     { kind: "kill", at_ms: 500, for_ms: 100 },
@@ -100,12 +101,12 @@ test.each(["kill", "pause"])("a node owes no init_ok during a %s that follows it
     { program, workload: "unique-ids", time_limit_ms: 20_000, rate_per_s: 2 },
     faults,
   );
-  // Only overlapping faults strike a node that is not ready.
+  // Only overlapping faults hit a node that is not ready.
   const { verdict } = await simulateAndJudge({ ...plan, nemesis: { ...plan.nemesis, name: "swarm" } }, system);
   expect(verdict.summary).toMatch(/^Valid.* under 2 faults/);
 });
 
-test("an exception is a crash, with the node's own words", async () => {
+test("an exception is a crash, with the node's own message", async () => {
   const { verdict } = await judged({ program: nodeWith('Promise.reject(new Error("my mistake"));'), workload: "echo" });
   expect([verdict.valid, verdict.summary]).toEqual([false, expect.stringContaining("my mistake")]);
 });

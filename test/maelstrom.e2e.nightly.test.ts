@@ -11,14 +11,14 @@ const withDocument = (ended: Ended) => ({
   ...(documentOf(ended) as { summary: string; directory: string; figures: readonly { name: string }[] }),
 });
 
-async function maelstrom(program: string, words: string, cwd = temporaryFolder()) {
-  const options = `--node-count 3 --time-limit 2 --seed 1 --json ${words}`.split(" ");
+async function maelstrom(program: string, args: string, cwd = temporaryFolder()) {
+  const options = `--node-count 3 --time-limit 2 --seed 1 --json ${args}`.split(" ");
   return withDocument(await minos(["maelstrom", "--program", program, ...options], { cwd }));
 }
 
-/** For a run that must be valid, because `minos maelstrom` takes no floors. */
-async function patientRun(program: string, words: string, cwd = temporaryFolder()) {
-  const options = `--nodes 3 --time-limit 2s --seed 1 --json ${words}`.split(" ");
+/** For a run that must be valid, because `minos maelstrom` takes no `floors`. */
+async function patientRun(program: string, args: string, cwd = temporaryFolder()) {
+  const options = `--nodes 3 --time-limit 2s --seed 1 --json ${args}`.split(" ");
   return withDocument(await minos(["run", "--program", program, ...patientPlan(), ...options], { cwd }));
 }
 
@@ -37,11 +37,11 @@ const needs: Readonly<Partial<Record<string, typeof contended>>> = {
   "txn-rw-register": contended,
 };
 
-describe.each(mistakes)("%s", (workload, words) => {
+describe.each(mistakes)("%s", (workload, message) => {
   test("the verdict names the node's mistake", async () => {
     const options = `-w ${workload} --recovery-time 3${needs[workload]?.maelstrom ?? ""}`;
     const { code, summary } = await maelstrom(mistaken(workload), options);
-    expect([code, summary]).toEqual([1, expect.stringMatching(words)]);
+    expect([code, summary]).toEqual([1, expect.stringMatching(message)]);
   });
 
   test("the node without it is valid", async () => {
@@ -57,9 +57,9 @@ test("the page's node loses messages in a partition, the diagram shows where, an
     ([, code]) => code,
   );
   expect(blocks[0]).toBe(readFileSync("examples/maelstrom/node.js", "utf8"));
-  const words = "test -w broadcast --nemesis partition --recovery-time 3";
+  const args = "test -w broadcast --nemesis partition --recovery-time 3";
   writeFileSync(join(cwd, "node.js"), blocks[0] ?? "");
-  const { code, directory } = await maelstrom("./node.js", words, cwd);
+  const { code, directory } = await maelstrom("./node.js", args, cwd);
   const trace = await minos(["trace", directory], { cwd });
   expect([code, trace.out]).toEqual([1, expect.stringContaining("[discarded by a cut]")]);
   const again = await minos(["run", "--plan", join(directory, "plan.json")], { cwd });
@@ -73,14 +73,14 @@ test.each([
   ['console.log("ready");', "not JSON: ready"],
   ['throw new Error("no config");', "Its log says: Error: no config"],
   ['process.stdout.write("a".repeat(34e6));', "32 MiB without a line break"],
-])("a node that begins with %s is a violation with a report", async (first, words) => {
+])("a node that begins with %s is a violation with a report", async (first, message) => {
   const cwd = temporaryFolder();
   writeFileSync(
     join(cwd, "node.js"),
     `${first}\n${first.includes("repeat") ? "process.stdin.resume();" : readFileSync("examples/maelstrom/node.js", "utf8")}`,
   );
   const { code, summary, directory } = await maelstrom("./node.js", "-w echo --node-count 1", cwd);
-  expect([code, summary]).toEqual([1, expect.stringContaining(words)]);
+  expect([code, summary]).toEqual([1, expect.stringContaining(message)]);
   expect(readFileSync(join(directory, "report.html"), "utf8")).toContain("</html>");
   expect((await minos(["check", directory], { cwd })).code).toBe(1);
 });
@@ -120,8 +120,8 @@ test("no node gets its neighbours while another one still starts", async () => {
 });
 
 test("an interrupted run says so first", async () => {
-  const words = ["broadcast", "--program", mistaken("broadcast"), "--node-count", "1", "--time-limit", "60"];
-  const started = startMinos(["maelstrom", ...words], { cwd: temporaryFolder() });
+  const args = ["broadcast", "--program", mistaken("broadcast"), "--node-count", "1", "--time-limit", "60"];
+  const started = startMinos(["maelstrom", ...args], { cwd: temporaryFolder() });
   await started.errMatches(/of 60 s/);
   started.child.kill("SIGINT");
   expect(await started.ended).toMatchObject({ code: 2, out: expect.stringMatching(/why +the run was cut short/) });

@@ -48,8 +48,8 @@ if (isNightly)
   });
 
 /** What `npx` prints in the project, whatever its exit code. */
-function npx(...words: readonly string[]): string {
-  return spawnSync("npx", ["--no-install", ...words], { cwd: inProject(), encoding: "utf8" }).stdout;
+function npx(...args: readonly string[]): string {
+  return spawnSync("npx", ["--no-install", ...args], { cwd: inProject(), encoding: "utf8" }).stdout;
 }
 
 const small = ["minos", "run", "--plan", "small.json", "--json"];
@@ -59,7 +59,7 @@ test("npx minos run on local", () => {
 });
 
 if (isNightly)
-  test("a planted bug can be built from the installed package", () => {
+  test("a mutant can be built from the installed package", () => {
     // Follower reads may or may not show without faults; what counts is that the patched build runs
     // at all.
     const document = JSON.parse(npx(...small, "--mutant", "M15", "--on", "simulation")) as unknown;
@@ -94,9 +94,9 @@ interface Ran {
   readonly text: string;
 }
 
-function inExample(program: string, words: readonly string[], environment: Readonly<Record<string, string>> = {}): Ran {
+function inExample(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): Ran {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(?:VITEST|CI$|GITHUB_|NODE_OPTIONS)/.test(name));
-  const { status, stdout, stderr } = spawnSync("npx", ["--no-install", program, ...words], {
+  const { status, stdout, stderr } = spawnSync("npx", ["--no-install", program, ...args], {
     cwd: inProject("examples/vitest"),
     env: { ...Object.fromEntries(inherited), NO_COLOR: "1", ...environment },
     encoding: "utf8",
@@ -128,7 +128,7 @@ function breakShelf(): void {
 
 if (isNightly)
   test("the example type-checks, and a misplaced model is a type error", () => {
-    const words = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023"];
+    const args = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023"];
     const wrong = [
       'import { expect } from "vitest";',
       'import "minos-suite/vitest";',
@@ -138,7 +138,7 @@ if (isNightly)
       'import "minos-suite";',
     ];
     writeFileSync(inProject("examples/vitest", "wrong.ts"), wrong.join("\n"));
-    const refused = inExample("tsc", [...words, "--checkers", "1", "history.spec.ts", "shelf.spec.ts", "wrong.ts"]);
+    const refused = inExample("tsc", [...args, "--checkers", "1", "history.spec.ts", "shelf.spec.ts", "wrong.ts"]);
     expect(refused.text.match(/^\S[^,\n]*/gm), refused.text).toEqual(["wrong.ts(3", "wrong.ts(4"]);
   });
 
@@ -158,7 +158,7 @@ if (isNightly)
     const { code, text } = inExample("vitest", ["run", "dies.spec.ts"]);
     rmSync(path);
     expect(code, text).toBe(1);
-    expect(text).toMatch(/Error: n2 ended by itself \(SIGKILL\)\n\nseed {5}\d+\nreport {3}\S+report\.html\nagain/);
+    expect(text).toMatch(/Error: n2 ended by itself \(SIGKILL\)\n\nseed {5}\d+\nreport {3}\S+report\.html\nrerun/);
   });
 
 if (isNightly)
@@ -174,8 +174,8 @@ if (isNightly)
     expect(reports.length).toBeGreaterThanOrEqual(2);
     for (const report of reports) expect(existsSync(report), report).toBe(true);
     expect(text).toMatch(
-      /again {4}MINOS_SEED=7 npx vitest run shelf\.spec\.ts -t 'a write is seen through every node'/,
+      /rerun {4}MINOS_SEED=7 npx vitest run shelf\.spec\.ts -t 'a write is seen through every node'/,
     );
-    const again = /again {4}npx minos (run --plan \S+ --allow-code)$/m.exec(text)?.[1] ?? "";
+    const again = /rerun {4}npx minos (run --plan \S+ --allow-code)$/m.exec(text)?.[1] ?? "";
     expect(inExample("minos", again.split(" ")).code).toBe(1);
   });

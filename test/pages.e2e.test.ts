@@ -73,9 +73,9 @@ function shortened({ page, command, code }: Promised): string {
 /** Only the lookup by npx is left out; package.e2e.test.ts covers it. */
 function shell(command: string, cwd: string): Promise<{ readonly code: unknown; readonly text: string }> {
   const script = command.replaceAll("npx minos", '"$0" "$1"');
-  const words = ["-c", script, process.execPath, resolve("dist/cli/main.js")];
+  const args = ["-c", script, process.execPath, resolve("dist/cli/main.js")];
   return new Promise((done) => {
-    execFile("sh", words, { cwd, maxBuffer: 1 << 28 }, (error, out, err) =>
+    execFile("sh", args, { cwd, maxBuffer: 1 << 28 }, (error, out, err) =>
       done({ code: error === null ? 0 : error.code, text: `${command}\n${out.slice(-2_000)}\n${err}` }),
     );
   });

@@ -18,7 +18,7 @@ function learnerWith(source: string) {
   const cwd = temporaryFolder();
   const save = (text: string): void => writeFileSync(join(cwd, "my.cjs"), text);
   save(source);
-  return { cwd, save, run: (...words: readonly string[]) => minos(words, { cwd }) };
+  return { cwd, save, run: (...args: readonly string[]) => minos(args, { cwd }) };
 }
 
 test(
@@ -37,8 +37,8 @@ test(
     const debugged = startMinos(replay, { cwd, environment: { NODE_OPTIONS: "--inspect-brk=127.0.0.1:0" } });
     const [url] = await debugged.errMatches(/ws:\S+/);
     const line = broken.split("\n").findIndex((text) => text.includes("const granted")) + 1;
-    const words = ["--experimental-websocket", join(root, "test/testing/debugger.mjs"), url, "my.cjs", `${line}`];
-    expect((await promisify(execFile)(process.execPath, [...words, "body.type"])).stdout).toBe('"vote"');
+    const args = ["--experimental-websocket", join(root, "test/testing/debugger.mjs"), url, "my.cjs", `${line}`];
+    expect((await promisify(execFile)(process.execPath, [...args, "body.type"])).stdout).toBe('"vote"');
     expect(await debugged.ended).toMatchObject({ code: 1, out: expect.stringContaining("identical, byte for byte") });
 
     expect((await run("ci", "add", file, "--allow-code", "--name", "vote")).out).toContain("still fails");

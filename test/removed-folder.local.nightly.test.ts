@@ -35,6 +35,6 @@ test.each([
     await work(${quoted(other)});
     console.log("done");`;
   const tsx = createRequire(import.meta.url).resolve("tsx");
-  const words = ["--import", tsx, "--input-type=module", "--eval", script];
-  expect((await promisify(execFile)(process.execPath, words, { cwd: first })).stdout).toBe("done\n");
+  const args = ["--import", tsx, "--input-type=module", "--eval", script];
+  expect((await promisify(execFile)(process.execPath, args, { cwd: first })).stdout).toBe("done\n");
 });

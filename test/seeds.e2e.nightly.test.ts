@@ -3,15 +3,15 @@
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
-interface Least {
+interface Distribution {
   readonly least: number;
 }
 
 test("300 seeds of a minute: no violation, each with 5 faults confirmed, and at least 300 operations answered", async () => {
-  const words = ["hunt", "--seed", "1", "--runs", "300", "--time-limit", "60s", "--rate", "40", "--keep-going"];
-  const hunted = await minos([...words, "--search-time", "15m", "--json"], { cwd: temporaryFolder() });
+  const args = ["hunt", "--seed", "1", "--runs", "300", "--time-limit", "60s", "--rate", "40", "--keep-going"];
+  const hunted = await minos([...args, "--search-time", "15m", "--json"], { cwd: temporaryFolder() });
   const document = documentOf(hunted) as {
-    readonly hunt: { readonly per_run: Readonly<Record<"completed" | "faults" | "simulated_ms", Least>> };
+    readonly hunt: { readonly per_run: Readonly<Record<"completed" | "faults" | "simulated_ms", Distribution>> };
   };
   expect(document).toMatchObject({ valid: true, runs: 300, counts: { valid: 300 }, results: [], hunt: { void: 0 } });
   const { completed, faults, simulated_ms } = document.hunt.per_run;

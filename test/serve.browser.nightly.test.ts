@@ -9,11 +9,11 @@ const chromium = findChromium();
 test.skipIf(chromium === null)("runs are filtered and opened", async () => {
   const cwd = temporaryFolder();
   const run = ["run", "--on", "simulation", "--time-limit", "5s", "--seed"];
-  for (const words of [
+  for (const args of [
     [...run, "1"],
     [...run, "2", "--workload", "set"],
   ])
-    await minos(words, { cwd });
+    await minos(args, { cwd });
   const { child } = startMinos(["serve", "--port", "0", "--json"], { cwd });
   const line = await new Promise<string>((resolve) => child.stdout?.once("data", (text: string) => resolve(text)));
   const { url } = JSON.parse(line) as { readonly url: string };

@@ -2,14 +2,14 @@
 import { expect, test } from "vitest";
 import { minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
-test("the runs of a store are served at the address that it prints, and Ctrl-C ends it", async () => {
+test("the runs in a results folder are served at the address that it prints, and Ctrl-C ends it", async () => {
   const cwd = temporaryFolder();
   const run = ["run", "--on", "simulation", "--time-limit", "5s", "--nodes", "3", "--rate", "60", "--seed"];
-  for (const words of [
+  for (const args of [
     [...run, "1"],
     [...run, "2", "--mutant", "M14"],
   ])
-    await minos(words, { cwd });
+    await minos(args, { cwd });
   const { child, ended } = startMinos(["serve", "--port", "0", "--json"], { cwd });
   const line = await new Promise<string>((resolve) => child.stdout?.once("data", (text: string) => resolve(text)));
   const { url } = JSON.parse(line) as { readonly url: string };

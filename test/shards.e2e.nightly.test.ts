@@ -73,8 +73,8 @@ test("a starved run of a job is repeated once, by the last step", async () => {
   const cwd = temporaryFolder();
   const matrix = [{ plan: starving }, { plan: { on: "simulation", nodes: 3, nemesis: "none", time_limit_ms: "2s" } }];
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix }));
-  const on = (machine: string, words: string) =>
-    minos(words.split(" "), { cwd, environment: { MINOS_MACHINE: machine } });
+  const on = (machine: string, args: string) =>
+    minos(args.split(" "), { cwd, environment: { MINOS_MACHINE: machine } });
   for (const [at, machine] of ["one", "two"].entries()) {
     const worker = await on(machine, `campaign c.json --job night --shard ${at + 1}/2`);
     expect(worker.code, worker.err).toBe(0);
@@ -98,8 +98,8 @@ test("a starved run of a job is repeated once, by the last step", async () => {
 
 test("after a job's deadline its workers start nothing, and the page names their shards", async () => {
   const cwd = temporaryFolder();
-  const words = "campaign --on simulation --seeds 1..2 --budget 0ms --job night --shard 2/2".split(" ");
-  expect((await minos(words, { cwd })).code).toBe(0);
+  const args = "campaign --on simulation --seeds 1..2 --budget 0ms --job night --shard 2/2".split(" ");
+  expect((await minos(args, { cwd })).code).toBe(0);
   const last = await minos(["merge", "store/campaigns/register/night", "--wait", "1ms"], { cwd });
   expect([last.code, last.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
   expect(last.err).toMatch(/the job began .+ ago/);
@@ -107,7 +107,7 @@ test("after a job's deadline its workers start nothing, and the page names their
   expect([byHand.code, byHand.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
 });
 
-test("a violation counts although the store does not take the files of its run", async () => {
+test("a violation counts although the results folder does not take the files of its run", async () => {
   const cwd = temporaryFolder();
   const plan = { on: "simulation", nodes: 3, nemesis: "none", time_limit_ms: "2s", canary: "dropped-put" };
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: [{ plan, seeds: "2" }] }));
@@ -121,15 +121,15 @@ test("a violation counts although the store does not take the files of its run",
 });
 
 test("a shard of a hunt takes --time-limit without --search-time", async () => {
-  const words = "hunt --seed 1 --runs 2 --time-limit 2s --shard 2/2 --json".split(" ");
-  expect(documentOf(await minos(words, { cwd: temporaryFolder() }))).toMatchObject({ runs: 1, not_run: 0 });
+  const args = "hunt --seed 1 --runs 2 --time-limit 2s --shard 2/2 --json".split(" ");
+  expect(documentOf(await minos(args, { cwd: temporaryFolder() }))).toMatchObject({ runs: 1, not_run: 0 });
 });
 
 test("--canary adds the canary to a campaign file", async () => {
   const cwd = temporaryFolder();
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: { seeds: "1..2" } }));
-  const words = "campaign c.json --on simulation --canary --budget 0ms --job night --shard 2/2 --json".split(" ");
-  await minos(words, { cwd });
+  const args = "campaign c.json --on simulation --canary --budget 0ms --job night --shard 2/2 --json".split(" ");
+  await minos(args, { cwd });
   const merged = await minos(["merge", "store/campaigns/campaign/night", "--json"], { cwd });
   expect(documentOf(merged)).toMatchObject({ canary: { caught: 0, of: 7 } });
 });

@@ -1,4 +1,4 @@
-// `minos shrink` on real processes, with a planted bug that needs a fault.
+// `minos shrink` on real processes, with a mutant that needs a fault.
 import { expect, test } from "vitest";
 import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
 

@@ -1,5 +1,5 @@
 // Tests the simulation through the built command. A seed always gives the same history, a hunt
-// finds and shrinks a planted bug, and a replay gives the same bytes and exit code 1.
+// finds and shrinks a mutant, and a replay gives the same bytes and exit code 1.
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { isNightly } from "./testing/cases.js";
 if (isNightly)
   test("minos run --on simulation gives a verdict, a report, and the same history for the same seed", async () => {
     const cwd = temporaryFolder();
-    const words = [
+    const args = [
       "run",
       "--on",
       "simulation",
@@ -25,7 +25,7 @@ if (isNightly)
     ];
     const histories: string[] = [];
     for (let turn = 0; turn < 2; turn += 1) {
-      const ended = await minos(words, { cwd });
+      const ended = await minos(args, { cwd });
       const document = documentOf(ended) as {
         readonly valid: unknown;
         readonly history: string;
@@ -40,7 +40,7 @@ if (isNightly)
     expect(histories[1]).toBe(histories[0]);
   });
 
-test("minos hunt finds a planted bug and shrinks it; minos replay gives its bytes again, twice", async () => {
+test("minos hunt finds a mutant and shrinks it; minos replay gives its bytes again, twice", async () => {
   const cwd = temporaryFolder();
   const hunt = "hunt --mutant M15 --seed 2 --time-limit 1s --rate 20 --parallel 1 --search-time 2m --shrink-time 2m";
   const hunted = await minos([...hunt.split(" "), "--json"], { cwd });
@@ -80,8 +80,8 @@ if (isNightly)
     mkdirSync(join(cwd, "node_modules"));
     symlinkSync(resolve("."), join(cwd, "node_modules", "minos-suite"));
     copyFileSync("examples/primary-backup.mjs", join(cwd, "primary-backup.js"));
-    const words = ["hunt", "--system", "./primary-backup.js", "--seed", "1", "--shrink-time", "2s", "--json"];
-    const hunted = await minos(words, { cwd });
+    const args = ["hunt", "--system", "./primary-backup.js", "--seed", "1", "--shrink-time", "2s", "--json"];
+    const hunted = await minos(args, { cwd });
     const found = documentOf(hunted) as {
       readonly counts: { readonly crash?: number };
       readonly replay: { readonly file: string };

@@ -38,10 +38,10 @@ describe("a program's child that has left its process group", () => {
   test.for([
     ["kill", undefined],
     ["pause", "paused"],
-  ] as const)("is struck by a %s of its node, and ends after Ctrl-C", async ([kind, state]) => {
+  ] as const)("is hit by a %s of its node, and ends after Ctrl-C", async ([kind, state]) => {
     const { started, strays } = runWithStray({ time_limit_ms: "2m", faults: faultOf(kind) });
     await until("the child runs", () => strays().length > 0);
-    await until("the fault strikes it", () => readProcess(strays()[0] ?? 0)?.state === state, { withinMs: 15_000 });
+    await until("the fault hits it", () => readProcess(strays()[0] ?? 0)?.state === state, { withinMs: 15_000 });
     started.child.kill("SIGINT");
     await started.ended;
     expect(strays()).toEqual([]);
@@ -71,8 +71,8 @@ test.for([
     PATH: `${cwd}:${like}:${process.env["PATH"]}`,
     LIKE_MACOS_LOG: join(cwd, "calls.txt"),
   };
-  const words = "run --nodes 1 --replication 1 --nemesis none --rate 10 --time-limit 10m".split(" ");
-  const started = startMinos([...words, ...patientPlan()], { cwd, environment });
+  const args = "run --nodes 1 --replication 1 --nemesis none --rate 10 --time-limit 10m".split(" ");
+  const started = startMinos([...args, ...patientPlan()], { cwd, environment });
   const nodes = () => processesWith(`--data ${cwd}`);
   onTestFinished(() => nodes().forEach((pid) => sendSignal({ pid }, "SIGKILL")));
   await started.errMatches(/\d+ operations/);

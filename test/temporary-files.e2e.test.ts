@@ -1,4 +1,4 @@
-// Tests that builds of planted bugs do not stay in the temporary folder.
+// Tests that builds of mutants do not stay in the temporary folder.
 import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test, vi } from "vitest";

@@ -52,7 +52,7 @@ test("kill -9 of Minos: its history is judged, and clean removes what it left; C
   expect(result).toMatchObject({ valid: "unknown", violations: [], unknown: interrupted });
   expect(checked.code).toBe(2);
 
-  // Only the killed run is mentioned. The wrong store saves the boot of a third cluster.
+  // Only the killed run is mentioned. The wrong results folder saves the boot of a third cluster.
   const next = await minos(["run", "--results", "/dev/null"], { cwd });
   const [, killedId] = await started.errMatches(/run (\S+) in /);
   expect(next.err.match(/\S+(?= left nodes behind)/g)).toEqual([killedId]);
@@ -117,7 +117,7 @@ test("a disk that is too full for the nodes to boot is named as the cause", asyn
 });
 
 if (isNightly)
-  test("a full disk under the store ends the run with 2 and a sentence that says so", async (context) => {
+  test("a full disk under the results folder ends the run with 2 and a sentence that says so", async (context) => {
     const cwd = temporaryFolder();
     const store = smallDisk(cwd, "220m", context);
     const started = startMinos(["run", ...small, "--time-limit", "60s", "--seed", "5", "--results", store], { cwd });

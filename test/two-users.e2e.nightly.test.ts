@@ -10,7 +10,7 @@ import { minos, runDirectoryOf, startMinos, temporaryFolder, type StartOptions }
 const isRoot = process.getuid?.() === 0;
 if (!isRoot) console.warn("skipped: two users on one machine: only root can act as other users");
 
-/** Installs Minos for everybody, because the working copy may lie in a private home. */
+/** Installs Minos for everybody, because the working copy may be in a private home. */
 function install(folder: string): void {
   const lock = JSON.parse(readFileSync("package-lock.json", "utf8")) as { packages: Record<string, { dev?: true }> };
   const packages = Object.entries(lock.packages).flatMap(([path, { dev }]) => (dev === true ? [] : [path]));
@@ -32,16 +32,16 @@ function userOn(machine: string, uid: number): User {
   return user;
 }
 
-function can({ uid, cwd, environment }: User, command: string, ...words: string[]): boolean {
-  const { error, status } = spawnSync(command, words, { uid, gid: uid, cwd, env: { ...process.env, ...environment } });
+function can({ uid, cwd, environment }: User, command: string, ...args: string[]): boolean {
+  const { error, status } = spawnSync(command, args, { uid, gid: uid, cwd, env: { ...process.env, ...environment } });
   if (error !== undefined) throw error;
   return status === 0;
 }
 
-/** Starts a long run of a harmless planted bug, and waits for its node. */
+/** Starts a long run of a harmless mutant, and waits for its node. */
 async function runOf(user: User) {
-  const words = "run --mutant C1 --nodes 3 --nemesis none --keys 1 --rate 1 --time-limit 10m";
-  const started = startMinos(words.split(" "), user);
+  const args = "run --mutant C1 --nodes 3 --nemesis none --keys 1 --rate 1 --time-limit 10m";
+  const started = startMinos(args.split(" "), user);
   const ownerFile = join(await runDirectoryOf(started), "owner.json");
   const node = () => readOwnerFile(ownerFile)?.children.find(({ what }) => what === "n3");
   const { pid } = await vi.waitUntil(node, { timeout: 60_000 });

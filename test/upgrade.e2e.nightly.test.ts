@@ -5,8 +5,8 @@ import { expect, test } from "vitest";
 import { run as runTest, simulation, store, workloads, type System } from "../library/index.js";
 import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
 
-const runIn = async (cwd: string, ...words: readonly string[]) =>
-  documentOf(await minos(["run", ...words, "--json"], { cwd }));
+const runIn = async (cwd: string, ...args: readonly string[]) =>
+  documentOf(await minos(["run", ...args, "--json"], { cwd }));
 const planOf = (nodes: number) =>
   patientPlan({ nodes, seed: 1, keys: 2, time_limit_ms: "5s", operation_timeout_ms: 500 });
 
@@ -15,7 +15,7 @@ test("an upgrade to a compatible version is valid, and names the versions", asyn
   expect(run).toMatchObject({ valid: true, summary: expect.stringMatching(/n1, n2, n3: \S+ → next/) });
 });
 
-test("a version that misreads the log of the old one is convicted, also by the stored plan", async () => {
+test("a version that misreads the log of the old one is detected, also by the stored plan", async () => {
   const cwd = temporaryFolder();
   const first = await runIn(cwd, ...planOf(3), "--upgrade-to", "incompatible");
   const again = await runIn(cwd, "--plan", join(String(first["directory"]), "plan.json"));

@@ -67,13 +67,13 @@ function docstringOf({ path, text, comments }: Source, { start }: Span, name: st
 function callOf({ node }: Declared, name: string): string {
   const value = node.type === "VariableDeclaration" ? node.declarations[0]?.init : node;
   if (value === null || value === undefined || !("params" in value)) return name;
-  const words = value.params.map((one) => {
+  const parameters = value.params.map((one) => {
     const target = one.type === "RestElement" ? one.argument : one.type === "AssignmentPattern" ? one.left : one;
-    const word = target.type === "Identifier" ? target.name : "options";
-    if (one.type === "RestElement") return `...${word}`;
-    return one.type === "AssignmentPattern" || ("optional" in one && one.optional) ? `${word}?` : word;
+    const parameter = target.type === "Identifier" ? target.name : "options";
+    if (one.type === "RestElement") return `...${parameter}`;
+    return one.type === "AssignmentPattern" || ("optional" in one && one.optional) ? `${parameter}?` : parameter;
   });
-  return `${name}(${words.join(", ")})`;
+  return `${name}(${parameters.join(", ")})`;
 }
 
 function valuesIn(entry: string): readonly string[] {

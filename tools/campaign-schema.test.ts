@@ -56,7 +56,7 @@ const bad: readonly (readonly [string, unknown])[] = [
   ["an unknown field of a plan", { matrix: {}, plan: { nodez: 3 } }],
   ["an option beyond its limits", { matrix: {}, plan: { nodes: 31 } }],
   ["a duration without a unit", { matrix: {}, plan: { time_limit_ms: "20" } }],
-  ["a floor that is none", { matrix: {}, plan: { floors: { height: 1 } } }],
+  ["an unknown requirement", { matrix: {}, plan: { floors: { height: 1 } } }],
   ["a fault that is none", { matrix: {}, plan: { faults: [{ ...kill, kind: "flood" }] } }],
   ["a composition that is none", { matrix: {}, plan: { faults: [{ composition: "storm", at_ms: 0 }] } }],
   ["a budget of no runs", { matrix: {}, budget: { runs: 0 } }],

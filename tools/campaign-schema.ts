@@ -10,7 +10,7 @@ import { workloads } from "../workloads/index.js";
 type Schema = Readonly<Record<string, unknown>>;
 
 const duration: Schema = { type: "string", pattern: "^\\d+(\\.\\d+)?(ms|s|m|h)$" };
-const seedWords: Schema = { type: "string", pattern: "^\\s*\\d+(\\.\\.\\d+)?\\s*(,\\s*\\d+(\\.\\.\\d+)?\\s*)*$" };
+const seedRanges: Schema = { type: "string", pattern: "^\\s*\\d+(\\.\\.\\d+)?\\s*(,\\s*\\d+(\\.\\.\\d+)?\\s*)*$" };
 const seed: Schema = { type: "integer", minimum: 0, maximum: 2 ** 32 - 1 };
 const workload: Schema = { enum: [...workloads.keys()] };
 
@@ -33,8 +33,8 @@ const fields = (properties: Schema, more: Schema = {}): Schema => ({
 });
 const list = (items: Schema): Schema => ({ type: "array", items });
 const oneOrMore = (items: Schema): Schema => ({ anyOf: [items, list(items)] });
-const orFields = (word: Schema, properties: Schema, more: Schema = {}): Schema => ({
-  anyOf: [word, fields(properties, more), { type: "null" }],
+const orFields = (scalar: Schema, properties: Schema, more: Schema = {}): Schema => ({
+  anyOf: [scalar, fields(properties, more), { type: "null" }],
 });
 
 /** The fields of a plan file. A stored plan has null where nothing was chosen. */
@@ -64,15 +64,18 @@ function planFields(): Schema {
 
 function campaignSchema(): Schema {
   const plan = { $ref: "#/$defs/plan" };
-  const word = (name: OptionName): Schema => typeOf(optionNamed(name));
+  const scalar = (name: OptionName): Schema => typeOf(optionNamed(name));
   const matrix = fields(
     {
       workloads: oneOrMore(workload),
       nemeses: oneOrMore(nemesis),
-      clusters: oneOrMore(word("on")),
-      mutants: oneOrMore(word("mutant")),
-      settings: oneOrMore(word("settings")),
-      seeds: { description: '"1..20", [1, 2, 7] or 7.', anyOf: [seed, seedWords, list({ anyOf: [seed, seedWords] })] },
+      clusters: oneOrMore(scalar("on")),
+      mutants: oneOrMore(scalar("mutant")),
+      settings: oneOrMore(scalar("settings")),
+      seeds: {
+        description: '"1..20", [1, 2, 7] or 7.',
+        anyOf: [seed, seedRanges, list({ anyOf: [seed, seedRanges] })],
+      },
       plan,
     },
     { description: "Every combination is a run; missing fields come from the plan." },

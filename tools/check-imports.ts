@@ -78,7 +78,7 @@ function problemWith(path: string, found: ImportFound): string | null {
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
   const targetRoom = roomOf(target);
   if (targetRoom === room) return null;
-  if (rooms[targetRoom] === undefined) return `"${target}" lies in no room`;
+  if (rooms[targetRoom] === undefined) return `"${target}" is in no room`;
   const permission = rule.may[targetRoom];
   if (permission === undefined) return `${room} may not import ${targetRoom}`;
   if (permission === "type" && !found.typeOnly) return `${room} may import only types of ${targetRoom}`;

@@ -29,21 +29,21 @@ const guides: Readonly<Record<string, string>> = {
   "minos maelstrom": "maelstrom.md",
 };
 
-/** Every command of `minos` by the words that call it, such as `minos ci add`. */
+/** Every command of `minos` by its full name, such as `minos ci add`. */
 function allCommands(): ReadonlyMap<string, Command> {
   const found = new Map<string, Command>();
   const add = (command: Command, before: string): void => {
     for (const inner of command.commands) {
-      const words = `${before} ${inner.name()}`;
-      found.set(words, inner);
-      add(inner, words);
+      const invocation = `${before} ${inner.name()}`;
+      found.set(invocation, inner);
+      add(inner, invocation);
     }
   };
   add(programOf(registered, { terminal: createTerminal(false), exitCode: exitCodes.valid }), "minos");
   return found;
 }
 
-const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`;
+const capitalizedWithPeriod = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`;
 
 function optionRows(command: Command): readonly (readonly string[])[] {
   const help = command.createHelp();
@@ -54,9 +54,9 @@ function optionRows(command: Command): readonly (readonly string[])[] {
 }
 
 /** The section of one command. `ofRun` holds the options of `minos run`. */
-function section(words: string, command: Command, ofRun: readonly (readonly string[])[]): string {
+function section(invocation: string, command: Command, ofRun: readonly (readonly string[])[]): string {
   const help = command.createHelp();
-  const isLikeRun = words === "minos campaign";
+  const isLikeRun = invocation === "minos campaign";
   const rows = [
     ...help
       .visibleArguments(command)
@@ -64,8 +64,8 @@ function section(words: string, command: Command, ofRun: readonly (readonly stri
     ...optionRows(command).filter((cells) => !isLikeRun || !ofRun.some((other) => other.join() === cells.join())),
   ];
   return [
-    `## ${words}`,
-    sentence(command.description()),
+    `## ${invocation}`,
+    capitalizedWithPeriod(command.description()),
     `    ${help.commandUsage(command)}`,
     ...(rows.length === 0 ? [] : [table(["argument or option", "meaning"], rows)]),
     ...(isLikeRun ? ["It also takes the options of [minos run](#minos-run)."] : []),
@@ -74,10 +74,10 @@ function section(words: string, command: Command, ofRun: readonly (readonly stri
 
 export function commandsDocument(): string {
   const commands = [...allCommands()];
-  const ofRun = commands.flatMap(([words, command]) => (words === "minos run" ? optionRows(command) : []));
-  const overview = commands.map(([words, command]) => {
-    const guide = guides[words];
-    const link = `[${words}](#${words.replaceAll(" ", "-")})`;
+  const ofRun = commands.flatMap(([invocation, command]) => (invocation === "minos run" ? optionRows(command) : []));
+  const overview = commands.map(([invocation, command]) => {
+    const guide = guides[invocation];
+    const link = `[${invocation}](#${invocation.replaceAll(" ", "-")})`;
     return [
       link,
       command.summary() || command.description(),
@@ -110,7 +110,7 @@ ${table(["command", "what it does", "guide"], overview)}
 | ${exitCodes.usage} | wrong usage |
 | ${exitCodes.crash} | Minos crashed |
 
-${commands.map(([words, command]) => section(words, command, ofRun)).join("\n\n")}
+${commands.map(([invocation, command]) => section(invocation, command, ofRun)).join("\n\n")}
 
 This page is made by \`tools/generated-docs.ts\`.
 `;

@@ -68,19 +68,19 @@ export function comparedNames(program: Program, source: string, names: Names): r
   }).visit(program);
   return comparisons.flatMap(([subject, other]) => {
     if (subject === undefined || other === null || subject.type === "UnaryExpression") return [];
-    const words = source.slice(subject.start, subject.end);
-    const name = textsOf(other, constants).find((text) => isName(words, text, names));
+    const expression = source.slice(subject.start, subject.end);
+    const name = textsOf(other, constants).find((text) => isName(expression, text, names));
     return name === undefined ? [] : [{ start: other.start, name }];
   });
 }
 
 /** Such a value or type holds options. It matters only for `client`, which many other values have too. */
-const holdsOptions = /plan|given|options\b|flags|words|values|choice|load|hunt|header/i;
+const holdsOptions = /plan|given|options\b|flags|values|choice|load|hunt|header/i;
 
 /** Finds where `program`, `compose` or `client` is read: as a member, by destructuring, or with `in`. */
 export function sourceOptionsRead(program: Program, source: string): readonly ComparedName[] {
   const found: ComparedName[] = [];
-  const look = (key: Node, isComputed: boolean, holder: Node | null | undefined): void => {
+  const visit = (key: Node, isComputed: boolean, holder: Node | null | undefined): void => {
     const [name] = key.type === "Identifier" && !isComputed ? [key.name] : textsOf(key, new Map());
     const isOfOptions = holder != null && holdsOptions.test(source.slice(holder.start, holder.end));
     if (name === "program" || name === "compose" || (name === "client" && isOfOptions))
@@ -88,12 +88,12 @@ export function sourceOptionsRead(program: Program, source: string): readonly Co
   };
   const values = new Map<Node, Node | null>();
   new Visitor({
-    MemberExpression: ({ object, property, computed }) => look(property, computed, object),
-    BinaryExpression: ({ operator, left, right }) => void (operator === "in" && look(left, true, right)),
+    MemberExpression: ({ object, property, computed }) => visit(property, computed, object),
+    BinaryExpression: ({ operator, left, right }) => void (operator === "in" && visit(left, true, right)),
     VariableDeclarator: ({ id, init }) => void values.set(id, init),
     ObjectPattern(pattern) {
       for (const one of pattern.properties)
-        if (one.type === "Property") look(one.key, one.computed, values.get(pattern) ?? pattern.typeAnnotation);
+        if (one.type === "Property") visit(one.key, one.computed, values.get(pattern) ?? pattern.typeAnnotation);
     },
   }).visit(program);
   return found;

@@ -7,7 +7,7 @@ import { capabilitiesByCluster, faultTable } from "./fault-table.js";
 import { problemsOf, systemWith } from "../nemesis/testing/schedule-limits.js";
 
 const nodes = nodeNames(3);
-/** What the parser demands of a kind beyond a target. */
+/** What the parser requires of a kind beyond a target. */
 const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>> = {
   partition: { shape: "halves", mode: "stall", group: 0, scope: "group" },
   "crash-point": { how: "hang" },
@@ -55,6 +55,6 @@ describe.each(faultTable())("$kind", ({ kind, cells }) => {
     });
     const cell = cells[cluster];
     if (cell === "yes") expect(problems).toEqual([]);
-    else expect(problems.join()).toContain(cell.replace("refused: ", "").split(";")[0]);
+    else expect(problems.join()).toContain(cell.replace("unsupported: ", "").split(";")[0]);
   });
 });

@@ -14,7 +14,7 @@ const system = {
   name: "the store",
   runningVersion: async () => "",
   wipedNodeMayRejoin: false,
-  refusesWipedNodes: true,
+  rejectsWipedNodes: true,
   repeatsRequests: true,
   membership: { spares: 1, removedNode: "serves" as const, change: async () => undefined },
 };
@@ -53,11 +53,11 @@ export function faultTable(): readonly {
   const clusters = capabilitiesByCluster();
   return [...builtInKinds.values()].map(({ kind, needs }) => {
     const cell = (cluster: ClusterKind): string => {
-      const refused = needs.flatMap((name) => {
+      const reasons = needs.flatMap((name) => {
         const capability = clusters[cluster][name];
         return capability.able ? [] : [capability.reason];
       });
-      return refused.length === 0 ? "yes" : `refused: ${[...new Set(refused)].join("; ")}`;
+      return reasons.length === 0 ? "yes" : `unsupported: ${[...new Set(reasons)].join("; ")}`;
     };
     return { kind, cells: { simulation: cell("simulation"), local: cell("local"), docker: cell("docker") } };
   });
@@ -68,7 +68,7 @@ export function faultTableSection(): string {
   return `## Faults and clusters
 
 This table is about the store; [the real systems](systems.md#faults-by-system) and
-[compose files](compose.md#faults) take fewer kinds. If a plan has a fault that is refused, the run does not start, and Minos gives the reason.
+[compose files](compose.md#faults) take fewer kinds. If a plan has an unsupported fault, the run does not start, and Minos gives the reason.
 
 ${table(["kind", "simulation", "local", "docker"], rows)}
 
@@ -90,7 +90,7 @@ npx minos run --nemesis members --nodes 4 --set spares=1
 
 etcd, NATS and ZooKeeper take this preset too, and so can [your system](system-module.md#change-members).
 It is paced like [\`deep\`](deep.md). A round replaces the leader, and shrinks the group to one member. Then it
-makes changes with a kill or a partition \`amid\` them. More kills and partitions come between the changes. The first three faults run
+makes changes with a kill or a partition during them (the field \`amid\`). More kills and partitions come between the changes. The first three faults run
 even after the time limit.
 
 - Each fault undoes its change at its end, so a group ends with its first members. Only a spare makes it larger.

@@ -79,16 +79,16 @@ ${table(realRatesHead, realRateCells(rates))}`;
 }
 
 function mutantsDocument(): string {
-  const rows = [...mutants.values()].map(({ id, kind, title, story, schedule, realCluster }) => [
+  const rows = [...mutants.values()].map(({ id, kind, title, description, schedule, realCluster }) => [
     `\`${id}\``,
     kind,
-    `**${title}.** ${story}`,
+    `**${title}.** ${description}`,
     schedule,
     kind === "control" ? "no bug" : `${realCluster.shows}: ${realCluster.why}`,
   ]);
-  return `# Planted bugs
+  return `# Mutants
 
-Choose a bug to plant in the store, and see how reliably Minos finds it.
+A mutant is a copy of the store with a deliberate bug. Choose one, and see how reliably Minos detects it.
 
 \`\`\`sh
 npx minos run --mutant M14 --seed 1    # exit code 1: a stale read

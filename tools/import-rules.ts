@@ -1,4 +1,4 @@
-// The import table of ARCHITECTURE.md as data. `check-imports.ts` enforces it.
+// Which folder may import which, in the order of ARCHITECTURE.md. `check-imports.ts` enforces it.
 import type { Names } from "./compared-names.js";
 
 /** `value`: anything; `type`: only `import type`. */
@@ -89,7 +89,7 @@ const hasNoSystem = (path: string): boolean => /^cli\/commands\/(?:init|doctor)/
 export const asksSource = (path: string): boolean =>
   /^(?:campaign|cli|plan|run|reports|library)\//.test(path) && !isSource(path) && !hasNoSystem(path);
 
-/** These folders turn a user's words into values. bench/ is not part of the product. */
+/** These folders turn a user's arguments into values. bench/ is not part of the product. */
 export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path) || isSource(path);
 
 /** These files read the messages of other programs, such as databases, Docker and Node.js, which give no values. */

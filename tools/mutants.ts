@@ -1,4 +1,4 @@
-// Measures the scoreboard: hunts each planted bug from fresh seeds. Prints how soon it was found,
+// Measures the scoreboard: hunts each mutant from fresh seeds. Prints how soon it was found,
 // by which checker, and how far it shrank.
 //   npm run mutants
 //   npm run mutants -- --hunts 3 --search-time 30s --only M08,M13 --parallel 1 --json
@@ -127,7 +127,7 @@ function secondsOf(text: string | undefined, what: string, otherwise: string): n
   return text === "0" ? 0 : parseDuration(text ?? otherwise, what) / 1000;
 }
 
-function readWords() {
+function readOptions() {
   const text = { type: "string" } as const;
   const flag = { type: "boolean" } as const;
   return parseArgs({
@@ -148,7 +148,7 @@ function readWords() {
   }).values;
 }
 
-async function conditionsOf(values: ReturnType<typeof readWords>): Promise<Conditions> {
+async function conditionsOf(values: ReturnType<typeof readOptions>): Promise<Conditions> {
   const threads = wholeNumber(values.parallel, "--parallel", cpus().length);
   const system = await systemNamed("store");
   return {
@@ -168,18 +168,18 @@ async function conditionsOf(values: ReturnType<typeof readWords>): Promise<Condi
 /** Saves the scoreboard, and regenerates the docs in a new process. */
 function write(board: Scoreboard): void {
   writeFileSync(scoreboardFile, `${JSON.stringify(board, null, 2)}\n`);
-  for (const words of [
+  for (const args of [
     ["node_modules/.bin/oxfmt", scoreboardFile],
     ["node_modules/.bin/tsx", "tools/generated-docs.ts"],
   ]) {
-    const [command = "", ...rest] = words;
+    const [command = "", ...rest] = args;
     const { status } = spawnSync(command, rest, { stdio: ["ignore", "ignore", "inherit"] });
-    if (status !== 0) throw new Error(`${words.join(" ")} ended with ${status}`);
+    if (status !== 0) throw new Error(`${args.join(" ")} ended with ${status}`);
   }
 }
 
 async function main(): Promise<number> {
-  const values = readWords();
+  const values = readOptions();
   const only = values.only?.split(",");
   const unknown = only?.filter((id) => !mutants.has(id)) ?? [];
   if (unknown.length > 0) throw new Error(`no mutant is called ${unknown.join(", ")}`);

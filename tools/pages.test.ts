@@ -16,13 +16,13 @@ const textOf = (page: string): string => readFileSync(page, "utf8");
 const silent = createTerminal(true);
 
 /** Splits a line like a shell, without comments. */
-function wordsOf(line: string): readonly string[] {
-  const words = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
-  const comment = words.findIndex((word) => word.startsWith("#"));
-  return (comment < 0 ? words : words.slice(0, comment)).map((word) => word.replaceAll(/['"]/g, ""));
+function argsOf(line: string): readonly string[] {
+  const args = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
+  const comment = args.findIndex((arg) => arg.startsWith("#"));
+  return (comment < 0 ? args : args.slice(0, comment)).map((arg) => arg.replaceAll(/['"]/g, ""));
 }
 
-/** The `minos` command in a line, alone or after a label such as `again`. */
+/** The `minos` command in a line, alone or after a label such as `rerun`. */
 function commandsIn(line: string): readonly string[] {
   return line
     .split(/ && | \| /)
@@ -59,7 +59,7 @@ async function refusal(line: string): Promise<CommanderError | Error | null> {
     });
   }
   try {
-    await program.parseAsync(["node", "minos", ...wordsOf(line)]);
+    await program.parseAsync(["node", "minos", ...argsOf(line)]);
     return null;
   } catch (error) {
     if (!(error instanceof Error)) throw error;
@@ -120,7 +120,10 @@ function anchorsOf(page: string): ReadonlySet<string> {
   return new Set([...headings, ...[...proseOf(page).matchAll(/<a id="([^"]+)"/g)].map(([, id = ""]) => id)]);
 }
 
-const allPages = [...pages, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"];
+const folderPages = "campaign checker cluster docker history maelstrom nemesis run system/store"
+  .split(" ")
+  .map((folder) => `${folder}/README.md`);
+const allPages = [...pages, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", ...folderPages];
 
 const exists = (path: string, anchor?: string): boolean =>
   existsSync(path) && (anchor === undefined || anchorsOf(path).has(anchor));

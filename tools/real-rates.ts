@@ -1,4 +1,4 @@
-// Tabulates for docs/mutants.md how often each planted bug shows on real clusters.
+// Tabulates for docs/mutants.md how often each mutant's bug is reproduced on real clusters.
 //   minos campaign --mutants M01,M02 --seeds 1..20 --on local
 //   npx tsx tools/real-rates.ts store/campaigns/register/*/summary.json [--write] [--note TEXT]
 // If several summaries have a bug, the last one counts. `--write` updates the stored rates of these
@@ -73,9 +73,9 @@ function rateOf(id: string, runs: readonly SummaryRun[]): RealRate {
   };
 }
 
-export const realRatesHead = ["id", "kind", "shown", "rate, 95 % interval", "first violation (runs)"];
+export const realRatesHead = ["id", "kind", "reproduced", "rate, 95 % interval", "first violation (runs)"];
 
-/** A row for each planted bug but the controls: its rate, or why real machines cannot show it. */
+/** A row for each mutant but the controls: its rate, or why real machines cannot show it. */
 export function realRateCells({ rows }: RealRates): readonly (readonly string[])[] {
   return [...mutants.values()].flatMap(({ id, kind, realCluster }) => {
     if (kind === "control") return [];

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { mutants } from "../system/store/mutants/index.js";
 import {
   cellsOf,
-  convictedBy,
+  detectedBy,
   firstSeedOf,
   isAsExpected,
   keptRows,
@@ -62,7 +62,7 @@ test("core-seconds count successful hunts, runs count all, and each hunt has at 
 
 test("invariants are listed by name, the most frequent first", () => {
   const broken = { checkers: ["invariants"], invariants: ["claims are durable"] };
-  expect(convictedBy(broken)).toEqual(["invariant: claims are durable"]);
+  expect(detectedBy(broken)).toEqual(["invariant: claims are durable"]);
   const row = rowOf(bug, [hunted(1, find(1)), hunted(1, find(2, broken)), hunted(1, find(3, broken))], nothing);
   expect(Object.entries(row.by)).toEqual([
     ["invariant: claims are durable", 2],
@@ -70,7 +70,7 @@ test("invariants are listed by name, the most frequent first", () => {
   ]);
 });
 
-test("a control counts every convicted run, and passes only when there were runs and none crashed", () => {
+test("a control counts every run with a violation, and passes only when there were runs and none crashed", () => {
   const control = { ...bug, kind: "control" } as const;
   expect(isAsExpected(rowOf(control, [hunted(1)], nothing))).toBe(true);
   expect(rowOf(control, [hunted(1, find(1), find(2))], nothing)).toMatchObject({ found: 2 });

@@ -76,18 +76,18 @@ export interface Scoreboard {
 
 /** Far more than a hunt can run in its time. */
 const seedsApart = 100_000;
-const huntsMax = 400;
+const maxHunts = 400;
 /** With the other two limits, it fills the 32 bits of a seed. */
-const bugsMax = 100;
+const maxBugs = 100;
 
 /**
  * The first seed of a hunt. No two hunts share a seed, and `--only` does not change the seeds.
  * `place` is the bug's index in the catalog.
  */
 export function firstSeedOf(seed: number, place: number, hunt: number): number {
-  if (hunt >= huntsMax || place >= bugsMax)
+  if (hunt >= maxHunts || place >= maxBugs)
     throw new RangeError(`hunt ${hunt} of bug ${place}: more than there are seeds for`);
-  return (seed + (place * huntsMax + hunt) * seedsApart) % 2 ** 32;
+  return (seed + (place * maxHunts + hunt) * seedsApart) % 2 ** 32;
 }
 
 export type Find = { readonly seed: number } & Readonly<
@@ -95,7 +95,7 @@ export type Find = { readonly seed: number } & Readonly<
 >;
 
 /** The checkers that found the bug, with each invariant listed by name. */
-export function convictedBy({ checkers, invariants }: Pick<Find, "checkers" | "invariants">): readonly string[] {
+export function detectedBy({ checkers, invariants }: Pick<Find, "checkers" | "invariants">): readonly string[] {
   return [...checkers.filter((checker) => checker !== "invariants"), ...invariants.map((name) => `invariant: ${name}`)];
 }
 
@@ -123,20 +123,20 @@ export function rowOf(
     unknown: sum(({ unknown }) => unknown),
     threw: sum(({ threw }) => threw),
     core_seconds: spread === null ? null : { median: spread.median, p90: spread.p90 },
-    by: countOf(firsts.flatMap(({ find }) => [...new Set(convictedBy(find))])),
+    by: countOf(firsts.flatMap(({ find }) => [...new Set(detectedBy(find))])),
     classes: countOf(firsts.flatMap(({ find }) => [...new Set(find.classes)])),
     first_find:
       first === undefined
         ? null
-        : { seed: first.find.seed, by: convictedBy(first.find), classes: [...first.find.classes] },
+        : { seed: first.find.seed, by: detectedBy(first.find), classes: [...first.find.classes] },
     shrunk,
   };
 }
 
-/** Counts words: most frequent first, ties by name. */
-function countOf(words: readonly string[]): Readonly<Record<string, number>> {
+/** Counts names: most frequent first, ties by name. */
+function countOf(names: readonly string[]): Readonly<Record<string, number>> {
   const counts = new Map<string, number>();
-  for (const word of words) counts.set(word, (counts.get(word) ?? 0) + 1);
+  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
   return Object.fromEntries(
     [...counts].toSorted(([one, oneCount], [other, otherCount]) => otherCount - oneCount || (one < other ? -1 : 1)),
   );
@@ -164,7 +164,7 @@ export function cellsOf(row: Row): readonly string[] {
   const { core_seconds: cores, shrunk } = row;
   const counts = (of: Readonly<Record<string, number>>): string =>
     Object.entries(of)
-      .map(([word, count]) => `${word} ${count}`)
+      .map(([name, count]) => `${name} ${count}`)
       .join(", ");
   return [
     row.id,

@@ -20,20 +20,20 @@ const browser = await launchChromium(chromium);
 const project = mkdtempSync(join(tmpdir(), "minos-screenshots-"));
 
 /** Runs a script, and returns what it printed. */
-function node(script: string, words: string, exitCode = 0): string {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [resolve(script), ...words.split(" ")], {
+function node(script: string, args: string, exitCode = 0): string {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [resolve(script), ...args.split(" ")], {
     cwd: project,
     env: { ...process.env, MINOS_COMMAND: "npx minos", NO_COLOR: "1" },
     encoding: "utf8",
   });
-  if (status !== exitCode) throw new Error(`"${words}" ended with ${status}, not ${exitCode}:\n${stdout}${stderr}`);
+  if (status !== exitCode) throw new Error(`"${args}" ended with ${status}, not ${exitCode}:\n${stdout}${stderr}`);
   return stdout;
 }
 
-const minos = (words: string, exitCode?: number): string => node("dist/cli/main.js", words, exitCode);
+const minos = (args: string, exitCode?: number): string => node("dist/cli/main.js", args, exitCode);
 const textOf = (file: string): string => readFileSync(join(project, file), "utf8");
 
-function refusePaths(text: string): void {
+function assertNoLocalPaths(text: string): void {
   const path = [project, resolve("."), homedir()].find((one) => text.includes(one));
   if (path !== undefined) throw new Error(`the picture would show the path ${path}`);
 }
@@ -45,7 +45,7 @@ async function draw(file: string, height: number, selector?: string): Promise<Bu
   if (selector !== undefined) await element.scrollIntoViewIfNeeded();
   // Wait two frames, because canvases draw one frame after layout.
   await opened.page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))");
-  refusePaths(await element.innerText());
+  assertNoLocalPaths(await element.innerText());
   const picture = await (selector === undefined ? opened.page : element).screenshot();
   await opened.close();
   if (opened.complaints.length > 0) throw new Error(`the page complained: ${opened.complaints.join("; ")}`);
@@ -54,8 +54,8 @@ async function draw(file: string, height: number, selector?: string): Promise<Bu
 
 /** Runs README's first command, and writes its verdict there. It must show the symptom of this bug of the yardstick. */
 async function publishedBug(name: string): Promise<Buffer> {
-  const [, words = ""] = /^npx minos (.*?) +#/m.exec(readFileSync("README.md", "utf8")) ?? [];
-  const printed = minos(words, 1);
+  const [, args = ""] = /^npx minos (.*?) +#/m.exec(readFileSync("README.md", "utf8")) ?? [];
+  const printed = minos(args, 1);
   const [verdict] = /^✗[^]*?^did .*\n(?: .*\n)*/m.exec(printed) ?? [];
   const row = rows.find((one) => one.name === name);
   const outcome = row === undefined ? undefined : outcomeOf(row, join(project, "store/latest"));
@@ -63,13 +63,13 @@ async function publishedBug(name: string): Promise<Buffer> {
   if (verdict === undefined || outcome?.isTheBug !== true || outcome.seed === null)
     throw new Error(`the run shows something else than ${name}:\n${printed}`);
   minos("report --svg run.svg --png run.png");
-  refusePaths(verdict + textOf("run.svg"));
+  assertNoLocalPaths(verdict + textOf("run.svg"));
   writeFileSync("README.md", filled("README.md", { output: `\`\`\`\n${verdict}\`\`\`` }));
   return readFileSync(join(project, "run.png"));
 }
 
-function messages(words: string): Promise<Buffer> {
-  minos(words, 1);
+function messages(args: string): Promise<Buffer> {
+  minos(args, 1);
   return draw("store/latest/report.html", 2400, "#messages .space-time");
 }
 
@@ -100,7 +100,7 @@ const pictures: Readonly<Record<string, () => Promise<Buffer>>> = {
   "report-program": () =>
     messages("maelstrom -w broadcast --program examples/maelstrom/node.js --nemesis partition --seed 1"),
   "report-raft": () => {
-    node("examples/maelstrom/raft/plant.cjs", "no-up-to-date my-raft.cjs");
+    node("examples/maelstrom/raft/mutate.cjs", "no-up-to-date my-raft.cjs");
     return messages("hunt -w lin-kv --program my-raft.cjs --seed 102 --parallel 1");
   },
   "report-write-skew": () => anomaly("write-skew"),

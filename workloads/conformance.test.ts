@@ -1,5 +1,5 @@
 // Tests for every workload, against a map in virtual time. A workload is deterministic, and uses
-// all its functions and threads. A correct store is valid, and a lying store is not.
+// all its functions and threads. A correct store is valid, and a defective store is not.
 import { describe, expect, test } from "vitest";
 import { ownResult } from "./testing/own-result.js";
 import { checkLinearizability, decide } from "../checker/index.js";
@@ -80,15 +80,15 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
   });
 });
 
-const lies: readonly (readonly [string, Partial<StoreBehaviour>])[] = [
+const defects: readonly (readonly [string, Partial<StoreBehaviour>])[] = [
   ["reads 100 ms old through one node of six", { staleMs: 100 }],
   ["one cas in fifty acknowledged and not done", { lostCas: 0.02 }],
-  ["every fifth cas granted without a look", { blindCas: 0.2 }],
+  ["every fifth cas granted without a comparison", { blindCas: 0.2 }],
 ];
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("the judge of %s", (_, workload) => {
-  const told = lies.filter(([what]) => !what.includes("cas") || workload.functions.includes("cas"));
-  test.each(told)("convicts a store with %s", (_what, store) => {
+  const told = defects.filter(([what]) => !what.includes("cas") || workload.functions.includes("cas"));
+  test.each(told)("detects a store with %s", (_what, store) => {
     const { judge, operations } = play(workload, 6, store);
     const own = judge();
     // Those without a judge of their own leave it to the model.

@@ -101,7 +101,7 @@ test("a choice with a misspelt input is refused, because every write would be nu
   expect(() => driven(workload)).toThrow('mine chose the field "value"');
 });
 
-test("a second checker does not cost a register its floors", () => {
+test("a second checker does not cost a register its requirements", () => {
   const checker = allOf(linearizable("cas-register"), { name: "mine", check: () => ({ valid: true }) });
   expect(defineWorkload({ ...definition, checker }).floorsBeyond).toEqual({});
   expect(defineWorkload({ ...definition, checker: linearizable("kv") }).floorsBeyond).not.toEqual({});

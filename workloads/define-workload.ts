@@ -1,7 +1,7 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
-import { demandChecker, linearizable, type Checker } from "../checker/index.js";
+import { assertChecker, linearizable, type Checker } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
@@ -67,11 +67,11 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, description = name, functions, reads = ["get"], checker = linearizable("cas-register") } = definition;
   const problem = problemOf(definition, reads, checker);
   if (problem !== null) throw new Error(`the workload ${name} ${problem}`);
-  const usual = (keys: readonly string[]) =>
+  const defaultReads = (keys: readonly string[]) =>
     reads.slice(0, 1).flatMap((read) => keys.map((key) => ({ function: read, key })));
   const readsOf = (given: readonly JsonValue[]) => {
     const keys = given.map(String);
-    const chosen = definition.finalReads === undefined ? usual(keys) : definition.finalReads(keys);
+    const chosen = definition.finalReads === undefined ? defaultReads(keys) : definition.finalReads(keys);
     // Without them, a loss in the last fault would go unseen.
     if (!Array.isArray(chosen) || (chosen.length === 0 && keys.length > 0 && reads.length > 0))
       throw new Error(
@@ -105,7 +105,7 @@ function problemOf(definition: WorkloadDefinition, reads: readonly string[], che
   if (!Array.isArray(reads) || !reads.every((read) => functions.includes(read)))
     return `needs "reads": the list of those among ${functions.join(", ")} that change nothing`;
   if (reads.length === 0 && functions.includes("get")) return 'calls "get", so "reads" must not be empty';
-  demandChecker(checker, `the "checker" of the workload ${name}`);
+  assertChecker(checker, `the "checker" of the workload ${name}`);
   const foreign = functions.find((one) => checker.functions?.includes(one) === false);
   if (foreign === undefined) return null;
   return `calls "${foreign}", but its checker judges only ${checker.functions?.join(", ")}; give it another "checker"`;
@@ -115,9 +115,9 @@ function requestOf(
   { name, functions, reads = ["get"] }: WorkloadDefinition,
   chosen: Chosen,
   keys: readonly string[],
-  usualKey: string,
+  defaultKey: string,
 ) {
-  const { function: called, key = usualKey, input = null, ...rest } = chosen;
+  const { function: called, key = defaultKey, input = null, ...rest } = chosen;
   const [stranger] = Object.keys(rest);
   if (stranger !== undefined)
     throw new Error(`the workload ${name} chose the field "${stranger}"; known are function, input, key`);

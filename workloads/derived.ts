@@ -3,7 +3,7 @@
 // run.
 import {
   all,
-  doubt,
+  unknownReason,
   linearizable,
   resultOf,
   type Checker,
@@ -76,6 +76,6 @@ export function judgeDerived(
     .flatMap((result) => result.violations)
     .map((violation) => ({ ...violation, key: keyOf(violation.key) }));
   const unknown: readonly UnknownReason[] =
-    done > 0 ? [] : [doubt("function-fails", `${workload}: no ${what} was acknowledged`, "nothing-to-judge")];
+    done > 0 ? [] : [unknownReason("function-fails", `${workload}: no ${what} was acknowledged`, "nothing-to-judge")];
   return { ...resultOf(workload, violations, details, unknown), sentence };
 }

@@ -31,7 +31,7 @@ function section(workload: Workload, title = `## ${workload.name}`): string {
   return [title, description, facts.join("\n"), ...other].join("\n\n");
 }
 
-/** Measured with `npm run workloads:finds` of commit 13f768e4, on bugs of system/store/mutants/ and `testing/planted-bugs.ts`. */
+/** Measured with `npm run workloads:finds` of commit 13f768e4, on bugs of system/store/mutants/ and `testing/mutants.ts`. */
 const finds: readonly (readonly [workload: string, bug: string, found: string, others: string])[] = [
   [
     "register",
@@ -125,11 +125,11 @@ ${[...workloads].map((one) => section(one)).join("\n\n")}
 
 ## Which workload finds which bug
 
-Each row is a bug that was planted in the store. All its workloads ran against it in eight
+Each row is a mutant of the store. All its workloads ran against it in eight
 simulated runs with standard faults and 8 s of load (\`npm run workloads:finds\` in commit \`13f768e4\`). The table names the workload
 that found the bug best. It counts operations, or seconds, from the start of the history to the
-violation, as the median of the eight runs. [Planted bugs](mutants.md) explains the numbered bugs;
-the others are in \`workloads/testing/planted-bugs.ts\`.
+violation, as the median of the eight runs. [Mutants](mutants.md) explains the numbered bugs;
+the others are in \`workloads/testing/mutants.ts\`.
 
 ${table(["workload", "bug", "found in", "next best"], finds)}
 

@@ -5,7 +5,7 @@ import { Arrivals, ClosedLoop, Saturation, type ArrivalSource, type RateAt } fro
 import { oneOf, valueOf, wholeNumber, type OwnOption } from "./options.js";
 import type { WorkloadOptions } from "./workload.js";
 
-const phasesAtMost = 100;
+const maxPhases = 100;
 
 /** The phases of a load. `rate` is a factor of the plan's rate; 0 is a pause. */
 const phasesSchema = v.array(
@@ -16,7 +16,7 @@ const phasesSchema = v.array(
 );
 
 function phasesProblem(value: JsonValue): string | null {
-  if (!Array.isArray(value) || value.length > phasesAtMost) return `is not a list of at most ${phasesAtMost} phases`;
+  if (!Array.isArray(value) || value.length > maxPhases) return `is not a list of at most ${maxPhases} phases`;
   if (!v.is(phasesSchema, value)) return "has a phase that is not {for_ms, rate}: a length and a factor from 0 to 1000";
   if (value.length > 0 && value.every(({ rate }) => rate === 0)) return "has no phase with a rate above 0";
   return null;
@@ -43,13 +43,13 @@ export const shapeOptions = [
   },
 ] as const satisfies readonly OwnOption[];
 
-const mostInBurst = 20;
+const maxInBurst = 20;
 
 /** For loads that can send several operations to one key at once. */
 export const burstOption = wholeNumber(
   "burst",
   1,
-  [1, mostInBurst],
+  [1, maxInBurst],
   "number of operations that start at the same time on one key, from different clients (only with an open loop); the rate stays the same",
 );
 

@@ -80,7 +80,7 @@ function heldDuring(holdings: readonly Holding[], { callNs, returnNs }: Operatio
   return holding !== undefined && (returnNs ?? Infinity) < holding.untilNs ? holding : null;
 }
 
-const shownAtMost = 5;
+const maxShown = 5;
 
 /** The last part of the fingerprint, by class. */
 const shapes = {
@@ -93,7 +93,7 @@ const shapes = {
 function checkLock(steps: readonly LockStep[]): readonly Violation[] {
   const violations: Violation[] = [];
   const found = (kind: keyof typeof shapes, operation: Operation, but: string, by: Operation): void => {
-    if (violations.length >= shownAtMost) return;
+    if (violations.length >= maxShown) return;
     const sentence = `${describeAnswers(operation, by).join(", though ")} ${but}.`;
     violations.push(violationAt(kind, ["mutex", shapes[kind]], [by, operation], sentence));
   };

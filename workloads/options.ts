@@ -20,13 +20,13 @@ export function share(name: string, byDefault: number, meaning: string): OwnOpti
 export function wholeNumber(
   name: string,
   byDefault: number,
-  [least, most]: readonly [least: number, most: number],
+  [min, max]: readonly [min: number, max: number],
   meaning: string,
 ): OwnOption {
   const problem = (value: JsonValue): string | null =>
-    typeof value === "number" && Number.isInteger(value) && value >= least && value <= most
+    typeof value === "number" && Number.isInteger(value) && value >= min && value <= max
       ? null
-      : `is not a whole number from ${least} to ${most}`;
+      : `is not a whole number from ${min} to ${max}`;
   return { name, default: byDefault, meaning, problem };
 }
 

@@ -56,12 +56,12 @@ test("a message that is held beyond the bound makes the verdict unknown", () => 
   expect(play({ lostReplies: 0.1, holdsMs: 60_000 }).summary).toMatch(/^Unknown.* was not drained/);
 });
 
-test("a broker that loses one message is convicted", () => {
+test("a broker that loses one message is detected", () => {
   const sentence = expect.stringContaining("enqueue 100 ");
   expect(play({ loses: (message) => message === 100 }).violations).toMatchObject([{ class: "lost write", sentence }]);
 });
 
-test("a lossy broker is convicted although some dequeues have an unknown outcome", () => {
+test("a lossy broker is detected although some dequeues have an unknown outcome", () => {
   const { violations } = play({ loses: (message) => message % 5 === 0, lostReplies: 0.05 });
   expect(violations[0]?.sentence).toContain("dequeues of unknown outcome can have taken at most");
 });

@@ -1,5 +1,5 @@
 // Unique messages go through a queue, which is drained in the end.
-import { atLeastOnceQueue, refusedByDelivery } from "../checker/index.js";
+import { atLeastOnceQueue, validateDeliveryOperation } from "../checker/index.js";
 import type { Random } from "../history/index.js";
 import { Drain } from "./drain.js";
 import { generatedWorkload } from "./generated-workload.js";
@@ -27,7 +27,7 @@ export const queue: Workload = generatedWorkload(
     description:
       "Each key is a queue. Clients enqueue unique numbers and dequeue them. In the end they drain the queue, until it is empty through every node. A lost acknowledged message is a violation, and a redelivered one is counted. [The model](models.md#queues-that-deliver-at-least-once) says what a client must answer.",
     checker: atLeastOnceQueue,
-    problemOfOperation: refusedByDelivery,
+    problemOfOperation: validateDeliveryOperation,
     functions,
     signatures,
     prefers: { keys: 1 },

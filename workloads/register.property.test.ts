@@ -49,7 +49,7 @@ describe("a correct store", () => {
   });
 });
 
-describe("a wrong store is convicted", () => {
+describe("a wrong store is detected", () => {
   const wrong: readonly (readonly [string, Partial<StoreBehaviour>, readonly ViolationClass[]])[] = [
     ["reads 50 ms old through one node of six", { staleMs: 50 }, ["stale read"]],
     ["one put in fifty acknowledged and not done", { lostPuts: 0.02 }, ["lost write", "stale read"]],

@@ -202,7 +202,7 @@ test.each(["fail", "info"] as const)(
     }
     expect(again).toHaveLength(12);
     expect(again).toContain(step.operation.key);
-    // The other nodes' reads are still owed, but their time is up.
+    // The other nodes' reads are still pending, but their time is up.
     expect(reads.next({ nowMs: 999, freeThreads: [] })).toEqual({ type: "wait", untilMs: 1_000 });
     expect(reads.next({ nowMs: 1_000, freeThreads: [0] })).toEqual({ type: "done" });
   },

@@ -49,7 +49,7 @@ function registerWorkload(specification: RegisterSpecification): Workload {
       description,
       checker: linearizable("cas-register"),
       functions: cas === null ? ["get", "put"] : ["get", "put", "cas"],
-      ...(retire === undefined ? {} : { bearsKeys: true }),
+      ...(retire === undefined ? {} : { createsKeys: true }),
       ...(prefers === undefined ? {} : { prefers }),
     },
     table,

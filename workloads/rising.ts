@@ -15,7 +15,7 @@ export interface RisingResult {
   readonly compared: number;
 }
 
-const shownAtMost = 5;
+const maxShown = 5;
 
 /** Reports up to five violations of class `kind` per object. Only operations that took effect count. */
 export function checkRising(
@@ -44,7 +44,7 @@ function checkOne(
   const byCall = observations.toSorted((one, other) => one.operation.callNs - other.operation.callNs);
   const byReturn = observations.toSorted((one, other) => returned(one) - returned(other));
   /** The highest answer so far at each position. */
-  const most: (Observation | undefined)[] = [];
+  const maxima: (Observation | undefined)[] = [];
   const violations: Violation[] = [];
   let compared = 0;
   let next = 0;
@@ -53,13 +53,13 @@ function checkOne(
       const answered = byReturn[next];
       // Operations that touch in time count as concurrent.
       if (answered === undefined || returned(answered) >= observation.operation.callNs) break;
-      const before = most[answered.position ?? 0];
-      if (before === undefined || answered.to > before.to) most[answered.position ?? 0] = answered;
+      const before = maxima[answered.position ?? 0];
+      if (before === undefined || answered.to > before.to) maxima[answered.position ?? 0] = answered;
     }
-    const known = highest(most, observation.position ?? 0);
+    const known = highest(maxima, observation.position ?? 0);
     if (known === undefined) continue;
     compared += 1;
-    if (observation.from >= known.to || violations.length >= shownAtMost) continue;
+    if (observation.from >= known.to || violations.length >= maxShown) continue;
     const { operation } = observation;
     const [answer = "", before = ""] = describeAnswers(operation, known.operation);
     const sentence = `${answer}, ${what} ${observation.from}, though ${before}: it was ${known.to} by then.`;
@@ -68,10 +68,10 @@ function checkOne(
   return { violations, compared };
 }
 
-function highest(most: readonly (Observation | undefined)[], from: number): Observation | undefined {
+function highest(maxima: readonly (Observation | undefined)[], from: number): Observation | undefined {
   let best: Observation | undefined;
-  for (let position = from; position < most.length; position += 1) {
-    const known = most[position];
+  for (let position = from; position < maxima.length; position += 1) {
+    const known = maxima[position];
     if (known !== undefined && (best === undefined || known.to > best.to)) best = known;
   }
   return best;

@@ -1,7 +1,7 @@
 // The three scenarios of the store's original course project, with their expected answers.
 import { overRegisters } from "./derived.js";
 import {
-  doubt,
+  unknownReason,
   resultOf,
   withCommonestError,
   violationAt,
@@ -78,7 +78,7 @@ function judgeChains(
       }
     } else if (answered.length === 0) {
       const sentence = `${checker}: ${step.function} of key ${JSON.stringify(step.key)} was never answered (${tries.length} tries).`;
-      unknown.push(doubt("function-fails", sentence, "nothing-to-judge"));
+      unknown.push(unknownReason("function-fails", sentence, "nothing-to-judge"));
     }
   }
   return resultOf(checker, violations, undefined, unknown);
@@ -161,7 +161,8 @@ function deathOf(events: readonly HistoryEvent[]): (Interval & { readonly nodes:
 
 /** Also proves the kill from two sources, because the original scenario silently killed no node. */
 function judgeScenario3(history: Recorded): CheckerResult {
-  const unknown = (sentence: string) => resultOf("scenario-3", [], undefined, [doubt("fault-unconfirmed", sentence)]);
+  const unknown = (sentence: string) =>
+    resultOf("scenario-3", [], undefined, [unknownReason("fault-unconfirmed", sentence)]);
   const death = deathOf(history.events);
   if (death === null) return unknown("scenario-3: no node was seen to die, so nothing was shown.");
   const exits = history.events.filter((event): event is NodeEvent => event.type === "node" && event.what === "exited");

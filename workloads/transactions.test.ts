@@ -57,7 +57,7 @@ describe.each([listAppend, rwRegister])("$name", (workload) => {
       );
   });
 
-  test("still owes its keys if every transaction aborts", () => {
+  test("still requires its keys if every transaction aborts", () => {
     const run = create();
     drive(run.load, "fail");
     expect(run.keys).toHaveLength(testOptions.keys);

@@ -17,14 +17,14 @@ import { share, wholeNumber } from "./options.js";
 import { TaskLoad, type Task } from "./task-load.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
 
-const mostSteps = 64;
+const maxSteps = 64;
 const keysInFinalRead = 16;
 /** A lost update needs transactions that write what they have read. Random keys rarely do that. */
 const updateShare = 0.4;
 
 export const stepOptions = [
-  wholeNumber("min_steps", 1, [1, mostSteps], "fewest reads and writes in a transaction"),
-  wholeNumber("max_steps", 4, [1, mostSteps], "most reads and writes in a transaction"),
+  wholeNumber("min_steps", 1, [1, maxSteps], "fewest reads and writes in a transaction"),
+  wholeNumber("max_steps", 4, [1, maxSteps], "most reads and writes in a transaction"),
   share("read_only_share", 0.2, "share of transactions that only read"),
   share("read_share", 0.5, "share of reads among the steps of the others; each of these has at least one write"),
   wholeNumber("retire_after", 32, [1, 1000], "number of acknowledged writes after which a new key replaces a key"),
@@ -84,8 +84,8 @@ export class Transactions {
     return this.#groups.flatMap(({ retired, inUse }) => [...retired, ...inUse].map(({ key }) => key));
   }
 
-  /** The keys that owe a write and a read. A new key may be unwritten, but a whole group may not. */
-  get owedKeys(): readonly string[] {
+  /** The keys that require a write and a read. A new key may be unwritten, but a whole group may not. */
+  get requiredKeys(): readonly string[] {
     return this.#groups.flatMap(({ retired, inUse }) => {
       const written = [...retired, ...inUse].filter(({ acknowledged }) => acknowledged > 0);
       return (written.length > 0 ? written : inUse).map(({ key }) => key);
@@ -159,7 +159,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
       description,
       checker: isolation("planned", name),
       functions: [transactionFunction],
-      bearsKeys: true,
+      createsKeys: true,
       readsOf,
       floorsBeyond: { mean_concurrency: replaced, exposing_read_share: replaced, exposing_reads_near_faults: replaced },
     },
@@ -169,7 +169,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
       const transactions = new Transactions(action, beginning);
       return {
         load: new TaskLoad(transactions.source, beginning, name, own("read_only_share"), own("burst")),
-        keys: () => transactions.owedKeys,
+        keys: () => transactions.requiredKeys,
         finalReads: (boundMs, without) =>
           finalReads(readsOf(transactions.allKeys, options), options.nodes, boundMs, without),
       };

@@ -8,7 +8,7 @@ import { objectWorkload } from "./object-workload.js";
 import { checkRising } from "./rising.js";
 import type { Workload } from "./workload.js";
 
-const shownAtMost = 5;
+const maxShown = 5;
 
 type Id = Transition<number>;
 
@@ -33,7 +33,7 @@ function grantedTwice(granted: readonly Id[]): { readonly violations: readonly V
       owners.set(nameOf(id), id);
       continue;
     }
-    if (violations.length >= shownAtMost) continue;
+    if (violations.length >= maxShown) continue;
     const sentence = `Id ${id.to} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
     violations.push(violationAt("forked CAS", ["unique-ids", "twice"], [first.operation, id.operation], sentence));
   }

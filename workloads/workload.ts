@@ -6,7 +6,7 @@ import type { Generator } from "./generator.js";
 
 /** Everything a workload may depend on besides the seed. */
 export interface WorkloadOptions {
-  /** Those that get clients (`System.servers`). Faults strike the members of `groups`. */
+  /** Those that get clients (`System.servers`). Faults target the members of `groups`. */
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
   /** `System.groupOfKey` with these groups. */
@@ -57,13 +57,13 @@ export interface Workload {
   /** Its form for a system whose client has functions for these objects. `formOf` chooses. */
   readonly native?: Workload;
   /** The workload creates keys while it runs, so they are known only at the end. */
-  readonly bearsKeys?: boolean;
+  readonly createsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */
   readonly readsOf?: (keys: readonly JsonValue[], options: WorkloadOptions) => readonly ClientRequest[];
   /** Its final reads depend on their answers. So they also follow listed operations, in place of `readsOf`. */
   readonly hasOwnFinalReads?: true;
   /** A request is legal only after certain answers. So no list can replace its load: it could accuse a correct system. */
-  readonly followsAnswers?: true;
+  readonly dependsOnAnswers?: true;
   /** Its own options: default and meaning of each. */
   readonly ownOptions: readonly { readonly name: string; readonly default: JsonValue; readonly meaning: string }[];
   /** Overrides the plan's defaults, but not the user's choices. */
@@ -72,7 +72,7 @@ export interface Workload {
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */
   readonly floors?: (options: WorkloadOptions) => WorkloadFloors;
-  /** The floors that this load cannot guarantee, with the reason. */
+  /** The test-strength requirements that this load cannot guarantee, with the reason. */
   readonly floorsBeyond?: FloorsBeyond;
   /** Returns one sentence for each problem with the options. */
   problems(options: WorkloadOptions): readonly string[];

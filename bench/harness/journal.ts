@@ -19,7 +19,7 @@ type Entry = RunEntry | PlainEntry;
 export class Journal {
   readonly #entries: Entry[];
 
-  /** Quick trials and real measurements do not see each other. */
+  /** Quick trial runs and real measurements do not see each other. */
   constructor(
     readonly path: string,
     readonly isQuick: boolean,

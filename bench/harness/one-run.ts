@@ -20,7 +20,7 @@ interface Load {
 export interface MeasuredRun extends Load {
   /** `valid`, `invalid`, `unknown` or `no verdict`. */
   readonly verdict: string;
-  /** The first violation's class, the first doubt's code, or how the run failed; null if it is valid. */
+  /** The first violation's class, the first unknown reason's code, or how the run failed; null if it is valid. */
   readonly why: string | null;
   /** From the command's start to its exit. */
   readonly wallS: number;
@@ -44,18 +44,18 @@ const readJson = (path: string): unknown => (existsSync(path) ? JSON.parse(readF
 /** Runs the build in `checkout`, kills it after `capMs`, and removes the run's folder. Rejects if `signal` aborts. */
 export async function measureRun(
   checkout: string,
-  words: readonly string[],
+  args: readonly string[],
   capMs: number,
   signal: AbortSignal,
 ): Promise<MeasuredRun> {
-  const store = mkdtempSync(join(tmpdir(), "minos-harness-"));
+  const resultsFolder = mkdtempSync(join(tmpdir(), "minos-harness-"));
   try {
     const main = join(checkout, "dist/cli/main.js");
-    const usageFile = join(store, "usage.json");
+    const usageFile = join(resultsFolder, "usage.json");
     const atExit = new URL(`at-exit.mjs?to=${encodeURIComponent(usageFile)}`, import.meta.url);
     const [busyS, startMs] = [machineBusyS(), Date.now()];
     // Not in NODE_OPTIONS, which the runner's children would inherit.
-    const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...words, "--results", store], {
+    const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...args, "--results", resultsFolder], {
       stdio: ["ignore", "ignore", "pipe"],
       timeout: capMs,
       killSignal: "SIGKILL",
@@ -74,7 +74,7 @@ export async function measureRun(
     if (child.signalCode !== null) spawnSync(process.execPath, [main, "clean"], { timeout: 60_000 });
     signal.throwIfAborted();
 
-    const inRun = (name: string): string => join(store, "latest", name);
+    const inRun = (name: string): string => join(resultsFolder, "latest", name);
     const usage = readJson(usageFile) as { readonly processorS: number; readonly peakBytes: number } | null;
     const environment = readJson(inRun("environment.json")) as { readonly clock_zero_unix_ms?: number | null } | null;
     const zeroMs = environment?.clock_zero_unix_ms ?? null;
@@ -87,7 +87,7 @@ export async function measureRun(
         : (lastComplaint(errors) ?? `ended with ${child.signalCode ?? child.exitCode}`);
     return {
       ...load,
-      ...(verdict === null ? { verdict: "no verdict", why: failure } : inWords(verdict)),
+      ...(verdict === null ? { verdict: "no verdict", why: failure } : describeVerdict(verdict)),
       wallS: (endMs - startMs) / 1000,
       afterLoadS: zeroMs === null ? null : (endMs - zeroMs - endNs / 1e6) / 1000,
       runnerS: usage?.processorS ?? null,
@@ -96,7 +96,7 @@ export async function measureRun(
       peakBytes: usage?.peakBytes ?? null,
     };
   } finally {
-    rmSync(store, { recursive: true, force: true });
+    rmSync(resultsFolder, { recursive: true, force: true });
   }
 }
 
@@ -106,7 +106,7 @@ function lastComplaint(errors: string): string | null {
   return message?.replaceAll(/(?<=^|[\s'"])\/\S*\//g, "") ?? null;
 }
 
-function inWords({ valid, violations, unknown }: Verdict): Pick<MeasuredRun, "verdict" | "why"> {
+function describeVerdict({ valid, violations, unknown }: Verdict): Pick<MeasuredRun, "verdict" | "why"> {
   if (valid === true) return { verdict: "valid", why: null };
   if (valid === false) return { verdict: "invalid", why: violations[0]?.class ?? null };
   return { verdict: "unknown", why: unknown[0]?.code ?? null };

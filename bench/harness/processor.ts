@@ -4,9 +4,9 @@ import { basename } from "node:path";
 
 /** Linux counts in these on every architecture that Node.js supports. */
 const ticksPerS = 100;
-const lookEveryMs = 250;
+const pollEveryMs = 250;
 /** A new process may still become another program, as `runc` does. After so many looks it is what it is. */
-const looksAtStrangers = 12;
+const maxPollsOfOthers = 12;
 
 const sum = (numbers: readonly (string | number)[]): number =>
   numbers.reduce<number>((all, one) => all + Number(one), 0);
@@ -44,26 +44,26 @@ function helperOf(pid: string, runner: number): Helper | null {
 /**
  * Watches the helpers of a runner that shares this process' working directory. No other run may use
  * containers meanwhile. The returned function stops, and gives the seconds by name. It misses what a
- * helper uses after the last look at it, and a helper that lives between two looks.
+ * helper uses after the last poll, and a helper that lives between two polls.
  */
 export function watchHelpers(runner: number): () => Readonly<Record<string, number>> {
-  const looks = new Map(allPids().map((pid) => [pid, looksAtStrangers]));
+  const polls = new Map(allPids().map((pid) => [pid, maxPollsOfOthers]));
   const helpers = new Map<string, Helper>();
   const timer = setInterval(() => {
     for (const pid of allPids()) {
-      const looked = looks.get(pid) ?? 0;
-      if (looked >= looksAtStrangers && !helpers.has(pid)) continue;
-      looks.set(pid, looked + 1);
+      const polled = polls.get(pid) ?? 0;
+      if (polled >= maxPollsOfOthers && !helpers.has(pid)) continue;
+      polls.set(pid, polled + 1);
       try {
         const helper = helperOf(pid, runner);
         if (helper !== null) helpers.set(pid, helper);
         // Between its fork and its start, a node looks like a helper.
         else if (helpers.get(pid)?.seconds === 0) helpers.delete(pid);
       } catch {
-        // It has ended, so the last look stands.
+        // It has ended, so the last poll stands.
       }
     }
-  }, lookEveryMs);
+  }, pollEveryMs);
   return () => {
     clearInterval(timer);
     const byName: Record<string, number> = {};

@@ -4,32 +4,32 @@ import { join } from "node:path";
 export const builds = ["before", "now"] as const;
 export type Build = (typeof builds)[number];
 
-const wordsOf = (text: string): readonly string[] => text.split(" ");
+const argsOf = (text: string): readonly string[] => text.split(" ");
 
 /** Runs at a fixed rate. `share` is the most processor time that meets the target, as a share of that before. */
 export const processorRows = {
-  cpu: { title: "the default run", words: wordsOf("--seed 1"), share: 1 / 4 },
+  cpu: { title: "the default run", args: argsOf("--seed 1"), share: 1 / 4 },
   "cpu-etcd": {
     title: "etcd at 100 operations a second",
-    words: wordsOf("--system etcd --seed 1 --rate 100 --concurrency 15 --keys 16 --time-limit 55s"),
+    args: argsOf("--system etcd --seed 1 --rate 100 --concurrency 15 --keys 16 --time-limit 55s"),
     share: 1 / 5,
   },
-  "cpu-docker": { title: "the default run on docker", words: wordsOf("--on docker --seed 1"), share: 1 / 2 },
+  "cpu-docker": { title: "the default run on docker", args: argsOf("--on docker --seed 1"), share: 1 / 2 },
 };
 
 /** Runs without faults, as fast as they go. The older build has no `--rate max`, and gets `rateBefore`. */
 export const rateRows = {
-  store: { title: "the store", words: wordsOf("--nodes 3 --concurrency 120 --keys 256"), rateBefore: 50_000 },
-  etcd: { title: "etcd", words: wordsOf("--system etcd --concurrency 60 --keys 64"), rateBefore: 10_000 },
+  store: { title: "the store", args: argsOf("--nodes 3 --concurrency 120 --keys 256"), rateBefore: 50_000 },
+  etcd: { title: "etcd", args: argsOf("--system etcd --concurrency 60 --keys 64"), rateBefore: 10_000 },
   instant: {
     title: "a client that answers at once",
-    words: ["--system", join(import.meta.dirname, "instant-system.mjs")],
+    args: ["--system", join(import.meta.dirname, "instant-system.mjs")],
     rateBefore: 100_000,
   },
-  redis: { title: "Redis", words: wordsOf("--system redis --concurrency 60 --keys 48"), rateBefore: 10_000 },
+  redis: { title: "Redis", args: argsOf("--system redis --concurrency 60 --keys 48"), rateBefore: 10_000 },
   postgresql: {
     title: "PostgreSQL",
-    words: wordsOf("--system postgresql --concurrency 8 --keys 4"),
+    args: argsOf("--system postgresql --concurrency 8 --keys 4"),
     rateBefore: 10_000,
   },
 };
@@ -59,10 +59,10 @@ export const rareBug = join(import.meta.dirname, "rare-bug.json");
 
 /** The options of a run as fast as it goes. */
 export function flatOut(row: RateRow, build: Build, loadS: number, seed = 1): readonly string[] {
-  const { words, rateBefore } = rateRows[row];
+  const { args, rateBefore } = rateRows[row];
   const rate = build === "now" ? "max" : rateBefore;
   return [
-    ...words,
-    ...wordsOf(`--nemesis none --seed ${seed} --rate ${rate} --time-limit ${Math.round(loadS * 1000)}ms`),
+    ...args,
+    ...argsOf(`--nemesis none --seed ${seed} --rate ${rate} --time-limit ${Math.round(loadS * 1000)}ms`),
   ];
 }

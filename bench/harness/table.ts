@@ -7,8 +7,8 @@ import { builds, type Build } from "./rows.js";
 
 /** The report alone took so long for 5 million operations, in `npm run bench -- report` before the harness was made light. */
 const reportAloneS = 68.2;
-const mostBytesPerOperation = 150;
-const leastSpeedUp = 6;
+const maxBytesPerOperation = 150;
+const minSpeedUp = 6;
 
 /** A missing figure is NaN. With an even count, the median is the mean of the middle two. */
 export function median(values: readonly number[]): number {
@@ -29,7 +29,7 @@ const okPerS = (run: MeasuredRun): number => run.ok / run.loadS;
 const hasVerdict = (run: MeasuredRun): boolean => run.verdict !== "no verdict";
 
 /** One run in a line, for the progress. */
-export const runInWords = (run: MeasuredRun): string =>
+export const describeRun = (run: MeasuredRun): string =>
   `${verdictOf(run)}; ${shown(run.operations)} operations, ${shown(okPerS(run))} ok a second; processor: Minos ${shown(ownS(run), 1)} s, machine ${shown(run.machineS, 1)} s; ${shown(run.wallS, 1)} s, ${shown(run.afterLoadS ?? NaN, 1)} s after the load`;
 
 /** Marks a figure that comes from runs which were not valid. */
@@ -71,7 +71,7 @@ function rateLines(journal: Journal): readonly string[] {
     const [target, room] =
       row === "instant"
         ? [`at least ${shown(plain)}, the plain load on the store`, now - plain]
-        : [`at least ${leastSpeedUp} times`, ratio - leastSpeedUp];
+        : [`at least ${minSpeedUp} times`, ratio - minSpeedUp];
     return line(`operations a second: ${rows.rateRows[row].title}`, ...cells, target, outcome(room, runs));
   });
 }
@@ -109,8 +109,8 @@ function longLines(journal: Journal): readonly string[] {
       before.memory,
       now.memory,
       shown(now.bytes / before.bytes, 2),
-      `at most ${mostBytesPerOperation} bytes`,
-      outcome(mostBytesPerOperation - now.bytes, now.runs),
+      `at most ${maxBytesPerOperation} bytes`,
+      outcome(maxBytesPerOperation - now.bytes, now.runs),
     ),
   ];
 }
@@ -197,7 +197,7 @@ export function tableOf(journal: Journal): string {
   return [
     "## The harness",
     "",
-    ...(journal.isQuick ? ["**A trial with short loads. Its figures mean nothing.**", ""] : []),
+    ...(journal.isQuick ? ["**A trial run with short loads. Its figures mean nothing.**", ""] : []),
     `Command: \`npm run bench -- harness --before DIR\`. Machine: ${machine()}. Before: ${commits("before")}. Now: ${commits("now")}.`,
     "",
     "| figure | before | now | now ÷ before | target | |",

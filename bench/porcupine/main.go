@@ -81,7 +81,7 @@ func measure(path string, read history, timeout time.Duration, limitMb float64, 
 			break
 		}
 	}
-	look(&peak)
+	sampleMemory(&peak)
 	one.PeakMb = float64(peak.Load()) / (1 << 20)
 	return one
 }
@@ -104,13 +104,13 @@ func watchMemory(stop <-chan struct{}, peak *atomic.Uint64, report func(megabyte
 		case <-stop:
 			return
 		case <-ticker.C:
-			report(look(peak))
+			report(sampleMemory(peak))
 		}
 	}
 }
 
-// look returns the megabytes that the Go runtime holds and has not returned to the kernel.
-func look(peak *atomic.Uint64) float64 {
+// sampleMemory returns the megabytes that the Go runtime holds and has not returned to the kernel.
+func sampleMemory(peak *atomic.Uint64) float64 {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(samples)
 	held := samples[0].Value.Uint64() - samples[1].Value.Uint64()

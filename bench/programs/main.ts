@@ -25,7 +25,7 @@ const parts: Readonly<Record<string, Part>> = {
 
 const options = { write: { type: "boolean" }, fresh: { type: "boolean" } } as const;
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
-const [name = "", ...words] = positionals;
+const [name = "", ...args] = positionals;
 const part = parts[name];
 if (part === undefined) {
   console.error("usage: npm run bench -- programs PART [--fresh] [--write]");
@@ -45,7 +45,7 @@ async function once<T>(what: string, measure: () => T | Promise<T>): Promise<T> 
   return JSON.parse(text) as T;
 }
 
-const result = await part.measure({ folder, words, once });
+const result = await part.measure({ folder, args, once });
 const text = `## ${part.title}\n\n\`npm run bench -- programs ${name}\` on ${machine()}.\n\n${result}`;
 console.log(text);
 if (values.write === true) await writePart(`programs-${name}`, text);

@@ -27,13 +27,13 @@ interface Refused {
 }
 
 /** The seeds are random and are not reported, because some make a program crash. */
-function hunt(words: readonly string[]): string[] {
+function hunt(args: readonly string[]): string[] {
   const limits = ["--runs", runs, "--search-time", "120s", "--parallel", 1];
-  const { stdout, stderr } = minos("hunt", ...words, ...limits, "--keep-going", "--json");
+  const { stdout, stderr } = minos("hunt", ...args, ...limits, "--keep-going", "--json");
   const hunted = JSON.parse(stdout || "{}") as Partial<Hunted & Refused>;
   if (hunted.counts === undefined && hunted.unknown?.[0] !== undefined)
     return [`unknown: ${hunted.unknown[0].sentence}`, ""];
-  if (hunted.counts === undefined) throw new Error(`minos hunt ${words.join(" ")} has no result:\n${stderr}${stdout}`);
+  if (hunted.counts === undefined) throw new Error(`minos hunt ${args.join(" ")} has no result:\n${stderr}${stdout}`);
   const classes = hunted.results?.flatMap(({ violations = [] }) => violations.map((one) => one.class));
   const counts = Object.entries(hunted.counts).map(([outcome, count]) => `${count} ${outcome}`);
   return [counts.join(", "), [...new Set(classes)].sort().join(", ")];
@@ -41,13 +41,13 @@ function hunt(words: readonly string[]): string[] {
 
 export const publicPrograms: Part = {
   title: "Hunts in public programs",
-  async measure({ folder, words: [list], once }) {
+  async measure({ folder, args: [list], once }) {
     if (list === undefined) throw new Error('name a JSON file: [{ "program": "node.js", "workload": "echo" }, ...]');
     const rows: string[][] = [];
     for (const { program, workload, options, note } of v.parse(listSchema, JSON.parse(readFileSync(list, "utf8")))) {
-      const words = ["--program", resolve(dirname(list), program), "-w", workload, ...options, "--results", folder];
+      const args = ["--program", resolve(dirname(list), program), "-w", workload, ...options, "--results", folder];
       const test = [workload, ...options].join(" ");
-      rows.push([program, test, ...(await once(`${program} ${test}`, () => hunt(words))), note]);
+      rows.push([program, test, ...(await once(`${program} ${test}`, () => hunt(args))), note]);
     }
     const head = ["program", "workload", "runs", "violations", "what its code shows"];
     return `Each program runs unchanged, with up to ${runs} seeds.\n\n${table(head, rows)}`;

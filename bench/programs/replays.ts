@@ -1,15 +1,15 @@
-// Whether a seed of a hunt gives the same history in a new process. A further word gives the number of seeds.
+// Whether a seed of a hunt gives the same history in a new process. A further argument gives the number of seeds.
 import { join } from "node:path";
 import { huntOf, replayOf } from "../../campaign/index.js";
 import { simulateAndJudge } from "../../plan/index.js";
 import { writeJson } from "../../run/index.js";
-import { minos, plantedRaft, table, type Part } from "./part.js";
+import { minos, raftMutant, table, type Part } from "./part.js";
 
 export const replays: Part = {
   title: "Replays of a Raft node",
-  async measure({ folder, words: [seeds = "100"], once }) {
+  async measure({ folder, args: [seeds = "100"], once }) {
     // With this bug, some seeds are valid and some are not.
-    const load = { system: "store", program: plantedRaft("local-reads", folder) };
+    const load = { system: "store", program: raftMutant("local-reads", folder) };
     const { system, planOf } = await huntOf({ load, first_seed: 1 });
     const replay = async (seed: number) => {
       const file = join(folder, `${seed}.replay.json`);

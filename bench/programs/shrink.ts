@@ -1,6 +1,6 @@
 // How small the cases of four bugs get, and whether each replays.
 import type { ReplayFile } from "../../campaign/index.js";
-import { minos, plantedRaft, table, type Part } from "./part.js";
+import { minos, raftMutant, table, type Part } from "./part.js";
 
 const bugs = ["no-up-to-date", "duplicate-apply", "local-reads", "small-quorum"];
 const firstSeeds = [1_000, 2_000, 3_000];
@@ -21,7 +21,7 @@ export const shrunkCases: Part = {
 
 function rowOf(bug: string, seed: number, folder: string): readonly (string | number)[] {
   const [common, beganMs] = [["--results", folder, "--json"], performance.now()];
-  const hunt = minos("hunt", "--program", plantedRaft(bug, folder), "--seed", seed, "--parallel", 1, ...common);
+  const hunt = minos("hunt", "--program", raftMutant(bug, folder), "--seed", seed, "--parallel", 1, ...common);
   const took = `${Math.round((performance.now() - beganMs) / 1000)} s`;
   const { replay } = JSON.parse(hunt.stdout) as { replay?: Kept | null };
   if (replay == null) return [bug, seed, "not found", "", "", "", took];

@@ -1,7 +1,7 @@
-// Simulated seconds for each processor second, beside real time. The words after the part's name are
+// Simulated seconds for each processor second, beside real time. The arguments after the part's name are
 // the built checkout that makes the runs in real time, and its commit. Default: this checkout.
 import { packageInfo } from "../../cluster/index.js";
-import { plantedRaft, table, timed, type Part } from "./part.js";
+import { raftMutant, table, timed, type Part } from "./part.js";
 
 const loadS = 20;
 const realSeeds = [1, 2, 3];
@@ -13,11 +13,11 @@ const hunts = [
 
 export const speed: Part = {
   title: "The speed of virtual time",
-  async measure({ folder, words, once }) {
+  async measure({ folder, args, once }) {
     const { root } = packageInfo();
-    const [before = root, commit] = words;
+    const [before = root, commit] = args;
     if (before !== root && commit === undefined) throw new Error(`name the commit too: speed ${before} COMMIT`);
-    const program = ["-w", "lin-kv", "--program", plantedRaft("none", folder), "--results", folder];
+    const program = ["-w", "lin-kv", "--program", raftMutant("none", folder), "--results", folder];
     const real = { name: `${realSeeds.length} runs in real time`, seconds: realSeeds.length * loadS, processorS: 0 };
     for (const seed of realSeeds) {
       const asked = [...`maelstrom --seed ${seed} ${shape}`.split(" "), ...program];

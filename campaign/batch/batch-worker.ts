@@ -22,7 +22,7 @@ const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
 const stop = new AbortController();
 const leftByModule = keepModuleErrors();
-/** By build, because a planted bug takes long to load. */
+/** By build, because a mutant takes long to load. */
 const runners = new Map<string, Promise<(request: ThreadRequest) => Promise<Made>>>();
 
 type Made = { readonly verdict: Verdict } & Pick<
@@ -36,7 +36,7 @@ async function runnerOf({ build, plan: { on } }: ThreadRequest) {
   const deterministic = await system.deterministic?.();
   return async ({ plan, isHashed = false }: ThreadRequest): Promise<Made> => {
     const judged = await simulateAndJudge(plan, system, deterministic);
-    // Other unknown runs are usual in a hunt. This one says that the hunt cannot see all of the program.
+    // Other unknown runs are common in a hunt. This one says that the hunt cannot see all of the program.
     const lack = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
     if (lack !== undefined && judged.verdict.valid !== false) throw new SystemFailed(lack.sentence, inRealTime(plan));
     return { ...figuresOf(judged), ...(isHashed ? detailsOf(judged) : {}) };
@@ -60,11 +60,11 @@ function figuresOf({ plan, run: made, verdict }: JudgedSimulation): Made {
 }
 
 async function real(plan: Plan, system: System): Promise<Made> {
-  const store = scratchFolder("run");
+  const resultsFolder = scratchFolder("run");
   try {
-    return { verdict: (await run(storedTest(plan, system), { results: store, signal: stop.signal })).verdict };
+    return { verdict: (await run(storedTest(plan, system), { results: resultsFolder, signal: stop.signal })).verdict };
   } finally {
-    rmSync(store, { recursive: true, force: true });
+    rmSync(resultsFolder, { recursive: true, force: true });
   }
 }
 

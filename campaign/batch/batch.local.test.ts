@@ -50,7 +50,7 @@ test("only a process whose exit code and document agree has a verdict", async ()
   const executable = join(folder, "minos.cjs");
   writeFileSync(executable, "console.log(process.argv[3]); process.exitCode = Number(process.argv[4]);");
   const answers = ['{"valid":true} 0', '{"valid":false} 1', '{"valid":true} 1', "{} 0", "torn 0", "{} 254"];
-  const requests = answers.map((answer) => ({ words: answer.split(" ") }));
+  const requests = answers.map((answer) => ({ args: answer.split(" ") }));
   const runs = await all(requests, { executable });
   expect(runs.map((run) => run.exit_code)).toEqual([0, 1, 255, 255, 255, 254]);
   expect(runs.map((run) => run.valid).slice(2)).not.toContain(true);

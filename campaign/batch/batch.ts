@@ -6,7 +6,7 @@ import type { RunSummary } from "./run-summary.js";
 import { Threads, type ThreadRequest } from "./threads.js";
 
 /**
- * One run to make. With `words` it is a `minos run` in a process of its own, and keeps its files.
+ * One run to make. With `args` it is a `minos run` in a process of its own, and keeps its files.
  * With a `plan` it goes to a thread, and keeps nothing. Other fields come back with its summary.
  */
 export type RunRequest = ProcessRequest | ThreadRequest;
@@ -29,7 +29,7 @@ export interface BatchOptions<O> {
 }
 
 /** How often to ask whether the machine has room again. */
-const lookAgainMs = 1_000;
+const pollEveryMs = 1_000;
 
 /**
  * Yields each request with its summary when its run ends. A run that fails has a summary too.
@@ -65,7 +65,7 @@ export async function* batch<O extends RunRequest>(
   const underWay = new Set<Promise<void>>();
   const ended: (readonly [O, Promise<RunSummary | null>])[] = [];
   let wake = (): void => undefined;
-  const timer = setInterval(() => wake(), lookAgainMs);
+  const timer = setInterval(() => wake(), pollEveryMs);
   let hasMore = true;
   try {
     while (hasMore || underWay.size + ended.length > 0) {

@@ -26,16 +26,16 @@ export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise
 export const needsGuard = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
 
 /** Throws the error that kept a run from its verdict, if there is one. */
-export function demandVerdict(run: RunSummary): RunSummary {
+export function assertHasVerdict(run: RunSummary): RunSummary {
   if (run.error === undefined) return run;
   const { code, message, hint = null } = run.error;
   if (code === "crash") throw new Error(message);
   throw code === "usage" ? new UsageError(message, hint) : new SystemFailed(message, hint);
 }
 
-/** Throws SystemFailed if the plan would hold this thread forever. A debugger's user can stop it, and gets no trial. */
-export async function demandEnd(plan: Plan): Promise<void> {
+/** Throws SystemFailed if the plan would hold this thread forever. A debugger's user can stop it, and gets no such check. */
+export async function assertTerminates(plan: Plan): Promise<void> {
   if (!needsGuard(plan) || isDebugged()) return;
   const run = await withGuard((tryRun) => tryRun(plan));
-  if (run.error?.code === "hung") demandVerdict(run);
+  if (run.error?.code === "hung") assertHasVerdict(run);
 }

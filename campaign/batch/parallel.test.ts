@@ -37,7 +37,7 @@ test("a simulation needs one core alone", () => {
   expect(new AdaptiveParallel(roomOfSimulation, machine(4, 32)).limit).toBe(4);
 });
 
-test("calm runs make room for one more, up to the cores", () => {
+test("runs with little lag make room for one more, up to the cores", () => {
   const parallel = new AdaptiveParallel({ ...roomOfCluster, cores: 2 }, machine(4, 32));
   const limits = Array.from({ length: 40 }, () => {
     parallel.ended(lagging(30));
@@ -46,7 +46,7 @@ test("calm runs make room for one more, up to the cores", () => {
   expect([limits[4], limits[5], limits[14], limits[39]]).toEqual([2, 3, 4, 4]);
 });
 
-test("a lagging run lowers the limit, never below one, and resets the calm count", () => {
+test("a lagging run lowers the limit, never below one, and resets the count of runs with little lag", () => {
   const parallel = new AdaptiveParallel({ ...roomOfCluster, cores: 2 }, machine(4, 32));
   for (let run = 0; run < 5; run += 1) parallel.ended(lagging(30));
   parallel.ended(lagging(1001));
@@ -91,7 +91,7 @@ const starvedAnd = (code: "malformed" | "checker-threw" | "weak", more = {}) => 
 
 test.each([
   ["over the limit of its lag", lagging(2001, "unknown"), true],
-  ["by its own word", { valid: "unknown", unknown: [{ code: "starved", sentence: "s" }] }, true],
+  ["by its own verdict", { valid: "unknown", unknown: [{ code: "starved", sentence: "s" }] }, true],
   ["weak for another reason", { valid: "unknown", unknown: [{ code: "weak", sentence: "s" }] }, false],
   ["with a garbled answer, which stands", starvedAnd("malformed"), false],
   ["with a checker that failed, which stands", starvedAnd("checker-threw"), false],

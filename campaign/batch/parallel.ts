@@ -48,25 +48,25 @@ export function fixedParallel(limit: number): Parallel {
 
 /** If a run's lag exceeds this share of the allowed lag, the limit falls by one. */
 const strainedShare = 0.5;
-/** A run with less lag counts as calm. */
-const calmShare = 0.25;
-/** Consecutive calm runs, per allowed run, that raise the limit. */
-const calmRuns = 3;
+/** A run with less lag counts towards a higher limit. */
+const lowLagShare = 0.25;
+/** Consecutive runs with little lag, per allowed run, that raise the limit. */
+const lowLagRuns = 3;
 /** Load per core above which no further run starts. */
 const crowded = 1.5;
 
 export class AdaptiveParallel implements Parallel {
-  readonly #most: number;
+  readonly #max: number;
   #limit: number;
-  #calm = 0;
+  #lowLagCount = 0;
 
   constructor(
     private readonly room: RoomOfRun,
     private readonly machine: Machine = thisMachine,
   ) {
-    this.#most = Math.max(1, machine.cores);
+    this.#max = Math.max(1, machine.cores);
     const byMemory = Math.floor(machine.freeBytes() / room.bytes);
-    this.#limit = Math.max(1, Math.min(Math.floor(machine.cores / room.cores), byMemory, this.#most));
+    this.#limit = Math.max(1, Math.min(Math.floor(machine.cores / room.cores), byMemory, this.#max));
   }
 
   get limit(): number {
@@ -83,12 +83,12 @@ export class AdaptiveParallel implements Parallel {
     const share = strainOf(document);
     if (share > strainedShare) {
       this.#limit = Math.max(1, this.#limit - 1);
-      this.#calm = 0;
-    } else if (share > calmShare) this.#calm = 0;
-    else this.#calm += 1;
-    if (this.#calm < calmRuns * this.#limit) return;
-    this.#limit = Math.min(this.#most, this.#limit + 1);
-    this.#calm = 0;
+      this.#lowLagCount = 0;
+    } else if (share > lowLagShare) this.#lowLagCount = 0;
+    else this.#lowLagCount += 1;
+    if (this.#lowLagCount < lowLagRuns * this.#limit) return;
+    this.#limit = Math.min(this.#max, this.#limit + 1);
+    this.#lowLagCount = 0;
   }
 }
 
@@ -101,7 +101,7 @@ function strainOf(document: Partial<RunSummary>): number {
 const isNotOfMachine = ({ code, cause }: NonNullable<RunSummary["unknown"]>[number]): boolean =>
   code === "checker-threw" || (code === "malformed" && cause !== "client-broke-contract");
 
-/** Whether the run is unknown because the machine was overloaded, and for no reason that a calm one would keep. */
+/** Whether the run is unknown because the machine was overloaded, and for no reason that an idle one would keep. */
 export function isStarved(document: Pick<RunSummary, "valid" | "unknown"> | null): boolean {
   if (document?.valid !== "unknown") return false;
   const reasons = document.unknown ?? [];

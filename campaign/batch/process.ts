@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { exitCodeOf, exitCodes, frozenNote, packageInfo, type ExitCode } from "../../run/index.js";
-import { withLastWords, type RunSummary } from "./run-summary.js";
+import { withLogTail, type RunSummary } from "./run-summary.js";
 
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** The run's working directory. Default: ours. */
   readonly cwd?: string;
 }
@@ -35,7 +35,7 @@ const tailLength = 4000;
 const fromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
 /** Performs a command of `minos` with `--json`. The signal ends it as Ctrl-C does. */
-export function askMinos(words: readonly string[], options: ProcessOptions, cwd?: string): Promise<Answer> {
+export function askMinos(args: readonly string[], options: ProcessOptions, cwd?: string): Promise<Answer> {
   const { executable, signal, onStart, onFrozen } = options;
   // The debugger's port is already in use.
   const node =
@@ -45,7 +45,7 @@ export function askMinos(words: readonly string[], options: ProcessOptions, cwd?
   return new Promise((resolve) => {
     // In a separate process group, the child gets Ctrl-C only once, from us.
     // If we die, its channel closes, and it ends as after Ctrl-C.
-    const child = spawn(process.execPath, [...node, ...words, "--json"], {
+    const child = spawn(process.execPath, [...node, ...args, "--json"], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
       cwd,
@@ -79,12 +79,9 @@ function parseDocument(text: string): Answer["document"] {
 }
 
 /** Null: the signal ended the process during its start, so nothing ran. */
-export async function runInProcess(
-  { words, cwd }: ProcessRequest,
-  options: ProcessOptions,
-): Promise<RunSummary | null> {
+export async function runInProcess({ args, cwd }: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
   const startedMs = performance.now();
-  const answer = await askMinos(["run", ...words], options, cwd);
+  const answer = await askMinos(["run", ...args], options, cwd);
   const { document } = answer;
   if (options.signal?.aborted === true && (document === null || document.error?.code === "interrupted")) return null;
   return summaryOfAnswer(answer, performance.now() - startedMs);
@@ -99,7 +96,7 @@ export function summaryOfAnswer({ code, signal, document, stderrTail }: Answer, 
     duration_ms: Math.round(durationMs),
     summary,
   });
-  const failed = [withLastWords(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint]
+  const failed = [withLogTail(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint]
     .filter(Boolean)
     .join("; ");
   if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? failed) };

@@ -52,8 +52,8 @@ export interface SeenViolation {
 export const sizeNames = ["operations", "completed", "faults", "skipped_faults", "simulated_ms"] as const;
 export type Sizes = Readonly<Record<(typeof sizeNames)[number], number>>;
 
-/** The word for each exit code of a run. */
-export const wordOf = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
+/** The label for each exit code of a run. */
+export const exitLabels = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
 
 /** The classes of a run's violations, each once. */
 export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): readonly string[] => [
@@ -69,7 +69,7 @@ export function isOnlySmall({ valid, unknown = [] }: Pick<RunSummary, "valid" | 
 }
 
 /** Adds the line of a node's log that most likely says why it ended. A log may hold control characters. */
-export function withLastWords(message: string, logTail: readonly string[] = []): string {
+export function withLogTail(message: string, logTail: readonly string[] = []): string {
   const line = logTail.findLast((one) => /error|fatal|panic|exception/i.test(one)) ?? logTail.at(-1);
   return line === undefined
     ? message
@@ -82,7 +82,8 @@ export function withLastWords(message: string, logTail: readonly string[] = []):
 /** What an error leaves of a run. Only a crash of Minos needs its stack. */
 export function summaryOfError(thrown: unknown) {
   const { code, exitCode, message: said, hint } = failureOf(moduleErrorOf(thrown) ?? thrown);
-  const lastWords = thrown instanceof ClusterError ? thrown.logTail : [];
-  const message = code === "crash" && thrown instanceof Error ? (thrown.stack ?? said) : withLastWords(said, lastWords);
+  const lastLogLines = thrown instanceof ClusterError ? thrown.logTail : [];
+  const message =
+    code === "crash" && thrown instanceof Error ? (thrown.stack ?? said) : withLogTail(said, lastLogLines);
   return { exit_code: exitCode, summary: message, error: { code, message, ...(hint === null ? {} : { hint }) } };
 }

@@ -5,7 +5,7 @@ import { startWorker } from "../../history/index.js";
 import { inRealTime, isModule, isVirtualBackend, patchFileOf, sourceOf, type Build } from "../../plan/index.js";
 import { exitCodes, type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
-import { mostMemoryMb, tooMuchMemory, watchProgram } from "./watchdog.js";
+import { maxMemoryMb, tooMuchMemory, watchProgram } from "./watchdog.js";
 
 export interface ThreadRequest {
   readonly plan: Plan;
@@ -26,7 +26,7 @@ const stopWithinMs = 30_000;
 export const longestTimerMs = 2 ** 31 - 1;
 
 /** A program may leave memory behind, which a later run must not be blamed for. So its thread is renewed. */
-const renewAtMb = mostMemoryMb / 2;
+const renewAtMb = maxMemoryMb / 2;
 
 interface Thread {
   readonly worker: Worker;

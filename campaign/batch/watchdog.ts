@@ -2,20 +2,20 @@
 import { url as debuggerUrl } from "node:inspector";
 import type { Turns } from "../../cluster/index.js";
 
-/** The watchdog counts the processor time between its looks, so a busy or sleeping machine does not trip it. */
-const lookEveryMs = 25;
+/** The watchdog counts the processor time between its polls, so a busy or sleeping machine does not trip it. */
+const pollEveryMs = 25;
 /** A program may also block without a processor. */
-const leastPerLookMs = 3;
+const minPerPollMs = 3;
 const longestTurnMs = 3_000;
 /** All turns of a run may take this much longer than its load would in real time. */
 const slowerByMs = 60_000;
-export const mostMemoryMb = 1_024;
+export const maxMemoryMb = 1_024;
 /** V8 ends the whole process if an array outgrows about 900 MiB, so a turn must stop well before. */
 const growthInTurnMb = 384;
 /** Within a turn only the memory of the process shows, and its other threads grow too. */
 const growthOfThreadMb = 64;
 
-export const tooMuchMemory = `takes too much memory: its nodes hold over ${mostMemoryMb} MiB`;
+export const tooMuchMemory = `takes too much memory: its nodes hold over ${maxMemoryMb} MiB`;
 
 /** A breakpoint looks like a program that never waits. So under a debugger only memory has a limit. */
 export const isDebugged = (): boolean => debuggerUrl() !== undefined;
@@ -32,13 +32,13 @@ export function watchProgram({ turns, timeLimitMs, others }: Watched, trip: (why
   let seen: { readonly turn: number; readonly residentMb: number; readonly busyMs: number } | null = null;
   let busyMs = 0;
   let cpu = process.cpuUsage();
-  const look = (): void => {
+  const poll = (): void => {
     const { user, system } = process.cpuUsage(cpu);
     cpu = process.cpuUsage();
-    if (turns.memoryMb > mostMemoryMb) return trip(tooMuchMemory);
+    if (turns.memoryMb > maxMemoryMb) return trip(tooMuchMemory);
     const turn = turns.current;
     if (turn === null) return;
-    if (!isDebugged()) busyMs += Math.min(lookEveryMs, Math.max(leastPerLookMs, (user + system) / 1000));
+    if (!isDebugged()) busyMs += Math.min(pollEveryMs, Math.max(minPerPollMs, (user + system) / 1000));
     const residentMb = process.memoryUsage.rss() / 2 ** 20;
     if (seen?.turn !== turn) seen = { turn, residentMb, busyMs };
     if (residentMb - seen.residentMb > growthInTurnMb + growthOfThreadMb * others())
@@ -47,6 +47,6 @@ export function watchProgram({ turns, timeLimitMs, others }: Watched, trip: (why
       trip(`never waits: a node computed for ${longestTurnMs / 1000} s on end, in a loop or a chain of promises`);
     else if (busyMs > timeLimitMs + slowerByMs) trip(`computes too much: one run took ${Math.round(busyMs / 1000)} s`);
   };
-  const timer = setInterval(look, lookEveryMs);
+  const timer = setInterval(poll, pollEveryMs);
   return () => clearInterval(timer);
 }

@@ -1,4 +1,4 @@
-// How far the campaigns and hunts of a store have come, by their records.
+// How far the campaigns and hunts in a results folder have come, by their records.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -8,7 +8,7 @@ import { BatchFolder } from "../record/folder.js";
 import { beganMsOf } from "./start-time.js";
 import { tallyOf } from "../record/record.js";
 import { summaryPage } from "../record/summary-page.js";
-import { sentenceOf } from "../record/summary-text.js";
+import { describeSummary } from "../record/summary-text.js";
 import { summarise } from "../record/summary.js";
 
 interface Progress extends Pick<ListedCampaign, "valid" | "sentence" | "progress" | "damage"> {
@@ -49,14 +49,14 @@ export class CampaignProgress {
   }
 }
 
-function progressOf(folder: BatchFolder, hasNews: boolean): Progress {
+function progressOf(folder: BatchFolder, hasChanged: boolean): Progress {
   const { directory, header } = folder;
   const summary = summarise(tallyOf(header, [folder], header.shard), null);
   const { runs, not_run: notRun, damaged } = summary;
-  // A summary can be the newest file and still be behind, such as in a copy of the store.
+  // A summary can be the newest file and still be behind, such as in a copy of the results folder.
   const current = v.object({ runs: v.number() });
   const isLive =
-    hasNews ||
+    hasChanged ||
     damaged.length > 0 ||
     (readStored(join(directory, "summary.json"), current) as typeof summary).runs < runs;
   // A whole hunt promises no seeds, so it is under way until it has a summary.
@@ -65,7 +65,7 @@ function progressOf(folder: BatchFolder, hasNews: boolean): Progress {
   return {
     valid: isLive && valid === "unknown" ? (damaged.length > 0 ? "damaged" : null) : valid,
     progress: { done: runs, of: runs + notRun },
-    sentence: sentenceOf(summary),
+    sentence: describeSummary(summary),
     livePage: isLive ? () => summaryPage({ ...summary, valid }, directory, true) : null,
   };
 }

@@ -1,11 +1,11 @@
-// Shows that of a store only runs and campaigns that are over, and began before the given time, are
+// Shows that in a results folder only runs and campaigns that are over, and began before the given time, are
 // called old; and that links are not followed.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { oldRuns, removeRun } from "./old-runs.js";
-import { timeOfStamp, timestampName } from "../../run/stored-runs/store.js";
+import { timeOfStamp, timestampName } from "../../run/stored-runs/results-folder.js";
 
 const store = mkdtempSync(join(tmpdir(), "minos-old-runs-"));
 afterAll(() => rmSync(store, { recursive: true }));
@@ -49,6 +49,6 @@ test("finished earlier runs are old; unfinished, newer and linked ones are not",
   expect(existsSync(join(store, "register", timestampName(day(9))))).toBe(true);
 });
 
-test("a store that is not there has nothing old", () => {
+test("a results folder that is not there has nothing old", () => {
   expect(oldRuns(join(store, "nowhere"), Date.now())).toEqual({ old: [], unfinished: [] });
 });

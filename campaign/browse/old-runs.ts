@@ -10,10 +10,10 @@ export interface OldRun {
 }
 
 /** Lists the runs, campaigns and hunts that began before the Unix time `beforeMs`. */
-export function oldRuns(storeRoot: string, beforeMs: number) {
+export function oldRuns(resultsFolder: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];
-  const look = (folder: string, endedFile: string): void => {
+  const visit = (folder: string, endedFile: string): void => {
     for (const name of foldersIn(folder)) {
       const path = join(folder, name);
       const startedMs = beganMsOf(path);
@@ -22,11 +22,11 @@ export function oldRuns(storeRoot: string, beforeMs: number) {
       else unfinished.push(path);
     }
   };
-  const root = resolve(storeRoot);
+  const root = resolve(resultsFolder);
   for (const name of foldersIn(root))
-    if (name !== "campaigns") look(join(root, name), name === "hunts" ? "summary.json" : "verdict.json");
+    if (name !== "campaigns") visit(join(root, name), name === "hunts" ? "summary.json" : "verdict.json");
   const campaigns = join(root, "campaigns");
-  for (const name of foldersIn(campaigns)) look(join(campaigns, name), "summary.json");
+  for (const name of foldersIn(campaigns)) visit(join(campaigns, name), "summary.json");
   return { old: old.toSorted((one, other) => one.startedMs - other.startedMs), unfinished };
 }
 
@@ -35,8 +35,8 @@ export function removeRun({ path }: OldRun): void {
 }
 
 /** Removes `latest` links whose targets are gone. */
-export function removeDeadLinks(storeRoot: string): void {
-  for (const folder of [storeRoot, join(storeRoot, "campaigns"), join(storeRoot, "hunts")]) {
+export function removeDeadLinks(resultsFolder: string): void {
+  for (const folder of [resultsFolder, join(resultsFolder, "campaigns"), join(resultsFolder, "hunts")]) {
     const link = join(resolve(folder), "latest");
     if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true && !existsSync(link)) unlinkSync(link);
   }

@@ -1,6 +1,6 @@
 // Shows what triage calls a violation that was seen with this build, with earlier ones, or with
-// both, and that it compares only what can be compared; and that it finds the runs of a store
-// wherever they lie, but not those whose clients lied.
+// both, and that it compares only what can be compared; and that it finds the runs in a results folder
+// wherever they are, but not canary runs.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import { triage, triagedRun, type TriagedRun } from "./triage.js";
-import { StoreIndex } from "./store-index.js";
+import { ResultsIndex } from "./results-index.js";
 
 let moments = 0;
 function run(build: string, fingerprints: readonly string[], more: Partial<TriagedRun> = {}): TriagedRun {
@@ -30,13 +30,13 @@ describe("a violation is", () => {
     expect(states([run("a", ["x"]), run("b", []), run("b", ["x"])])).toEqual(["x ongoing"]);
   });
 
-  test("resolved when this build was silent so often that it would have shown, and rare before", () => {
+  test("resolved when this build had so many clean runs that one would have reproduced it, and rare before", () => {
     const half = [run("a", ["x"]), run("a", [])];
     expect(states([...half, ...times(4, () => run("b", []))])).toEqual(["x rare"]);
     expect(states([...half, ...times(5, () => run("b", []))])).toEqual(["x resolved"]);
   });
 
-  test("not resolved by runs that could not have shown it", () => {
+  test("not resolved by runs that could not have reproduced it", () => {
     const shown = run("a", ["x"]);
     const others = times(50, () => run("b", [], { kind: "set" }));
     expect(states([shown, ...others])).toEqual(["x rare"]);
@@ -75,7 +75,7 @@ test("a group has its count, first time and cheapest run; new groups come first"
 const store = mkdtempSync(join(tmpdir(), "minos-triage-"));
 afterAll(() => rmSync(store, { recursive: true }));
 
-test("runs are found at any place of a store, once each, without those of the canary", async () => {
+test("runs are found anywhere in a results folder, once each, without those of the canary", async () => {
   const keep = (path: string, canary: string | null, system = "store"): void => {
     mkdirSync(join(store, path), { recursive: true });
     const plan = {
@@ -120,7 +120,7 @@ test("runs are found at any place of a store, once each, without those of the ca
   symlinkSync("set/20261123T1", join(store, "latest"));
   keep("far/20261123T6", null, "/home/user/minos/examples/own-system/system.js");
   keep("near/20261123T7", null, "own-system/system.js");
-  const { runs } = await new StoreIndex(store).forTriage();
+  const { runs } = await new ResultsIndex(store).forTriage();
   expect(runs.map(({ stamp }) => stamp).toSorted()).toEqual([1, 3, 6, 7].map((at) => `20261123T${at}`));
   const own = runs.filter(({ stamp }) => stamp > "20261123T5").map(({ subject }) => subject);
   expect(own).toEqual(["own-system/system.js (bug=M14)", "own-system/system.js (bug=M14)"]);

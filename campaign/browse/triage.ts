@@ -1,5 +1,5 @@
-// Groups all violations of a store by fingerprint, with their state: new, ongoing, rare or
-// resolved. Only runs of the same system and planted bug are compared; "now" is the build of the
+// Groups all violations in a results folder by fingerprint, with their state: new, ongoing, rare or
+// resolved. Only runs of the same system and mutant are compared; "now" is the build of the
 // newest run.
 import { basename } from "node:path";
 import type { Verdict } from "../../checker/index.js";
@@ -10,7 +10,7 @@ export interface TriagedRun {
   readonly path: string;
   /** The start time, as a sortable string. */
   readonly stamp: string;
-  /** System, planted bug and, on real clusters, settings. */
+  /** System, mutant and, on real clusters, settings. */
   readonly subject: string;
   readonly build: string;
   /** Workload, nemesis and cluster. Only runs of the same kind are compared. */
@@ -32,7 +32,7 @@ export type TriageGroup = Readonly<ReturnType<typeof groupOf>>;
 
 const order: readonly TriageState[] = ["new", "ongoing", "rare", "resolved"];
 /** A violation is resolved if the chance of missing it is below this. */
-const doubt = 0.05;
+const significance = 0.05;
 
 /** Groups violations: new ones first, then the most frequent. */
 export function triage(runs: readonly TriagedRun[]): readonly TriageGroup[] {
@@ -74,7 +74,7 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], subject: rea
     count: shown.length,
     first: first.stamp,
     last: last.stamp,
-    /** Runs with the present build that could have shown it, and how many did. */
+    /** Runs with the present build that could have reproduced it, and how many did. */
     now,
     /** The same with earlier builds. */
     before,
@@ -87,8 +87,8 @@ type Count = Readonly<Record<"shown" | "runs", number>>;
 
 function stateOf(now: Count, before: Count): TriageState {
   if (now.shown > 0) return before.shown > 0 ? "ongoing" : "new";
-  const silence = (1 - before.shown / before.runs) ** now.runs;
-  return now.runs > 0 && silence < doubt ? "resolved" : "rare";
+  const chanceOfMiss = (1 - before.shown / before.runs) ** now.runs;
+  return now.runs > 0 && chanceOfMiss < significance ? "resolved" : "rare";
 }
 
 const compare = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);

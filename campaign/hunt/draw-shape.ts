@@ -33,7 +33,7 @@ const seven = { nodes: 7, replication: 7 } as const;
 type Size = Pick<Plan, "nodes" | "replication">;
 
 /** No factor takes a run beyond this number of operations. */
-const operationsMax = 50_000;
+const maxOperations = 50_000;
 
 /** How many times the asked load a seed gets. Some bugs need a long log, but long runs are costly. */
 function loadFactorOf(seed: number, { timeLimitMs, ratePerS }: ShapeInput): number {
@@ -43,7 +43,7 @@ function loadFactorOf(seed: number, { timeLimitMs, ratePerS }: ShapeInput): numb
     [25, 2.6],
     [100, 0.1],
   ] as const);
-  return (factor * ratePerS * timeLimitMs) / 1000 > operationsMax ? 1 : factor;
+  return (factor * ratePerS * timeLimitMs) / 1000 > maxOperations ? 1 : factor;
 }
 
 /** The system's settings by name: those that the seed draws, overridden by those that are pinned. */
@@ -68,7 +68,7 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   const loadFactor = loadFactorOf(seed, input);
   const settings = settingsOf(seed, input, loadFactor);
   const boundMs = deterministic.leaseOf?.(pairsOf(settings).join(","))?.clockBoundMs ?? null;
-  const fits = (size: Size): boolean => system.refuses(size.nodes + sparesOf(system), size.replication) === null;
+  const fits = (size: Size): boolean => system.validateSize(size.nodes + sparesOf(system), size.replication) === null;
   const fitting = sizes.filter(fits);
   // An operation costs least in the smallest size.
   const smallest = (): Size => random.pick(fitting.slice(0, 1));
@@ -90,7 +90,7 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   // Clients wait long on slow links. More of them keep writes under way during each handshake.
   if (mayAimAtLeaders && random.fork("links").chance(0.13))
     return { ...shape, directed: "flaky-links", size: smallest(), loadFactor: 2, perNode: 12 };
-  const usual = random.pick(fitting);
-  const grows = usual.replication === 5 && fits(seven) && loadFactor === 1 && random.fork("seven").chance(0.25);
-  return { ...shape, size: grows ? seven : usual };
+  const picked = random.pick(fitting);
+  const grows = picked.replication === 5 && fits(seven) && loadFactor === 1 && random.fork("seven").chance(0.25);
+  return { ...shape, size: grows ? seven : picked };
 }

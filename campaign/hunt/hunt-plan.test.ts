@@ -4,24 +4,26 @@ import { expect, test } from "vitest";
 import { processFolder, type Plan } from "../../cluster/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
-import { huntPlan, usualLoad } from "./hunt-plan.js";
+import { huntPlan, defaultLoad } from "./hunt-plan.js";
 import { withBug } from "../../system/index.js";
 
 async function plans(count: number, settings?: string): Promise<readonly Plan[]> {
   const system = await systemNamed("store");
-  const base = { system, deterministic: await deterministicOf(system), settings, ...usualLoad };
+  const base = { system, deterministic: await deterministicOf(system), settings, ...defaultLoad };
   return Array.from({ length: count }, (_, seed) => huntPlan(seed, base));
 }
 
-test("seeds draw all kinds of reads, small and usual limits, large groups and heavy load", async () => {
+test("seeds draw all kinds of reads, small and default limits, large groups and heavy load", async () => {
   const drawn = await plans(300);
-  const words = drawn.flatMap((plan) => [
+  const descriptions = drawn.flatMap((plan) => [
     ...(plan.settings ?? "").split(","),
     `group of ${plan.replication}`,
     `rate ${plan.rate_per_s}`,
   ]);
   const wanted = ["reads=log", "reads=index", "reads=lease", "snapshot-every=4", "snapshot-every=25000", "sessions=4"];
-  expect(words).toEqual(expect.arrayContaining([...wanted, "group of 5", "group of 7", "rate 500", "rate 1250"]));
+  expect(descriptions).toEqual(
+    expect.arrayContaining([...wanted, "group of 5", "group of 7", "rate 500", "rate 1250"]),
+  );
 });
 
 test("more than one seed in thirty keeps splitting a group of seven, and as many have slow and flaky links", async () => {

@@ -2,7 +2,7 @@
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { generators, outlineOfHunt } from "../../nemesis/index.js";
-import { demandFunctions, isolationOf, noFloors, planOfHunt, UsageError, type Plan } from "../../run/index.js";
+import { assertFunctionsSupported, isolationOf, noFloors, planOfHunt, UsageError, type Plan } from "../../run/index.js";
 import { workloadNamed } from "../../plan/index.js";
 import { drawShape, pairsOf } from "./draw-shape.js";
 import { formOf, type Workload } from "../../workloads/index.js";
@@ -27,12 +27,12 @@ export interface HuntBase extends HuntLoad {
   readonly ratePerS: number;
 }
 
-export const usualLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
+export const defaultLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
 
 function workloadOf({ system, workload: name }: HuntBase): Workload {
   const workload = formOf(workloadNamed(name ?? undefined, system), system);
   if (workload.ownFaults !== null) throw new UsageError(`a hunt draws its faults, and ${workload.name} has its own`);
-  demandFunctions(workload, system);
+  assertFunctionsSupported(workload, system);
   return workload;
 }
 

@@ -1,14 +1,14 @@
 // The records of a hunt's workers add up to the hunt of one worker, and a gap is never valid.
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExitCode } from "../../run/exit-code.js";
-import { StoreIndex } from "../browse/store-index.js";
+import { ResultsIndex } from "../browse/results-index.js";
 import { openRuns, performSession } from "../record/session.js";
 import { summaryPage } from "../record/summary-page.js";
 import { summarise, summaryOfFolders } from "../record/summary.js";
 import { Tally } from "../record/tally.js";
-import { huntWork, newRecord, newStore, resultOf } from "../testing/records.js";
-import { usualLoad } from "./hunt-plan.js";
-import { wordsOfLoad } from "./hunt.js";
+import { huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
+import { defaultLoad } from "./hunt-plan.js";
+import { argsOfLoad } from "./hunt.js";
 
 /** A run's number, and its result. */
 function ran(run: number, code: ExitCode = 0) {
@@ -17,7 +17,7 @@ function ran(run: number, code: ExitCode = 0) {
 }
 
 function newJob(work = huntWork(9)) {
-  const store = newStore();
+  const store = newResultsFolder();
   const shard = (index: number, results: readonly ReturnType<typeof ran>[], id: string | null = "night") => {
     const record = newRecord(store, work, { index, of: 2 }, id);
     for (const [run, result] of results) record.ended(run, result, true);
@@ -57,13 +57,13 @@ test("a seed that one worker found valid and another wrong is a violation", () =
 });
 
 test("a shard that ends at its first violation is complete, and a resume adds nothing", () => {
-  const record = newRecord(newStore(), huntWork(9, { keep_going: false }), { index: 1, of: 2 });
+  const record = newRecord(newResultsFolder(), huntWork(9, { keep_going: false }), { index: 1, of: 2 });
   record.ended(...ran(2, 1), true);
   expect([summaryOfFolders([record.folder]).missing_shards, [...openRuns(record)]]).toEqual([[2], []]);
 });
 
 test("of many violations it lists the thousand lowest seeds, in whatever order they end", () => {
-  const tally = new Tally(newRecord(newStore(), huntWork(null)).header, null);
+  const tally = new Tally(newRecord(newResultsFolder(), huntWork(null)).header, null);
   for (let run = 4999; run >= 0; run -= 1) tally.ended(...ran(run, 1), true);
   const { counts, results } = summarise(tally, null);
   expect([counts, results.length, results.at(-1)]).toMatchObject([
@@ -75,23 +75,23 @@ test("of many violations it lists the thousand lowest seeds, in whatever order t
 });
 
 test("an error while a plan is drawn ends the hunt, and is counted once", async () => {
-  const record = newRecord(newStore(), huntWork(4));
+  const record = newRecord(newResultsFolder(), huntWork(4));
   const runner = { requestOf: () => expect.unreachable("boom"), isFinal: () => true };
   await performSession({ record, runner, workers: 1, untilMs: Infinity }, { signal: new AbortController().signal });
   expect(summarise(record.tally, null)).toMatchObject({ exit_code: 255, counts: { crash: 1 } });
 });
 
-test("the command of a seed names only what is not usual", () => {
-  expect(wordsOfLoad({ system: "store", ...usualLoad }, "store")).toEqual([]);
-  expect(wordsOfLoad({ system: "./a.js", timeLimitMs: 2000, ratePerS: 50 }, "store").join(" ")).toBe(
+test("the command of a seed names only what differs from the defaults", () => {
+  expect(argsOfLoad({ system: "store", ...defaultLoad }, "store")).toEqual([]);
+  expect(argsOfLoad({ system: "./a.js", timeLimitMs: 2000, ratePerS: 50 }, "store").join(" ")).toBe(
     "--system ./a.js --time-limit 2000ms --search-time 1h",
   );
 });
 
-test("the store lists a hunt's progress and violations while its workers run", async () => {
+test("the index lists a hunt's progress and violations while its workers run", async () => {
   const { store, shard } = newJob();
   shard(1, [ran(0), ran(2, 1)]);
-  const index = new StoreIndex(store);
+  const index = new ResultsIndex(store);
   expect(await index.campaigns()).toMatchObject([{ valid: false, progress: { done: 2, of: 9 } }]);
   vi.stubEnv("MINOS_COMMAND", "my-minos");
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -99,9 +99,9 @@ test("the store lists a hunt's progress and violations while its workers run", a
 });
 
 test("a killed hunt is not listed as valid", async () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const record = newRecord(store, huntWork(null));
   record.ended(...ran(0), true);
   record.close();
-  expect(await new StoreIndex(store).campaigns()).toMatchObject([{ valid: null }]);
+  expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: null }]);
 });

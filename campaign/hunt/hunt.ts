@@ -2,10 +2,10 @@
 import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
 import { UsageError, type Plan, type SystemWithParts } from "../../run/index.js";
-import { demandVerdict, needsGuard, type TryRun } from "../batch/guard.js";
+import { assertHasVerdict, needsGuard, type TryRun } from "../batch/guard.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
-import { huntPlan, usualLoad, type HuntBase } from "./hunt-plan.js";
+import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";
 
 export interface Hunt {
   readonly system: System;
@@ -32,7 +32,7 @@ export async function huntOf({ load, first_seed: seed }: Pick<HuntWork, "load" |
 }
 
 async function baseOf(load: HuntWork["load"], system: System): Promise<HuntBase> {
-  const { timeLimitMs = usualLoad.timeLimitMs, ratePerS = usualLoad.ratePerS } = load;
+  const { timeLimitMs = defaultLoad.timeLimitMs, ratePerS = defaultLoad.ratePerS } = load;
   const deterministic = await deterministicOf(system);
   const { electionTimeoutMs } = system.timing;
   // Faults end one election before the load does.
@@ -45,9 +45,9 @@ async function baseOf(load: HuntWork["load"], system: System): Promise<HuntBase>
 }
 
 /** Runs a program's plan twice. Throws SystemFailed if it cannot run in virtual time, or gives two histories. */
-export async function demandRepeatable(plan: Plan, tryRun: TryRun): Promise<void> {
+export async function assertRepeatable(plan: Plan, tryRun: TryRun): Promise<void> {
   if (!needsGuard(plan)) return;
-  const hash = async () => demandVerdict(await tryRun(plan)).history_sha256;
+  const hash = async () => assertHasVerdict(await tryRun(plan)).history_sha256;
   if ((await hash()) !== (await hash())) throw notRepeatable(plan);
 }
 
@@ -76,13 +76,13 @@ export function huntRunner({ first_seed: firstSeed }: HuntWork, hunt: Hunt): Run
 }
 
 /** The options of `minos hunt` for a load, without those that have their defaults. */
-export function wordsOfLoad(load: HuntWork["load"], usualSystem: string): readonly string[] {
+export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): readonly string[] {
   const { system, workload, isolation, settings, nodes, concurrency, keys, nemesis } = load;
   const source = sourceOf(load);
-  const usual = source.drawsLoad ? null : usualLoad;
-  const timeLimitMs = load.timeLimitMs === usual?.timeLimitMs ? undefined : load.timeLimitMs;
+  const defaults = source.drawsLoad ? null : defaultLoad;
+  const timeLimitMs = load.timeLimitMs === defaults?.timeLimitMs ? undefined : load.timeLimitMs;
   const options = {
-    system: system === usualSystem ? null : system,
+    system: system === defaultSystem ? null : system,
     ...source.options,
     workload,
     isolation,
@@ -91,9 +91,9 @@ export function wordsOfLoad(load: HuntWork["load"], usualSystem: string): readon
     concurrency,
     "key-count": keys,
     nemesis,
-    rate: load.ratePerS === usual?.ratePerS ? null : load.ratePerS,
+    rate: load.ratePerS === defaults?.ratePerS ? null : load.ratePerS,
     "time-limit": timeLimitMs === undefined ? null : `${timeLimitMs}ms`,
-    "search-time": timeLimitMs === undefined || usual === null ? null : "1h",
+    "search-time": timeLimitMs === undefined || defaults === null ? null : "1h",
   };
   return Object.entries(options).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, String(value)]));
 }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import type { Plan } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { demandRepeatable, huntOf } from "./hunt.js";
+import { assertRepeatable, huntOf } from "./hunt.js";
 import { onNodes } from "../repro/shrink/named-faults.js";
 import { faultsIn, operationsIn } from "../repro/shrink/plan-lists.js";
 import { retryCase, variationSeeds } from "../repro/variations.js";
@@ -47,5 +47,5 @@ test.each<[string, string, Partial<RunSummary>, Partial<RunSummary>]>([
 test("a hunt refuses a program whose seed gives two histories", async () => {
   let runs = 0;
   const tryRun = async () => ({ ...valid, history_sha256: String(runs++) });
-  await expect(demandRepeatable(plan, tryRun)).rejects.toThrow("two different runs");
+  await expect(assertRepeatable(plan, tryRun)).rejects.toThrow("two different runs");
 });

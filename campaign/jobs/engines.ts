@@ -4,14 +4,14 @@ import {
   isVirtualBackend,
   needsOf,
   parsePlanFile,
-  refuseUnknownNames,
+  assertKnownNames,
   sourceOf,
 } from "../../plan/index.js";
 import { readText, UsageError, type OptionValues } from "../../run/index.js";
 import { cellOptions } from "../many-runs/matrix.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { githubLimits, githubWorkflow } from "./github.js";
-import { defaultImage, durationWord, type Job } from "./job.js";
+import { defaultImage, durationArg, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";
 import { swarmScript } from "./swarm.js";
 
@@ -25,7 +25,7 @@ export interface JobRequest {
   readonly engine: EngineName;
   readonly work: { readonly path: string; readonly campaign: Campaign } | { readonly seeds: number };
   /** What every worker gets, and the options among it. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly flags: OptionValues;
   readonly workers: number;
   readonly shards?: number;
@@ -46,10 +46,10 @@ const seedsOfShard = 1000;
 export function jobOf(request: JobRequest): Job {
   const { engine, work } = request;
   const kinds = kindsOfRuns(request);
-  for (const kind of kinds) refuseUnknownNames(kind);
-  refuseOddWords(request);
-  if (engine === "github") refuseContainerOptions(request);
-  else refuseWhatImageLacks(request, kinds);
+  for (const kind of kinds) assertKnownNames(kind);
+  assertPlainArgs(request);
+  if (engine === "github") assertNoContainerOptions(request);
+  else assertImageSuffices(request, kinds);
   const isHunt = "seeds" in work;
   const runs = isHunt ? work.seeds : work.campaign.cells.length;
   const shards = shardsOf(request, runs);
@@ -63,17 +63,17 @@ export function jobOf(request: JobRequest): Job {
     throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
   // A container may see all processors of its machine. A runner of GitHub has its machine alone.
   const parallel = isHunt ? cpus : isSimulated ? Math.min(8, cpus) : 1;
-  const setsWidth = engine !== "github" && !request.words.some((word) => word.split("=")[0] === "--parallel");
+  const setsWidth = engine !== "github" && !request.args.some((arg) => arg.split("=")[0] === "--parallel");
   return {
     kind: isHunt ? "hunt" : "campaign",
     name: `minos-${isHunt ? "hunt" : work.campaign.name}`.slice(0, 36).replace(/-+$/, ""),
     file: isHunt ? null : fileOf(work.path),
     folder: isHunt ? "hunts" : `campaigns/${work.campaign.name}`,
-    words: [
+    args: [
       isHunt ? "--search-time" : "--budget",
-      durationWord(deadlineMs),
+      durationArg(deadlineMs),
       ...(setsWidth ? ["--parallel", String(parallel)] : []),
-      ...request.words,
+      ...request.args,
     ],
     runs,
     shards,
@@ -105,8 +105,8 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly OptionValues[] {
   });
 }
 
-function refuseOddWords({ engine, work, words, image, volume }: JobRequest): void {
-  const odd = [...words, "path" in work ? work.path : ""].find((word) => /[\p{Cc}\u2028\u2029]/u.test(word));
+function assertPlainArgs({ engine, work, args, image, volume }: JobRequest): void {
+  const odd = [...args, "path" in work ? work.path : ""].find((arg) => /[\p{Cc}\u2028\u2029]/u.test(arg));
   if (odd !== undefined) throw new UsageError(`${JSON.stringify(odd)} holds a line break or a control character`);
   if (image !== undefined && !/^\w[\w.:/@-]*$/.test(image))
     throw new UsageError(`--image: "${image}" is not the name of an image`);
@@ -120,13 +120,13 @@ function refuseOddWords({ engine, work, words, image, volume }: JobRequest): voi
     );
 }
 
-function refuseContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): void {
+function assertNoContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): void {
   for (const [name, value] of Object.entries({ image, cpus, memory: memoryGb, volume }))
     if (value !== undefined)
       throw new UsageError(`--${name} does not go with github`, "workers run on the runner itself; edit runs-on");
 }
 
-function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly OptionValues[]): void {
+function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: readonly OptionValues[]): void {
   const [inDocker] = kinds.flatMap((kind) => sourceOf(kind).needsDockerFor ?? []);
   if (inDocker !== undefined)
     throw new UsageError(
@@ -139,7 +139,7 @@ function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds:
   const [lacking] = [
     ...("path" in work && isCode(work.path) ? [`the module ${work.path}`] : []),
     ...kinds.flatMap((kind) => needsOf(kind).files),
-    ...(words.some((word) => word.startsWith("--toxiproxy")) ? ["Toxiproxy"] : []),
+    ...(args.some((arg) => arg.startsWith("--toxiproxy")) ? ["Toxiproxy"] : []),
   ];
   if (lacking !== undefined)
     throw new UsageError(

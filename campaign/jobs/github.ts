@@ -1,12 +1,12 @@
-// A workflow of GitHub Actions. Runners share no disk, so each shard uploads its store.
+// A workflow of GitHub Actions. Runners share no disk, so each shard uploads its results folder.
 import { exitCodes } from "../../run/index.js";
-import { mergeMs, mergeWords, retries, titleOf, workerWords, type Job } from "./job.js";
+import { mergeMs, mergeArgs, retries, titleOf, workerArgs, type Job } from "./job.js";
 
 /** GitHub's limits for a matrix, and for a job on its own runners. */
 export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
 
 /** "Re-run failed jobs" keeps this id, so the shards of both attempts fit together. */
-const place = { id: "$GITHUB_RUN_ID", store: "store" };
+const place = { id: "$GITHUB_RUN_ID", resultsFolder: "store" };
 
 const setUp = `      - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -53,7 +53,7 @@ ${setUp}
         run: |
           for _ in ${numbers(retries + 1).join(" ")}; do
             code=0
-            npx --no-install minos ${workerWords(job, place, "$SHARD", job.file?.path ?? null)} || code=$?
+            npx --no-install minos ${workerArgs(job, place, "$SHARD", job.file?.path ?? null)} || code=$?
             case $code in 0 | ${exitCodes.usage}) break ;; esac
           done
           exit "$code"
@@ -70,7 +70,7 @@ ${setUp}
       # Its exit code is the verdict. A missing shard is never "valid".
       - env:
           MINOS_MACHINE: \${{ runner.name }}
-        run: npx --no-install minos ${mergeWords(job, place, false)}
+        run: npx --no-install minos ${mergeArgs(job, place, false)}
 ${upload("minos-store")}
 `;
 }

@@ -7,10 +7,10 @@ export interface Job {
   readonly name: string;
   /** The campaign's file. Its text is null for a module, which must be in the image. */
   readonly file: { readonly path: string; readonly text: string | null } | null;
-  /** Below the store. The folder of a submission lies in it. */
+  /** Below the results folder. The folder of a submission is in it. */
   readonly folder: string;
-  /** What every worker gets besides its file, job, shard and store. */
-  readonly words: readonly string[];
+  /** What every worker gets besides its file, job, shard and results folder. */
+  readonly args: readonly string[];
   readonly runs: number;
   readonly shards: number;
   readonly workers: number;
@@ -34,13 +34,13 @@ export const mergeMs = 1_800_000;
 export const mounted = { folder: "/campaign", name: "campaign.yaml" } as const;
 
 /**
- * Quotes a word for sh. A quote follows each `$`, because Kubernetes would expand `$(NAME)` and
+ * Quotes an argument for sh. A quote follows each `$`, because Kubernetes would expand `$(NAME)` and
  * `$$`, and GitHub `${{ }}`, before the shell sees them.
  */
-export const shellWord = (word: string): string => quotedForPosix(word).replaceAll("$", () => "$''");
+export const shellArg = (arg: string): string => quotedForPosix(arg).replaceAll("$", () => "$''");
 
 /** A duration in its largest whole unit, as options take it. */
-export function durationWord(milliseconds: number): string {
+export function durationArg(milliseconds: number): string {
   const seconds = Math.ceil(milliseconds / 1000);
   if (seconds % 3600 === 0) return `${seconds / 3600}h`;
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
@@ -49,13 +49,13 @@ export function durationWord(milliseconds: number): string {
 /** Text for sh, which may name variables. */
 interface Place {
   readonly id: string;
-  readonly store: string;
+  readonly resultsFolder: string;
 }
 
-/** The words after `minos` for a worker. `path` is where it finds the campaign. */
-export function workerWords(job: Job, { id, store }: Place, shard: string, path = pathInContainer(job)): string {
-  const own = `--job "${id}" --shard "${shard}/${job.shards}" --results ${store}`;
-  return [job.kind, ...(path === null ? [] : [shellWord(path)]), own, ...job.words.map(shellWord)].join(" ");
+/** The arguments after `minos` for a worker. `path` is where it finds the campaign. */
+export function workerArgs(job: Job, { id, resultsFolder }: Place, shard: string, path = pathInContainer(job)): string {
+  const own = `--job "${id}" --shard "${shard}/${job.shards}" --results ${resultsFolder}`;
+  return [job.kind, ...(path === null ? [] : [shellArg(path)]), own, ...job.args.map(shellArg)].join(" ");
 }
 
 function pathInContainer({ file }: Job): string | null {
@@ -64,11 +64,11 @@ function pathInContainer({ file }: Job): string | null {
 }
 
 /** The folder of a submission, as text for sh within double quotes. */
-export const folderAt = (job: Job, { id, store }: Place): string => `${store}/${job.folder}/${id}`;
+export const folderAt = (job: Job, { id, resultsFolder }: Place): string => `${resultsFolder}/${job.folder}/${id}`;
 
-/** The words after `minos` for the last step. An engine may start a worker or the merge again after it. */
-export function mergeWords(job: Job, place: Place, waits: boolean): string {
-  const wait = waits ? ` --wait ${durationWord(job.endMs)}` : "";
+/** The arguments after `minos` for the last step. An engine may start a worker or the merge again after it. */
+export function mergeArgs(job: Job, place: Place, waits: boolean): string {
+  const wait = waits ? ` --wait ${durationArg(job.endMs)}` : "";
   return `merge "${folderAt(job, place)}" --keep-open${wait}${job.kind === "campaign" ? " --repeat-starved" : ""}`;
 }
 

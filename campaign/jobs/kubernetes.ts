@@ -1,20 +1,10 @@
 // An Indexed Job. Its last index merges, because only the pods of one Job share an id.
 import { stringify } from "yaml";
 import { exitCodes } from "../../run/index.js";
-import {
-  defaultImage,
-  imageUser,
-  mergeMs,
-  mergeWords,
-  mounted,
-  retries,
-  titleOf,
-  workerWords,
-  type Job,
-} from "./job.js";
+import { defaultImage, imageUser, mergeMs, mergeArgs, mounted, retries, titleOf, workerArgs, type Job } from "./job.js";
 
 const defaultClaim = "minos-store";
-const place = { id: "$JOB_ID", store: "/store" };
+const place = { id: "$JOB_ID", resultsFolder: "/store" };
 /** EX_TEMPFAIL. One policy judges workers and the merge, so a worker must not end like a verdict. */
 const tryAgain = 75;
 
@@ -93,11 +83,11 @@ spec:
           args:
             - |
               if [ "$JOB_COMPLETION_INDEX" = ${job.shards} ]; then
-                exec minos ${mergeWords(job, place, true)}
+                exec minos ${mergeArgs(job, place, true)}
               fi
               trap : TERM # Minos gets the signal too; wait for it
               shard=$((JOB_COMPLETION_INDEX + 1))
-              minos ${workerWords(job, place, "$shard")}
+              minos ${workerArgs(job, place, "$shard")}
               case $? in 0) exit 0 ;; ${usage}) exit ${usage} ;; *) exit ${tryAgain} ;; esac # ${tryAgain}: start it again
           env:
             - name: JOB_ID # new for each submission
@@ -111,7 +101,7 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
           volumeMounts:
-            - { name: store, mountPath: ${place.store} }${mount}
+            - { name: store, mountPath: ${place.resultsFolder} }${mount}
       volumes:
         - { name: store, persistentVolumeClaim: { claimName: ${JSON.stringify(job.volume ?? defaultClaim)} } }${volume}
 `;

@@ -2,29 +2,29 @@
 // which findings/swarm-jobs.sh shows: the first slot, restarts without a limit, and dead nodes.
 import { exitCodes } from "../../run/index.js";
 import { refusalsName } from "../record/refusals.js";
-import { folderAt, imageUser, mergeWords, mounted, shellWord, titleOf, workerWords, type Job } from "./job.js";
+import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs, type Job } from "./job.js";
 
-const defaultStore = "/mnt/minos";
-const place = { id: "$JOB_ID", store: "/store" };
+const defaultVolume = "/mnt/minos";
+const place = { id: "$JOB_ID", resultsFolder: "/store" };
 
 export function swarmScript(job: Job): string {
   const { usage, crash } = exitCodes;
-  const store = job.volume ?? defaultStore;
+  const resultsFolder = job.volume ?? defaultVolume;
   const path = job.file?.text == null ? null : job.file.path;
   const config =
     path === null
       ? { create: "", mount: "", remove: "" }
       : {
-          create: `docker config create "$job" ${shellWord(path)} >/dev/null || exit ${crash}\n`,
+          create: `docker config create "$job" ${shellArg(path)} >/dev/null || exit ${crash}\n`,
           mount: ` \\\n  --config "source=$job,target=${mounted.folder}/${mounted.name}"`,
           remove: '; docker config rm "$job" >/dev/null',
         };
   return `#!/bin/sh
 # ${titleOf(job)}
 # Run it on a manager of the swarm. Its exit code is the verdict.
-image=${shellWord(job.image)}
+image=${shellArg(job.image)}
 # Every node must see the same files here, as with NFS. User ${imageUser} writes them.
-store=${shellWord(`type=${store.startsWith("/") ? "bind" : "volume"},source=${store},target=/store`)}
+results=${shellArg(`type=${resultsFolder.startsWith("/") ? "bind" : "volume"},source=${resultsFolder},target=/store`)}
 job=${job.name}-$(date -u +%Y%m%d-%H%M%S)-$$
 
 worker() {
@@ -33,7 +33,7 @@ worker() {
 [ "$SLOT" != "$NODE_ID" ] || SLOT=0
 shard=$((SLOT % ${job.shards} + 1))
 trap : TERM # Minos gets the signal too; wait for it
-minos ${workerWords(job, place, "$shard")}
+minos ${workerArgs(job, place, "$shard")}
 code=$?
 # A note ends the merge. Minos leaves it, unless it could not even tell the job's folder.
 notes="${folderAt(job, place)}/${refusalsName}"
@@ -44,8 +44,8 @@ exit $code
 WORKER
 }
 
-docker run --rm --mount "$store" --entrypoint sh "$image" -c 'test -w /store' ||
-  { echo "a container of $image cannot write to $store" >&2; exit ${usage}; }
+docker run --rm --mount "$results" --entrypoint sh "$image" -c 'test -w /store' ||
+  { echo "a container of $image cannot write to $results" >&2; exit ${usage}; }
 watch=
 trap '[ -z "$watch" ] || kill "$watch"; docker service rm "$job" >/dev/null${config.remove}' EXIT
 trap 'exit ${crash}' HUP INT TERM
@@ -57,7 +57,7 @@ docker service create --detach --name "$job" --with-registry-auth \\
   --restart-condition on-failure --restart-delay 5s --stop-grace-period 60s \\
   --reserve-cpu ${job.cpus} --limit-cpu ${job.cpus} --reserve-memory ${job.memoryGb}G --limit-memory ${job.memoryGb}G --cap-drop ALL \\
   --env "JOB_ID=$job" --env 'SLOT={{.Task.Slot}}' --env 'NODE_ID={{.Node.ID}}' \\
-  --env 'MINOS_MACHINE={{.Node.Hostname}}' --mount "$store"${config.mount} \\
+  --env 'MINOS_MACHINE={{.Node.Hostname}}' --mount "$results"${config.mount} \\
   --entrypoint tini "$image" -g -e ${usage} -- sh -c "$(worker)" >/dev/null || exit ${crash}
 echo "started; to see the workers: docker service logs $job" >&2
 
@@ -73,7 +73,7 @@ while sleep 5 >/dev/null 2>&1 && kill -0 $$; do
 done &
 watch=$!
 
-docker run --rm --cpus ${job.cpus} --memory ${job.memoryGb}G --cap-drop ALL --env "MINOS_MACHINE=$(uname -n)" --mount "$store" \\
-  "$image" ${mergeWords(job, { id: "$job", store: "/store" }, true)}
+docker run --rm --cpus ${job.cpus} --memory ${job.memoryGb}G --cap-drop ALL --env "MINOS_MACHINE=$(uname -n)" --mount "$results" \\
+  "$image" ${mergeArgs(job, { id: "$job", resultsFolder: "/store" }, true)}
 `;
 }

@@ -5,7 +5,7 @@ import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
 import { parseOption, readText, UsageError, type OptionName } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
-import { exportsOf, planFileOf, refuseUnknownNames, settingOfMutant, sourceOf } from "../../plan/index.js";
+import { exportsOf, planFileOf, assertKnownNames, settingOfMutant, sourceOf } from "../../plan/index.js";
 import type { Cell } from "../record/header.js";
 import { matrixOf, parseSeeds } from "./matrix.js";
 
@@ -17,24 +17,24 @@ const oneOrMore = <S extends v.GenericSchema>(one: S) => v.lazy((input) => (Arra
 const notList = <S extends v.GenericSchema>(schema: S) =>
   v.lazy((input) => (Array.isArray(input) ? v.never("expected fields, not a list") : schema));
 const object = <E extends v.ObjectEntries>(entries: E) => notList(fields.object(entries));
-const words = v.optional(oneOrMore(v.string("expected words")));
+const texts = v.optional(oneOrMore(v.string("expected a string")));
 const planFields = v.optional(notList(v.record(v.string(), v.unknown(), "expected fields of a plan")));
 
 /** Every combination is a run. Omitted fields come from the plan. */
 const matrixFile = object({
-  workloads: words,
-  nemeses: words,
-  clusters: words,
-  mutants: words,
+  workloads: texts,
+  nemeses: texts,
+  clusters: texts,
+  mutants: texts,
   /** Each is `NAME=VALUE,…`, and adds to the settings of the plan. */
-  settings: words,
+  settings: texts,
   /** `"1..20"`, a list, or one seed. */
   seeds: v.optional(oneOrMore(v.union([v.string(), v.number()], "expected seeds"))),
   /** Overrides the campaign's plan for this matrix. */
   plan: planFields,
 });
 
-const excluded = v.nullish(v.union([v.string(), v.number()], "expected a word or a seed"));
+const excluded = v.nullish(v.union([v.string(), v.number()], "expected a string or a seed"));
 const campaignFile = object({
   /** Names the campaign's folder. */
   name: v.nullish(
@@ -56,7 +56,7 @@ const campaignFile = object({
       "expected a list of combinations",
     ),
   ),
-  /** Let clients lie, too; see docs/test-strength.md. */
+  /** Add canary runs, which falsify some answers; see docs/test-strength.md. */
   canary: v.optional(v.boolean("expected true or false")),
   parallel: v.optional(fields.whole(1)),
   budget: v.nullish(
@@ -142,23 +142,23 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     const { system = "store", on: ofPlan = "auto" } = options;
     const source = sourceOf(options);
     const tested = { system, ...source.options };
-    placed("plan", () => refuseUnknownNames({ ...tested, on: ofPlan }, "plan: ", faults));
-    const wordsOf = (
+    placed("plan", () => assertKnownNames({ ...tested, on: ofPlan }, "plan: ", faults));
+    const valuesOf = (
       field: "workloads" | "nemeses" | "clusters" | "mutants" | "settings",
       name: OptionName,
     ): readonly string[] => {
       const list = [one[field] ?? []].flat();
       const what = `${where}.${field}`;
       placed(what, () => {
-        for (const word of list) refuseUnknownNames({ ...tested, [name]: parseOption(name, word, what) }, `${what}: `);
+        for (const item of list) assertKnownNames({ ...tested, [name]: parseOption(name, item, what) }, `${what}: `);
       });
       return list;
     };
-    const bugs = wordsOf("mutants", "mutant").map((bug) => settingOfMutant(source.name, bug));
-    const settings = wordsOf("settings", "settings");
+    const bugs = valuesOf("mutants", "mutant").map((bug) => settingOfMutant(source.name, bug));
+    const settings = valuesOf("settings", "settings");
     const request = {
-      workloads: wordsOf("workloads", "workload"),
-      nemeses: wordsOf("nemeses", "nemesis"),
+      workloads: valuesOf("workloads", "workload"),
+      nemeses: valuesOf("nemeses", "nemesis"),
       settings:
         bugs.length === 0
           ? settings
@@ -167,7 +167,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
         [one.seeds ?? []].flat().flatMap((seeds) => parseSeeds(String(seeds), `${where}.seeds`)),
       ),
     };
-    const clusters = wordsOf("clusters", "on");
+    const clusters = valuesOf("clusters", "on");
     return (clusters.length === 0 ? [null] : clusters).flatMap((on) =>
       matrixOf(request).map((cell) => ({ ...cell, ...(on === null ? {} : { on }), entry })),
     );
@@ -178,7 +178,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     const given = Object.entries(
       bug === undefined ? rest : { ...rest, settings: bug === null ? null : settingOfMutant("store", String(bug)) },
     );
-    const agreeing = cells.filter((cell) => given.every(([field, word]) => cell[field as keyof Cell] === word));
+    const agreeing = cells.filter((cell) => given.every(([field, value]) => cell[field as keyof Cell] === value));
     // An entry without a match is probably a typo.
     if (given.length === 0 || agreeing.length === 0)
       throw new UsageError(`${place("exclude")}: exclude.${at}: no run of the matrix is ${JSON.stringify(one)}`);

@@ -6,17 +6,17 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { BatchRecord } from "../record/record.js";
 import { performSession } from "../record/session.js";
-import { campaignWork, newRecord, newStore, resultOf } from "../testing/records.js";
+import { campaignWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
 import { campaignRunner, runNameOf } from "./campaign-runs.js";
 
 /** Each call adds a line to `calls`. A history that contains `bad` is a violation. */
 const program = `
 const fs = require("node:fs"), path = require("node:path");
-const [word, ...rest] = process.argv.slice(2);
-fs.appendFileSync(path.join(__dirname, "calls"), word + (word === "run" ? " " + rest[rest.indexOf("--name") + 1] : "") + "\\n");
+const [command, ...rest] = process.argv.slice(2);
+fs.appendFileSync(path.join(__dirname, "calls"), command + (command === "run" ? " " + rest[rest.indexOf("--name") + 1] : "") + "\\n");
 const say = (document, code) => { console.log(JSON.stringify(document)); process.exitCode = code; };
-if (word === "clean") say({ removed: [], kept: [], failed: [] }, 0);
-else if (word === "run") say({ valid: true, seed: 1, title: process.title, arguments: process.execArgv }, 0);
+if (command === "clean") say({ removed: [], kept: [], failed: [] }, 0);
+else if (command === "run") say({ valid: true, seed: 1, title: process.title, arguments: process.execArgv }, 0);
 else {
   const bad = fs.readFileSync(path.join(rest[0], "history.jsonl"), "utf8").includes("bad");
   say({ results: [{ valid: !bad, summary: bad ? "stale read" : "fine" }] }, bad ? 1 : 0);
@@ -36,7 +36,7 @@ interface Campaign {
 }
 
 function campaignWith(runs: number, canary = false): Campaign {
-  const folder = newStore();
+  const folder = newResultsFolder();
   const file = join(folder, "minos.cjs");
   writeFileSync(file, program);
   const work = campaignWork(runs, { canary });

@@ -9,7 +9,7 @@ import { isStarved } from "../batch/parallel.js";
 import { askMinos } from "../batch/process.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
-import { cellOf, isJob, isLie, runsOf, type CampaignWork, type Header } from "../record/header.js";
+import { cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
 import { movedTo, runSchema, type BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
 import { cellFlags } from "./matrix.js";
@@ -31,29 +31,29 @@ export function campaignRunner({ plans, words }: CampaignWork, around: Surroundi
     `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
     value,
   ]);
-  // The store of a job may lie on a network. The nodes' syncs and the history must not wait for it,
-  // so such a run works in a temporary folder, and moves to the store when it has ended.
-  const store = isJob(header) ? join(processFolder(), "runs") : folder.directory;
+  // The results folder of a job may be on a network. The nodes' syncs and the history must not wait for it,
+  // so such a run works in a temporary folder, and moves to the results folder when it has ended.
+  const resultsFolder = isJob(header) ? join(processFolder(), "runs") : folder.directory;
   return {
     requestOf(run) {
       const cell = cellOf(header, run);
-      const place = ["--results", store, "--name", runNameOf(header, run)];
-      return { words: ["--plan", planFile(cell.entry ?? 0), ...flags, ...place, ...cellFlags(cell)] };
+      const place = ["--results", resultsFolder, "--name", runNameOf(header, run)];
+      return { args: ["--plan", planFile(cell.entry ?? 0), ...flags, ...place, ...cellFlags(cell)] };
     },
     isFinal(run, result, interrupted) {
-      const { canary: lie } = cellOf(header, run);
-      return lie === undefined ? isFinal(result, interrupted) : whyUnfinished(canaryResult(lie, result)) === null;
+      const { canary } = cellOf(header, run);
+      return canary === undefined ? isFinal(result, interrupted) : whyUnfinished(canaryResult(canary, result)) === null;
     },
     // The runs of a job leave nothing in its folder before they end, and their processes may be anywhere.
     ...(isJob(header)
-      ? { collect: (run, result) => moveRun(store, runNameOf(header, run), result, around) }
+      ? { collect: (run, result) => moveRun(resultsFolder, runNameOf(header, run), result, around) }
       : { settle: () => settle(around) }),
   };
 }
 
 export function runNameOf(header: Header, run: number): string {
-  const { canary: lie } = cellOf(header, run);
-  return lie === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${lie}`;
+  const { canary } = cellOf(header, run);
+  return canary === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${canary}`;
 }
 
 /** Interrupted or disturbed runs are repeated, except for violations. */
@@ -64,14 +64,14 @@ export function isFinal(result: RunSummary, interrupted: boolean): boolean {
   return !(result.unknown ?? []).some(({ code }) => code === "interrupted" || code === "infrastructure");
 }
 
-function moveRun(store: string, name: string, result: RunSummary, { record, note }: Surroundings): RunSummary {
-  const [from, { directory }] = [join(store, name), record.folder];
+function moveRun(resultsFolder: string, name: string, result: RunSummary, { record, note }: Surroundings): RunSummary {
+  const [from, { directory }] = [join(resultsFolder, name), record.folder];
   try {
     if (existsSync(from))
       cpSync(from, join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isData });
     return movedTo(directory, result);
   } catch (error) {
-    // A nearly full store may still take the verdict, and a violation may never show again.
+    // A nearly full results folder may still take the verdict, and a violation may never show again.
     const lost = `The files of ${name} could not be stored: ${messageOf(error)}`;
     note(lost);
     const { directory: _, report: __, history: ___, ...rest } = result;
@@ -99,8 +99,8 @@ async function settle({ record, executable, note }: Surroundings): Promise<void>
   for (const thing of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${thing}`);
   for (const { run, name, attempts, openPid, final, last } of begun) {
     const crashed = last?.exit_code === exitCodes.crash || ["machine", "killed"].includes(last?.error?.code ?? "");
-    // The violation of a lie says nothing about the system.
-    if (final || isLie(header, run) || (openPid === null && !crashed && attempts > 0)) continue;
+    // The violation of a canary run says nothing about the system.
+    if (final || isCanaryRun(header, run) || (openPid === null && !crashed && attempts > 0)) continue;
     const left = await violationLeft(join(folder.directory, name), executable);
     const what =
       openPid !== null
@@ -133,7 +133,7 @@ async function violationLeft(folder: string, executable: string): Promise<Partia
 }
 
 const orphanMs = 60_000;
-const orphanLookMs = 100;
+const orphanPollMs = 100;
 
 /** Ends the process only if it is still that run, because process ids are reused. */
 async function endProcess(pid: number, directory: string, name: string): Promise<void> {
@@ -143,6 +143,6 @@ async function endProcess(pid: number, directory: string, name: string): Promise
   };
   // It began to end when its campaign died. Another signal would make it leave without a verdict.
   const limit = performance.now() + orphanMs;
-  while ((await isOurs()) && performance.now() < limit) await setTimeout(orphanLookMs);
+  while ((await isOurs()) && performance.now() < limit) await setTimeout(orphanPollMs);
   if (await isOurs()) sendSignal({ pid }, "SIGKILL");
 }

@@ -1,7 +1,7 @@
 // Tests the plans of canary runs. An unfinished run makes the campaign unknown.
 import { expect, test } from "vitest";
 import type { CanaryOutcome } from "../../run/canary/canary.js";
-import { whyNotApplicable } from "../../run/canary/lies.js";
+import { whyNotApplicable } from "../../run/canary/kinds.js";
 import { planCanary } from "./canary-campaign.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "../record/canary-summary.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
@@ -30,7 +30,7 @@ const reason = (code: string): Partial<RunSummary> => ({
 
 test.each([
   ["a run that crashed", exitCodes.crash, null],
-  ["a run that crashed after it had told of its lie", exitCodes.crash, { canary: outcome(false) }],
+  ["a run that crashed after it had reported its canary", exitCodes.crash, { canary: outcome(false) }],
   ["a run that was interrupted", exitCodes.unknown, reason("interrupted")],
   ["a run whose machine let it down", exitCodes.unknown, reason("infrastructure")],
 ])("%s did not finish, and missed nothing", (_, exitCode, document) => {
@@ -43,7 +43,7 @@ test("a run that was never begun did not finish", () => {
   expect(summariseCanary([canaryResult("late-put", null)], [])).toMatchObject({ not_finished: ["late-put"] });
 });
 
-test("a finished run that did not find its lie missed it, even if it is unknown", () => {
+test("a finished run that did not find its canary missed it, even if it is unknown", () => {
   for (const summary of [
     ended(exitCodes.valid, { canary: outcome(false) }),
     ended(exitCodes.unknown, reason("weak")),
@@ -53,14 +53,14 @@ test("a finished run that did not find its lie missed it, even if it is unknown"
   }
 });
 
-test("a caught lie counts even if its run is interrupted later", () => {
+test("a caught canary counts even if its run is interrupted later", () => {
   const document = { ...reason("interrupted"), canary: outcome(true) };
   const summary = ended(exitCodes.violation, document);
   expect(summary).toMatchObject({ caught: 1, missed: [], not_finished: [] });
   expect(canaryExitCode(summary)).toBe(exitCodes.valid);
 });
 
-test("a workload without cas has no cas lie, and lies go round the campaign's plans", () => {
+test("a workload without cas has no cas canary, and canaries go round the campaign's plans", () => {
   expect(whyNotApplicable("forked-cas", ["get", "put"])).toBe("there is no cas");
   const functions: Readonly<Record<string, readonly string[]>> = { a: ["get", "put", "cas"], b: ["get", "put"] };
   const planned = planCanary(["a", "b"], (cell) => functions[cell] ?? []);

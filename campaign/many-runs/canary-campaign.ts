@@ -1,28 +1,28 @@
-// The canary of a campaign: one run for each lie that applies.
+// The canaries of a campaign: one run for each that applies.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
-import { lieNames, whyNotApplicable, type LieName } from "../../run/canary/index.js";
+import { canaryNames, whyNotApplicable, type CanaryName } from "../../run/canary/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";
 import type { Cell } from "../record/header.js";
 import { formOf } from "../../workloads/index.js";
 
-/** Plans one run per lie, rotating through the campaign's plans that allow the lie. */
+/** Plans one run per canary, rotating through the campaign's plans that allow it. */
 export function planCanary<C>(cells: readonly C[], usedBy: (cell: C) => readonly string[]) {
-  const runs: { lie: LieName; cell: C }[] = [];
+  const runs: { lie: CanaryName; cell: C }[] = [];
   const notApplicable: NotApplicable[] = [];
-  for (const [place, lie] of lieNames.entries()) {
+  for (const [place, canary] of canaryNames.entries()) {
     const order = cells.map((_, offset) => cells[(place + offset) % cells.length]);
-    const cell = order.find((one) => one !== undefined && whyNotApplicable(lie, usedBy(one)) === null);
+    const cell = order.find((one) => one !== undefined && whyNotApplicable(canary, usedBy(one)) === null);
     const [first] = order;
-    if (cell !== undefined) runs.push({ lie, cell });
+    if (cell !== undefined) runs.push({ lie: canary, cell });
     else if (first !== undefined) {
-      const why = whyNotApplicable(lie, usedBy(first)) ?? "";
-      notApplicable.push({ lie, why: cells.length === 1 ? why : `${why} in any of the workloads` });
+      const why = whyNotApplicable(canary, usedBy(first)) ?? "";
+      notApplicable.push({ lie: canary, why: cells.length === 1 ? why : `${why} in any of the workloads` });
     }
   }
   return { runs, notApplicable };
 }
 
-/** The runs of the canary. Each differs from a run of the campaign only by its lie. */
+/** The runs of the canaries. Each differs from a run of the campaign only by its canary. */
 export function canaryOfCells(cells: readonly Cell[], { plan, system }: Pick<PreparedRun, "plan" | "system">) {
   const { runs, notApplicable } = planCanary(
     cells,

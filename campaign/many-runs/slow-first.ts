@@ -1,5 +1,5 @@
-// Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
-// and no slow run starts when all other workers are done. Every worker computes the same deal.
+// Assigns a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
+// and no slow run starts when all other workers are done. Every worker computes the same assignment.
 import { faults, presetNames } from "../../nemesis/index.js";
 import { parseDuration } from "../../cluster/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
@@ -9,7 +9,7 @@ import type { Campaign } from "./campaign-file.js";
 import type { Cell } from "../record/header.js";
 
 /** Options of the command line, which override the plans. */
-type Words = Readonly<Record<string, string>>;
+type Overrides = Readonly<Record<string, string>>;
 
 /** Rough costs of a run: its start and end, and each millisecond of its load. */
 const costs = {
@@ -18,21 +18,21 @@ const costs = {
 };
 
 /** About how long a run takes, from its clock and its time limit. */
-export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, words: Words = {}): number {
+export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, overrides: Overrides = {}): number {
   const plan = plans[cell.entry ?? 0] ?? {};
-  const preset = presetNames.find((name) => name === (cell.nemesis ?? words["nemesis"] ?? plan["nemesis"]));
+  const preset = presetNames.find((name) => name === (cell.nemesis ?? overrides["nemesis"] ?? plan["nemesis"]));
   const ofPreset = preset === undefined ? undefined : faults(preset).timeLimitMs;
-  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? ofPreset ?? optionTable.time_limit_ms.default;
+  const limit = overrides["timeLimit"] ?? plan["time_limit_ms"] ?? ofPreset ?? optionTable.time_limit_ms.default;
   const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
-  const on = cell.on ?? words["on"] ?? plan["on"];
+  const on = cell.on ?? overrides["on"] ?? plan["on"];
   const { fixedMs, perMs } = typeof on === "string" && isVirtualBackend(on) ? costs.virtual : costs.real;
   return fixedMs + perMs * limitMs;
 }
 
-type Dealt = Pick<Campaign, "plans" | "cells"> & { readonly words: Words };
+type CampaignRuns = Pick<Campaign, "plans" | "cells"> & { readonly words: Overrides };
 
 /** The indexes of all runs, the slowest first. Equal runs keep their order. */
-export function slowFirst({ plans, cells, words }: Dealt): readonly number[] {
+export function slowFirst({ plans, cells, words }: CampaignRuns): readonly number[] {
   return cells
     .map((cell, place) => ({ place, ms: estimatedRunMs(plans, cell, words) }))
     .toSorted((one, other) => other.ms - one.ms)
@@ -40,7 +40,7 @@ export function slowFirst({ plans, cells, words }: Dealt): readonly number[] {
 }
 
 /** The indexes of a shard's runs, in the order in which it makes them. Null: all, as listed. */
-export function placesOf(campaign: Dealt, shard: Shard | null): readonly number[] {
+export function placesOf(campaign: CampaignRuns, shard: Shard | null): readonly number[] {
   if (shard === null) return [...campaign.cells.keys()];
   return slowFirst(campaign).filter((_, turn) => shardAt(turn, shard.of) === shard.index);
 }

@@ -1,11 +1,11 @@
 // Tests the summary of a campaign's canary.
 import { expect, test } from "vitest";
-import { lieKinds, type LieName } from "../../run/canary/lies.js";
+import { canaryKinds, type CanaryName } from "../../run/canary/kinds.js";
 import { canaryExitCode, canaryLines, summariseCanary } from "./canary-summary.js";
 
-test("a missed or never injected lie is reported and fails the canary", () => {
-  const outcome = (lie: LieName, told: number, caught: boolean) => {
-    const { meaning, oneIn } = lieKinds[lie];
+test("a missed or never injected canary is reported and makes the campaign unknown", () => {
+  const outcome = (lie: CanaryName, told: number, caught: boolean) => {
+    const { meaning, oneIn } = canaryKinds[lie];
     const caughtBy = caught ? "linearizability" : null;
     const counts = { one_in: oneIn, opportunities: 9, told, caught, caught_by: caughtBy, staleness: null };
     return { lie, outcome: { lie, meaning, ...counts }, exit_code: caught ? 1 : 0, report: null };
@@ -32,10 +32,10 @@ test("a missed or never injected lie is reported and fails the canary", () => {
   });
   expect(canaryExitCode(some)).toBe(2);
   expect(canaryLines(some).map((line) => line.slice(0, 26).trimEnd())).toEqual([
-    "canary   2 of 6 lies caugh",
+    "canary   2 of 6 canaries c",
     "  caught stale-read: a rea",
     "  MISSED late-put: a put t",
-    "  NOT TOLD swapped-replies",
+    "  NOT INJECTED swapped-rep",
     "  NOT FINISHED forked-cas:",
     "  NOT FINISHED dropped-put",
     "  caught failed-but-applie",
@@ -46,7 +46,7 @@ test("a missed or never injected lie is reported and fails the canary", () => {
 test.each([
   [10, "at least 90 % from 10 ms of staleness on"],
   [null, "under 90 % at every staleness"],
-])("reports the detectable staleness and the number of stale reads: %s", (smallest, words) => {
+])("reports the detectable staleness and the number of stale reads: %s", (smallest, message) => {
   const bins = [
     { from_ms: 5, told: 3, caught: 1 },
     { from_ms: 10, told: 9, caught: 8 },
@@ -54,8 +54,11 @@ test.each([
   const staleness = { bins, smallest_caught_ms: smallest };
   const outcome = { lie: "stale-read", meaning: "", one_in: 20, opportunities: 9, told: 12, caught: true } as const;
   const result = { lie: "stale-read", exit_code: 1, report: null } as const;
-  const lies = summariseCanary([{ ...result, outcome: { ...outcome, caught_by: "linearizability", staleness } }], []);
-  const counts = "1 of 1 lies caught; 9 of 12 stale reads are caught on their own";
-  expect(canaryLines(lies)[0]).toBe(`canary   ${counts}, ${words}`);
-  expect(lies.smallest_staleness_caught_ms).toBe(smallest);
+  const canaries = summariseCanary(
+    [{ ...result, outcome: { ...outcome, caught_by: "linearizability", staleness } }],
+    [],
+  );
+  const counts = "1 of 1 canaries caught; 9 of 12 stale reads are caught on their own";
+  expect(canaryLines(canaries)[0]).toBe(`canary   ${counts}, ${message}`);
+  expect(canaries.smallest_staleness_caught_ms).toBe(smallest);
 });

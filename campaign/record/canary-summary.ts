@@ -1,19 +1,19 @@
-// Summarises which lies a campaign caught, missed, or never injected.
+// Summarises which canaries a campaign caught, missed, or never injected.
 import type { CanaryRow } from "../../reports/index.js";
-import { lieKinds, type CanaryOutcome, type LieName } from "../../run/canary/index.js";
+import { canaryKinds, type CanaryOutcome, type CanaryName } from "../../run/canary/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 
-/** A lie that no workload of the campaign allows. */
+/** A canary that no workload of the campaign allows. */
 export interface NotApplicable {
-  readonly lie: LieName;
+  readonly lie: CanaryName;
   readonly why: string;
 }
 
 export type CanarySummary = Readonly<ReturnType<typeof summariseCanary>>;
 
 export interface CanaryResult {
-  readonly lie: LieName;
+  readonly lie: CanaryName;
   /** Null: the run gave no document. */
   readonly outcome: CanaryOutcome | null;
   /** Why the run did not finish; absent if it did. */
@@ -22,14 +22,14 @@ export interface CanaryResult {
   readonly report: string | null;
 }
 
-/** Reasons for an unknown verdict that are unrelated to the lie. */
+/** Reasons for an unknown verdict that are unrelated to the canary. */
 const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
 
-/** The result of one lie. `run` is null if it never started. */
-export function canaryResult(lie: LieName, run: RunSummary | null): CanaryResult {
+/** The result of one canary. `run` is null if it never started. */
+export function canaryResult(canary: CanaryName, run: RunSummary | null): CanaryResult {
   const broken = whyBroken(run);
   return {
-    lie,
+    lie: canary,
     outcome: (run?.["canary"] ?? null) as CanaryOutcome | null,
     ...(broken === null ? {} : { broken }),
     exit_code: run?.exit_code ?? exitCodes.unknown,
@@ -48,13 +48,13 @@ export function summariseCanary(results: readonly CanaryResult[], notApplicable:
   const caught = results.filter(({ outcome }) => outcome?.caught === true);
   const unfinished = results.filter((result) => !caught.includes(result) && whyUnfinished(result) !== null);
   const others = results.filter((result) => !caught.includes(result) && !unfinished.includes(result));
-  const silent = others.filter(({ outcome }) => outcome?.told === 0);
-  const missed = others.filter((result) => !silent.includes(result));
+  const notInjected = others.filter(({ outcome }) => outcome?.told === 0);
+  const missed = others.filter((result) => !notInjected.includes(result));
   return {
     caught: caught.length,
     of: results.length,
     missed: missed.map(({ lie }) => lie),
-    not_told: silent.map(({ lie }) => lie),
+    not_told: notInjected.map(({ lie }) => lie),
     /** Whether they would have been caught is unknown. */
     not_finished: unfinished.map(({ lie }) => lie),
     not_applicable: notApplicable,
@@ -64,17 +64,17 @@ export function summariseCanary(results: readonly CanaryResult[], notApplicable:
   };
 }
 
-/** Why a lie's run did not finish. A caught lie counts as finished. */
+/** Why a canary's run did not finish. A caught canary counts as finished. */
 export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryResult): string | null {
   if (outcome?.caught === true) return null;
   return broken ?? (outcome === null ? `its run gave no verdict (exit code ${exitCode})` : null);
 }
 
-/** A campaign whose canary missed a lie, or did not finish, is unknown, whatever its runs say. */
+/** A campaign that missed a canary, or did not finish one, is unknown, whatever its runs say. */
 export const canaryExitCode = ({ caught, of }: CanarySummary): ExitCode =>
   caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
 
-/** Describes how stale a read must be to be caught. An `info` operation may excuse some reads. */
+/** Describes how stale a read must be to be caught. An `info` operation may explain some reads. */
 function sharpness({ lies }: CanarySummary): string {
   const staleness = lies.find(({ lie }) => lie === "stale-read")?.outcome?.staleness ?? null;
   if (staleness === null || staleness.bins.length === 0) return "";
@@ -86,36 +86,37 @@ function sharpness({ lies }: CanarySummary): string {
   return `; ${caught} of ${told} stale reads are caught on their own, ${from}`;
 }
 
-/** One table row per lie. */
+/** One table row per canary. */
 export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
   const told = summary.lies.map((result): CanaryRow => {
-    const { lie, outcome } = result;
-    const { meaning, oneIn } = lieKinds[lie];
+    const { lie: canary, outcome } = result;
+    const { meaning, oneIn } = canaryKinds[canary];
     const why = whyUnfinished(result);
-    if (why !== null || outcome === null) return { lie, outcome: "not finished", detail: `${meaning}: ${why ?? ""}` };
-    if (outcome.told === 0) return { lie, outcome: "not told", detail: `${meaning}: no opportunity came` };
-    const how = `${outcome.told} told at ${outcome.opportunities} opportunities, one in ${oneIn}`;
+    if (why !== null || outcome === null)
+      return { canary, outcome: "not finished", detail: `${meaning}: ${why ?? ""}` };
+    if (outcome.told === 0) return { canary, outcome: "not injected", detail: `${meaning}: no opportunity came` };
+    const how = `${outcome.told} falsified at ${outcome.opportunities} opportunities, one in ${oneIn}`;
     return outcome.caught
-      ? { lie, outcome: "caught", detail: `${meaning}: by ${outcome.caught_by ?? "a checker"}; ${how}` }
-      : { lie, outcome: "missed", detail: `${meaning}: ${how}` };
+      ? { canary, outcome: "caught", detail: `${meaning}: by ${outcome.caught_by ?? "a checker"}; ${how}` }
+      : { canary, outcome: "missed", detail: `${meaning}: ${how}` };
   });
   const none = summary.not_applicable.map(({ lie, why }): CanaryRow => ({
-    lie,
+    canary: lie,
     outcome: "not applicable",
     detail: why,
   }));
   return [...told, ...none];
 }
 
-/** One terminal line per lie. Bad outcomes are in capitals. */
+/** One terminal line per canary. Bad outcomes are in capitals. */
 export function canaryLines(summary: CanarySummary): readonly string[] {
   const unfinished = summary.not_finished.length;
   const cut = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs are incomplete`;
   return [
-    `canary   ${summary.caught} of ${summary.of} lies caught${sharpness(summary)}${cut}`,
-    ...canaryRows(summary).map(({ lie, outcome, detail }) => {
+    `canary   ${summary.caught} of ${summary.of} canaries caught${sharpness(summary)}${cut}`,
+    ...canaryRows(summary).map(({ canary, outcome, detail }) => {
       const isFine = outcome === "caught" || outcome === "not applicable";
-      return `  ${isFine ? outcome : outcome.toUpperCase()} ${lie}: ${detail}`;
+      return `  ${isFine ? outcome : outcome.toUpperCase()} ${canary}: ${detail}`;
     }),
   ];
 }

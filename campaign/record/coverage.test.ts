@@ -16,7 +16,7 @@ test("a campaign counts each pair once and names those never seen", () => {
   expect(coverageLines(sum, 58, 1)).toHaveLength(1);
 });
 
-test("at the bound's rate, n runs are all silent with a probability of 5 %", () => {
+test("at the bound's rate, n runs are all clean with a probability of 5 %", () => {
   expect(violationBound(0)).toBeNull();
   expect(violationBound(1)).toBeCloseTo(0.95, 12);
   for (const runs of [2, 59, 200]) expect((1 - (violationBound(runs) ?? 0)) ** runs).toBeCloseTo(0.05, 12);

@@ -1,4 +1,4 @@
-// The folder of a campaign or a hunt. The workers of a job share it. It may lie on a network, and an
+// The folder of a campaign or a hunt. The workers of a job share it. It may be on a network, and an
 // engine may start a worker twice. So there are no locks: each process appends only to a record of
 // its own, and readers join the records.
 //
@@ -14,7 +14,7 @@ import { namesIn } from "../../cluster/index.js";
 import {
   createRunDirectory,
   DamagedFile,
-  makeStoreFolder,
+  makeResultsFolder,
   readStored,
   UsageError,
   writeJson,
@@ -23,10 +23,10 @@ import { hashOf, headerSchema, type Header } from "./header.js";
 import { forgetRefusal, refuse, Refusal } from "./refusals.js";
 import { allShards, type Shard } from "./shards.js";
 
-/** Throws UsageError unless the word can name a job's folder. */
-export function parseJobId(word: string): string {
-  if (/^[A-Za-z0-9][\w.-]{0,127}$/.test(word) && word !== "latest") return word;
-  throw new UsageError(`--job: "${word}" cannot name a folder`, 'use letters, digits, "-", "_" and "."');
+/** Throws UsageError unless the text can name a job's folder. */
+export function parseJobId(text: string): string {
+  if (/^[A-Za-z0-9][\w.-]{0,127}$/.test(text) && text !== "latest") return text;
+  throw new UsageError(`--job: "${text}" cannot name a folder`, 'use letters, digits, "-", "_" and "."');
 }
 
 export const headerFile = (directory: string): string => join(directory, "batch.json");
@@ -35,7 +35,7 @@ export const headerFile = (directory: string): string => join(directory, "batch.
  * Tells the last step of a job about a worker's UsageError, and returns the error to throw. `name` is
  * that of its campaign. If the worker did not get that far, each job of its name gets the note.
  */
-export function refuseWorker(
+export function recordWorkerError(
   { results, job, shard = "" }: { readonly results: string; readonly job?: string; readonly shard?: string },
   { kind, name }: { readonly kind: Header["work"]["kind"]; readonly name: string | null },
   error: unknown,
@@ -64,8 +64,12 @@ export class BatchFolder {
     return new BatchFolder(realpathSync(path), header);
   }
 
-  /** Makes a new folder in the store, or joins that of a job. Throws UsageError if that is other work, or has ended. */
-  static begin(store: string, asked: Omit<Header, "version" | "began" | "shards">, job: string | null): BatchFolder {
+  /** Makes a new folder in the results folder, or joins that of a job. Throws UsageError if that is other work, or has ended. */
+  static begin(
+    resultsFolder: string,
+    asked: Omit<Header, "version" | "began" | "shards">,
+    job: string | null,
+  ): BatchFolder {
     const { work, shard } = asked;
     const now = new Date();
     const shards = shard?.of ?? null;
@@ -76,10 +80,10 @@ export class BatchFolder {
       ...asked,
       shard: job === null ? shard : null,
     };
-    const [kinds, name] = [resolve(store, `${work.kind}s`), work.kind === "hunt" ? "" : work.name];
+    const [kinds, name] = [resolve(resultsFolder, `${work.kind}s`), work.kind === "hunt" ? "" : work.name];
     const directory = job === null ? createRunDirectory(kinds, name, now).path : join(kinds, name, job);
     if (!existsSync(headerFile(directory))) {
-      makeStoreFolder(directory);
+      makeResultsFolder(directory);
       writeJson(headerFile(directory), header);
       if (shard !== null) forgetRefusal(directory, shard);
       return new BatchFolder(directory, header);
@@ -119,7 +123,7 @@ export class BatchFolder {
 
   /** The path for the record of a new session. Records sort by the order of their sessions. */
   newRecord(shard: Shard | null): string {
-    makeStoreFolder(this.#in("records"));
+    makeResultsFolder(this.#in("records"));
     const place = String(namesIn(this.#in("records")).length).padStart(7, "0");
     return this.#in(
       "records",
@@ -152,7 +156,7 @@ export class BatchFolder {
   }
 
   close({ index }: Shard): void {
-    makeStoreFolder(this.#in("closed"));
+    makeResultsFolder(this.#in("closed"));
     writeFileSync(this.#in("closed", String(index)), "");
   }
 

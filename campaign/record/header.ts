@@ -1,16 +1,16 @@
 // `batch.json`: which runs a campaign or a hunt has to make. Runs are numbered from 0.
 import { createHash } from "node:crypto";
 import * as v from "valibot";
-import { lieNames } from "../../run/canary/index.js";
-import { shardAt, shardsAtMost, type Shard } from "./shards.js";
+import { canaryNames } from "../../run/canary/index.js";
+import { shardAt, maxShards, type Shard } from "./shards.js";
 
 const [text, number] = [v.string(), v.number()];
-const whole = (least: number, most: number) => v.pipe(number, v.integer(), v.minValue(least), v.maxValue(most));
+const whole = (min: number, max: number) => v.pipe(number, v.integer(), v.minValue(min), v.maxValue(max));
 const list = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.readonly());
 export const runNumber = whole(0, 2 ** 32);
 
 export const shardSchema = v.pipe(
-  v.object({ index: whole(1, shardsAtMost), of: whole(1, shardsAtMost) }),
+  v.object({ index: whole(1, maxShards), of: whole(1, maxShards) }),
   v.check(({ index, of }) => index <= of),
 );
 
@@ -24,8 +24,8 @@ const cellSchema = v.object({
   on: v.exactOptional(text),
   /** Index of the base plan among the campaign's plans. */
   entry: v.exactOptional(runNumber),
-  /** The lie of a canary run. */
-  canary: v.exactOptional(v.picklist(lieNames)),
+  /** Which canary this run has. */
+  canary: v.exactOptional(v.picklist(canaryNames)),
 });
 
 /** What varies from run to run of a campaign; each is given to `minos run` as flags. */
@@ -33,7 +33,9 @@ export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
 
 /** `register standard bug=M14 seed 3`. */
 export function cellTitle({ workload, nemesis, settings, on, seed, canary }: Cell): string {
-  const named = Object.entries({ on, seed, canary }).flatMap(([name, word]) => (word == null ? [] : `${name} ${word}`));
+  const named = Object.entries({ on, seed, canary }).flatMap(([name, value]) =>
+    value == null ? [] : `${name} ${value}`,
+  );
   return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
 }
 
@@ -44,7 +46,7 @@ const campaignSchema = v.object({
   /** The runs of the canary come last. `runs` does not count them. */
   cells: list(cellSchema),
   /** Null: the campaign has no canary. */
-  lies_not_applicable: v.nullable(list(v.object({ lie: v.picklist(lieNames), why: text }))),
+  lies_not_applicable: v.nullable(list(v.object({ lie: v.picklist(canaryNames), why: text }))),
   plans: list(v.record(text, v.unknown())),
   /** The options that every run gets, by their names in camel case. */
   words: v.record(text, text),
@@ -75,7 +77,7 @@ const huntSchema = v.object({
   runs: v.nullable(runNumber),
   first_seed: runNumber,
   keep_going: v.boolean(),
-  /** A valid run with fewer answered operations or confirmed faults is void. */
+  /** A valid run with fewer answered operations or confirmed faults is inconclusive. */
   least: v.object({ completed: number, faults: number }),
   load: loadSchema,
   /** The options that give a hunt this load. */
@@ -88,7 +90,7 @@ export const headerSchema = v.object({
   work: v.variant("kind", [campaignSchema, huntSchema]),
   began: v.pipe(text, v.isoTimestamp()),
   /** How many parts the runs are divided into; null: they are not. */
-  shards: v.nullable(whole(1, shardsAtMost)),
+  shards: v.nullable(whole(1, maxShards)),
   /** The part that this folder holds; null: all. */
   shard: v.nullable(shardSchema),
   /** The runs in the order in which shards get them; null: by their numbers. */
@@ -114,7 +116,7 @@ export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): strin
 export const isJob = ({ shards, shard }: Header): boolean => shards !== null && shard === null;
 
 /** Whether the run belongs to the canary. */
-export const isLie = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
+export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
 
 /** The runs of a shard, or all, in the order in which they start. It may be endless. */
 export function* runsOf({ work, deal }: Header, shard: Shard | null): Generator<number> {
@@ -127,7 +129,7 @@ export function* runsOf({ work, deal }: Header, shard: Shard | null): Generator<
 /** Returns the function that gives the shard of a run. */
 export function shardsOf(header: Header): (run: number) => number {
   const turns = new Map(header.deal?.map((run, turn) => [run, turn]));
-  return (run) => (isLie(header, run) ? 1 : shardAt(turns.get(run) ?? run, header.shards ?? 1));
+  return (run) => (isCanaryRun(header, run) ? 1 : shardAt(turns.get(run) ?? run, header.shards ?? 1));
 }
 
 /** What tells a run from the others. */

@@ -3,8 +3,8 @@ import { appendFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, wr
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { RunSummary } from "../batch/run-summary.js";
-import { StoreIndex } from "../browse/store-index.js";
-import { campaignWork, newRecord, newStore, reopened, resultOf, unknownFor } from "../testing/records.js";
+import { ResultsIndex } from "../browse/results-index.js";
+import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
 import { isShardDone, openRuns } from "./session.js";
@@ -35,7 +35,7 @@ function finish(record: BatchRecord): BatchRecord {
 }
 
 test("a job is valid only when every run is, and names the shards that lack one", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const { directory } = finish(worker(store, 1)).folder;
   worker(store, 2).ended(1, ...result(0, "a"));
   const early = summaryOfFolder(directory);
@@ -48,13 +48,13 @@ test("a job is valid only when every run is, and names the shards that lack one"
 });
 
 test("a job without its canary lacks the first shard", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const [first] = [1, 2].map((index) => finish(worker(store, index, { canary: true })));
   expect(summaryOfFolder(first?.folder.directory ?? "")).toMatchObject({ valid: "unknown", missing_shards: [1] });
 });
 
 test("an unfinished canary keeps the first shard open, until its third attempt", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   finish(worker(store, 2, { canary: true }));
   const first = finish(worker(store, 1, { canary: true }));
   first.ended(4, resultOf(255), false);
@@ -71,14 +71,14 @@ test.each([
   [0, 1],
   [1, 0],
 ] as const)("of two workers on one shard, the one with the violation counts: %i, then %i", (...codes) => {
-  const store = newStore();
+  const store = newResultsFolder();
   const twins = codes.map((code) => ({ code, record: worker(store, 1) }));
   for (const { code, record } of twins) record.ended(0, ...result(code, "a"));
   expect(summaryOfFolder(join(store, "campaigns/campaign/night")).valid).toBe(false);
 });
 
 test("a line that a worker is still writing is not read", () => {
-  const record = finish(worker(newStore(), 1));
+  const record = finish(worker(newResultsFolder(), 1));
   appendFileSync(record.folder.records()[0] ?? "", '{"type":"ended","cell":1,"exi');
   expect(summaryOfFolder(record.folder.directory).runs).toBe(2);
 });
@@ -91,7 +91,7 @@ function damage({ folder, shard }: BatchRecord): string {
 }
 
 test("a merge names a damaged line and an unreadable record, and keeps the violation behind them", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const [first, second] = [worker(store, 1), finish(worker(store, 2))];
   first.ended(0, ...result(0, "a"));
   first.ended(2, ...result(1, "a"));
@@ -105,24 +105,24 @@ test("a merge names a damaged line and an unreadable record, and keeps the viola
 });
 
 test("a worker resumes behind a damaged line, but its valid run cannot hide the violation that was there", async () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const first = worker(store, 1);
   first.ended(0, ...result(1, "a"));
   damage(first);
   for (const index of [1, 2]) finish(worker(store, index));
   const summary = summaryOfFolder(first.folder.directory);
   expect(summary).toMatchObject({ valid: "unknown", counts: { valid: 4 }, violation_rate_below: null });
-  expect(await new StoreIndex(store).campaigns()).toMatchObject([{ valid: "damaged", hasPage: true }]);
+  expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: "damaged", hasPage: true }]);
 });
 
 test("a hidden file among the records is not one of them", () => {
-  const { directory } = finish(worker(newStore(), 1)).folder;
+  const { directory } = finish(worker(newResultsFolder(), 1)).folder;
   writeFileSync(join(directory, "records/._1.ndjson"), "\0\n");
   expect(summaryOfFolder(directory).runs).toBe(2);
 });
 
 test("another build or division cannot join a job, not even as a copy", () => {
-  const [store, other] = [newStore(), newStore()];
+  const [store, other] = [newResultsFolder(), newResultsFolder()];
   const { directory } = finish(worker(store, 1)).folder;
   expect(() => worker(store, 2, { build: "b" })).toThrow("another build");
   expect(() => worker(store, 2, { of: 3 })).toThrow("has 2 shards");
@@ -130,8 +130,8 @@ test("another build or division cannot join a job, not even as a copy", () => {
   expect(() => summaryOfFolder(directory)).toThrow("another build than batch.json");
 });
 
-test("the links of a page lead to the reports wherever the folder lies", () => {
-  const store = newStore();
+test("the links of a page lead to the reports wherever the folder is", () => {
+  const store = newResultsFolder();
   renameSync(finish(worker(store, 1)).folder.directory, join(store, "moved"));
   expect(summaryPage(summaryOfFolder(join(store, "moved")), join(store, "moved"))).toContain(
     'href="run-0001/a/report.html"',
@@ -139,18 +139,18 @@ test("the links of a page lead to the reports wherever the folder lies", () => {
 });
 
 test("a worker leaves its starved run to the last step, and the page shows both results", () => {
-  const store = newStore();
-  const [busy, calm] = [worker(store, 1), worker(store, 2)];
+  const store = newResultsFolder();
+  const [busy, idle] = [worker(store, 1), worker(store, 2)];
   busy.ended(0, ...result(2, "busy"));
   expect([...openRuns(worker(store, 1))]).toEqual([2]);
   expect(starvedRuns(reopened(busy), { skipRepeated: true })).toEqual([0]);
-  calm.ended(0, ...result(0, "calm"));
+  idle.ended(0, ...result(0, "idle"));
   const page = summaryPage(summaryOfFolder(busy.folder.directory), busy.folder.directory);
-  expect(page).toMatch(/busy\/report.html.*? unknown on busy, load 7.*?calm\/report.html.*? valid on calm/);
+  expect(page).toMatch(/busy\/report.html.*? unknown on busy, load 7.*?idle\/report.html.*? valid on idle/);
 });
 
 test("a run that starves twice stays unknown, and is not repeated again", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   for (const index of [1, 2]) worker(store, index).ended(0, ...result(2, `m${index}`));
   const whole = reopened(worker(store, 1));
   expect([starvedRuns(whole, { skipRepeated: true }), summaryOfFolder(whole.folder.directory).starved]).toEqual([
@@ -161,16 +161,16 @@ test("a run that starves twice stays unknown, and is not repeated again", () => 
 });
 
 test("the last step repeats a starved run whose repeat was interrupted", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const record = worker(store, 1);
   record.ended(0, ...result(2, "busy"));
   record.ended(0, unknownFor("interrupted"), false);
   expect(starvedRuns(reopened(record), { skipRepeated: true })).toEqual([0]);
 });
 
-test("the store lists a job's progress and violations while its workers run", async () => {
-  const store = newStore();
-  const [record, index] = [worker(store, 1), new StoreIndex(store)];
+test("the index lists a job's progress and violations while its workers run", async () => {
+  const store = newResultsFolder();
+  const [record, index] = [worker(store, 1), new ResultsIndex(store)];
   record.ended(0, ...result(0, "a"));
   expect(await index.campaigns()).toMatchObject([{ valid: null, progress: { done: 1, of: 4 }, hasPage: true }]);
   record.ended(2, ...result(1, "a"));
@@ -181,10 +181,10 @@ test("the store lists a job's progress and violations while its workers run", as
 });
 
 test("an early summary does not hide a later violation, whatever the times of the files say", async () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const record = worker(store, 1);
   const early = summaryOfFolder(record.folder.directory);
   record.ended(0, ...result(1, "a"));
   writeFileSync(join(record.folder.directory, "summary.json"), JSON.stringify(early));
-  expect(await new StoreIndex(store).campaigns()).toMatchObject([{ valid: false, progress: { done: 1, of: 4 } }]);
+  expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: false, progress: { done: 1, of: 4 } }]);
 });

@@ -1,6 +1,6 @@
 // The record, the summary and the page of a large campaign stay small, and still count every run.
 import { expect, test } from "vitest";
-import { campaignWork, newRecord, newStore, reopened, resultOf, unknownFor } from "../testing/records.js";
+import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { summaryPage } from "./summary-page.js";
 import { summarise } from "./summary.js";
 
@@ -8,7 +8,7 @@ const violated = (fingerprint: string) =>
   resultOf(1, { violations: [{ class: "stale read", checker: "c", fingerprint, sentence: "why" }] });
 
 test("the summary counts all runs, and lists the first of each result and of each fingerprint", () => {
-  const { tally, folder } = newRecord(newStore(), campaignWork(3_000));
+  const { tally, folder } = newRecord(newResultsFolder(), campaignWork(3_000));
   const coverage = { seen: ["pair"], possible: [] };
   for (let run = 0; run < 2_998; run++)
     tally.ended(run, run < 1_500 ? violated("usual") : resultOf(0, { coverage }), true);
@@ -21,8 +21,8 @@ test("the summary counts all runs, and lists the first of each result and of eac
   expect([/1,?498<\/td>/.test(page), page.includes("Every run")]).toEqual([true, false]);
 });
 
-test("the record keeps a brief of a run, which still shows that it was starved, and all of a lie", () => {
-  const record = newRecord(newStore(), campaignWork(2_001, { canary: true }));
+test("the record keeps a brief of a run, which still shows that it was starved, and all of a canary run", () => {
+  const record = newRecord(newResultsFolder(), campaignWork(2_001, { canary: true }));
   record.ended(0, unknownFor("starved", { errors: ["long"] }), false);
   record.ended(2_001, resultOf(1, { canary: { caught: true, told: 3 } }), true);
   const { tally } = reopened(record);

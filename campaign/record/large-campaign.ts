@@ -2,15 +2,15 @@
 // summary lists only some runs. The folder of each run still has everything.
 import { grouped, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
-import { wordOf, type RunSummary } from "../batch/run-summary.js";
-import { isLie, type Header } from "./header.js";
+import { exitLabels, type RunSummary } from "../batch/run-summary.js";
+import { isCanaryRun, type Header } from "./header.js";
 import type { SummaryRow } from "./summary.js";
 
 /** For each exit code, a hunt or a large campaign lists this many runs: those with the lowest numbers. */
-export const listedMost = 1_000;
-const wholeMost = 2_000;
+export const maxListed = 1_000;
+const maxRunsShownWhole = 2_000;
 
-export const isLarge = ({ work }: Header): boolean => work.kind === "campaign" && work.runs > wholeMost;
+export const isLarge = ({ work }: Header): boolean => work.kind === "campaign" && work.runs > maxRunsShownWhole;
 
 const briefFields: ReadonlySet<string> = new Set(
   "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine".split(" "),
@@ -18,7 +18,7 @@ const briefFields: ReadonlySet<string> = new Set(
 
 /** What the record and the summary keep of a result. */
 export function keptOf(header: Header, run: number, result: RunSummary): RunSummary {
-  if (!isLarge(header) || isLie(header, run)) return result;
+  if (!isLarge(header) || isCanaryRun(header, run)) return result;
   return {
     ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
     violations: (result.violations ?? []).map(({ class: name, checker, fingerprint, sentence }) => ({
@@ -38,8 +38,8 @@ export function listedOfLarge(rows: readonly SummaryRow[]): readonly SummaryRow[
   const count = (key: number | string): number => times.set(key, (times.get(key) ?? 0) + 1).get(key) ?? 0;
   return rows.filter(({ exit_code: code, violations = [] }) => {
     if (code === null || code === exitCodes.valid) return false;
-    const news = violations.filter(({ fingerprint }) => count(fingerprint) === 1);
-    return count(code) <= listedMost || news.length > 0;
+    const unseen = violations.filter(({ fingerprint }) => count(fingerprint) === 1);
+    return count(code) <= maxListed || unseen.length > 0;
   });
 }
 
@@ -49,7 +49,7 @@ export function combinationsOf(rows: readonly SummaryRow[]) {
     JSON.stringify([workload, nemesis, settings, on]),
   );
   return [...groups.values()].flatMap((own) => {
-    const states = grouped(own, ({ exit_code: code }) => (code === null ? "not run" : wordOf[code]));
+    const states = grouped(own, ({ exit_code: code }) => (code === null ? "not run" : exitLabels[code]));
     const counts = Object.fromEntries([...states].map(([state, { length }]) => [state, length]));
     return own.slice(0, 1).map(({ workload, nemesis, settings, on }) => ({ workload, nemesis, settings, on, counts }));
   });

@@ -3,7 +3,15 @@ import { appendFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { campaignRunner, isFinal } from "../many-runs/campaign-runs.js";
-import { campaignWork, huntWork, newRecord, newStore, reopened, resultOf, unknownFor } from "../testing/records.js";
+import {
+  campaignWork,
+  huntWork,
+  newRecord,
+  newResultsFolder,
+  reopened,
+  resultOf,
+  unknownFor,
+} from "../testing/records.js";
 import { hashOf, runsOf } from "./header.js";
 import { folderToResume, openRuns } from "./session.js";
 
@@ -26,7 +34,7 @@ test("verdicts are final, even an interrupted run's violation; other runs are re
 });
 
 test("a killed campaign keeps all lines except a torn one", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const record = newRecord(store, work);
   record.started(0, 11);
   record.ended(0, resultOf(0), true);
@@ -48,7 +56,7 @@ test("a killed campaign keeps all lines except a torn one", () => {
 });
 
 test("a killed hunt keeps its violations, and loses only the valid runs of its last second", () => {
-  const record = newRecord(newStore(), huntWork(6));
+  const record = newRecord(newResultsFolder(), huntWork(6));
   record.ended(0, resultOf(0, { sizes }), true);
   record.ended(1, resultOf(1, { sizes }), true);
   vi.advanceTimersByTime(1000);
@@ -64,7 +72,7 @@ test("a killed hunt keeps its violations, and loses only the valid runs of its l
 });
 
 test("a valid seed of a hunt takes under 50 bytes", () => {
-  const record = newRecord(newStore(), huntWork(null));
+  const record = newRecord(newResultsFolder(), huntWork(null));
   for (let run = 1e6; run < 1e6 + 1000; run += 1) record.ended(run, resultOf(0, { sizes, states: ["usual"] }), true);
   record.close();
   expect(statSync(record.folder.records()[0] ?? "").size).toBeLessThan(50 * 1000);
@@ -72,7 +80,7 @@ test("a valid seed of a hunt takes under 50 bytes", () => {
 });
 
 test("nothing that comes later takes a violation back", () => {
-  const record = newRecord(newStore(), work);
+  const record = newRecord(newResultsFolder(), work);
   record.ended(3, resultOf(1), true);
   record.ended(3, resultOf(0), true);
   for (const { tally } of [record, reopened(record)])
@@ -83,19 +91,19 @@ test("nothing that comes later takes a violation back", () => {
 });
 
 test("shards share the runs out: each run is in exactly one, and the canary in the first", () => {
-  const { header } = newRecord(newStore(), campaignWork(5, { canary: true }));
+  const { header } = newRecord(newResultsFolder(), campaignWork(5, { canary: true }));
   expect([1, 2, 3].map((index) => [...runsOf(header, { index, of: 3 })])).toEqual([[0, 3, 5], [1, 4], [2]]);
 });
 
 test("a folder that is not a campaign is refused", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   expect(() => folderToResume(store, join(store, "nowhere"), "campaign")).toThrow("batch.json is missing");
   const { directory } = newRecord(store, huntWork(1)).folder;
   expect(() => folderToResume(store, directory, "campaign")).toThrow("is a hunt");
 });
 
 test("the hash depends on options, build and the number of shards, but not on the shard", () => {
-  const store = newStore();
+  const store = newResultsFolder();
   const [one, other] = [1, 2].map((index) => newRecord(store, work, { index, of: 2 }).folder.hash);
   expect(one).toBe(other);
   const others = [{ words: { rate: "6" } }, { build: "b" }].map((more) =>
@@ -108,7 +116,7 @@ test.each([
   ["", "batch.json is empty"],
   ['{"version":2}', 'batch.json lacks "work"'],
 ])("a resume names a header that holds %j", (text, message) => {
-  const record = newRecord(newStore(), work);
+  const record = newRecord(newResultsFolder(), work);
   writeFileSync(join(record.folder.directory, "batch.json"), text);
   expect(() => reopened(record)).toThrow(message);
 });
@@ -116,7 +124,7 @@ test.each([
 test.each(["{}\n", '{"elapsed_ms":0,"processor_ms":0,"started":[],"valid":[],"ended":[{"run":0}]}\n'])(
   "a resume names a record that holds %j",
   (text) => {
-    const record = newRecord(newStore(), work);
+    const record = newRecord(newResultsFolder(), work);
     record.begin();
     record.close();
     const [path = ""] = record.folder.records();
@@ -126,7 +134,7 @@ test.each(["{}\n", '{"elapsed_ms":0,"processor_ms":0,"started":[],"valid":[],"en
 );
 
 test("a resume repairs the plans of its runs", () => {
-  const around = { record: newRecord(newStore(), work), executable: "", note: () => undefined };
+  const around = { record: newRecord(newResultsFolder(), work), executable: "", note: () => undefined };
   campaignRunner(work, around);
   const file = join(around.record.folder.directory, "plans", "0.json");
   writeFileSync(file, '{"nodes":1}');

@@ -29,8 +29,8 @@ export function forgetRefusal(directory: string, { index }: Shard): void {
   if (existsSync(note)) rmSync(note, { force: true });
 }
 
-/** Throws UsageError with the words of a refused worker. */
-export function demandNoRefusal(directory: string): void {
+/** Throws UsageError with the message of a refused worker. */
+export function assertNoWorkerRejected(directory: string): void {
   const notes = join(directory, refusalsName);
   const name = namesIn(notes).find((one) => /^\d+$/.test(one));
   if (name === undefined) return;

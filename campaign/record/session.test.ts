@@ -1,7 +1,7 @@
 // A cause that every seed meets is reported once.
 import { expect, test } from "vitest";
 import { SystemFailed } from "../../cluster/index.js";
-import { campaignWork, huntWork, newRecord, newStore } from "../testing/records.js";
+import { campaignWork, huntWork, newRecord, newResultsFolder } from "../testing/records.js";
 import { performSession } from "./session.js";
 import { summarise } from "./summary.js";
 
@@ -9,7 +9,7 @@ test.each([
   ["hunt", huntWork(null)],
   ["campaign", campaignWork(9)],
 ])("a %s whose node cannot boot names that once, without a stack, and stops", async (_, work) => {
-  const record = newRecord(newStore(), work);
+  const record = newRecord(newResultsFolder(), work);
   const requestOf = (): never => {
     throw new SystemFailed("n1 ended while it booted", null, ["starting", "FATAL no such file"]);
   };

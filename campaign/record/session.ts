@@ -6,7 +6,7 @@ import { isStarved } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
-import { cellOf, isLie, runsOf, type Header } from "./header.js";
+import { cellOf, isCanaryRun, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
 
 /** How a campaign or a hunt makes its runs. */
@@ -38,21 +38,21 @@ export const timeIsUp = "the time is up";
 /** This many consecutive runs without a verdict point to a broken machine. */
 const failuresInARow = 3;
 
-/** Whether the run failed for a cause that lies outside of Minos and that another seed does not remove. */
+/** Whether the run failed for a cause that is outside of Minos and that another seed does not remove. */
 const isHopeless = ({ valid, error, unknown = [] }: RunSummary): boolean =>
   ["usage", "module", "system", "machine"].includes(error?.code ?? "") ||
   (valid === "unknown" && unknown[0]?.cause === "client-broke-contract");
 
 /** Opens a folder, or `latest`, for another session. Throws UsageError. */
-export function folderToResume<Kind extends Header["work"]["kind"]>(store: string, word: string, kind: Kind) {
-  const folder = BatchFolder.at(word === "latest" ? join(store, `${kind}s`, "latest") : word);
+export function folderToResume<Kind extends Header["work"]["kind"]>(resultsFolder: string, path: string, kind: Kind) {
+  const folder = BatchFolder.at(path === "latest" ? join(resultsFolder, `${kind}s`, "latest") : path);
   const { work } = folder.header;
-  if (work.kind !== kind) throw new UsageError(`${word} is a ${work.kind}`, `use minos ${work.kind} --resume`);
+  if (work.kind !== kind) throw new UsageError(`${path} is a ${work.kind}`, `use minos ${work.kind} --resume`);
   return { folder, work: work as Extract<Header["work"], { readonly kind: Kind }> };
 }
 
 /** Throws UsageError if the system has changed since the first session. */
-export function demandSameBuild({ work }: Header, build: string | null): void {
+export function assertSameBuild({ work }: Header, build: string | null): void {
   if (build === work.build) return;
   const why = `the ${work.kind} was begun with another build of its system: its runs cannot be counted together`;
   throw new UsageError(why, `start a new ${work.kind}`);
@@ -115,7 +115,7 @@ export async function performRuns(
   };
   function* requests() {
     for (const run of runs) {
-      const isLimited = !isLie(record.header, run);
+      const isLimited = !isCanaryRun(record.header, run);
       if (isLimited && performance.now() >= untilMs) stopped ??= timeIsUp;
       if (!isGivenUp(run) && (stopped === null || !isLimited))
         yield* requestOf(run).map((request) => ({ ...request, run }));
@@ -152,6 +152,6 @@ const lastAttempt = 3;
 /** Whether another start of this worker is of no use. */
 export function isShardDone(record: BatchRecord, stopped: string | null): boolean {
   if (record.folder.records(record.shard).length >= lastAttempt) return true;
-  for (const run of openRuns(record)) if (stopped !== timeIsUp || isLie(record.header, run)) return false;
+  for (const run of openRuns(record)) if (stopped !== timeIsUp || isCanaryRun(record.header, run)) return false;
   return true;
 }

@@ -1,13 +1,13 @@
-// Tests the words for shards.
+// Tests how shards are parsed and described.
 import { expect, test } from "vitest";
-import { missingShardsSentence, parseShard } from "./shards.js";
+import { describeMissingShards, parseShard } from "./shards.js";
 
 test.each([
   [[], ""],
   [[3], "Missing shards: 3."],
   [[1, 2, 3, 5, 7, 8], "Missing shards: 1..3, 5, 7..8."],
 ])("the missing shards %j are named as ranges", (missing, sentence) => {
-  expect(missingShardsSentence(missing)).toBe(sentence);
+  expect(describeMissingShards(missing)).toBe(sentence);
 });
 
 test.each(["0/2", "3/2", "1", "1/5"])("%s is not a shard of four runs", (text) => {

@@ -8,9 +8,9 @@ export interface Shard {
 }
 
 /** Readers loop over the shards, so their number has a limit. */
-export const shardsAtMost = 100_000;
+export const maxShards = 100_000;
 
-/** Runs are dealt like cards. This is the shard that gets the run at `turn`, counted from 0. */
+/** Runs are assigned round-robin. This is the shard that gets the run at `turn`, counted from 0. */
 export const shardAt = (turn: number, of: number): number => (turn % of) + 1;
 
 /** How many of `runs` the shard gets. */
@@ -27,12 +27,12 @@ export function parseShard(text: string | undefined, runs: number): Shard | null
   if (match === null || index < 1 || index > of)
     throw new UsageError(`--shard: "${text}" is not a part`, 'write "1/4"');
   if (of > runs) throw new UsageError(`--shard: ${runs} runs cannot be shared by ${of}`);
-  if (of > shardsAtMost) throw new UsageError(`--shard: ${of} shards are more than ${shardsAtMost}`);
+  if (of > maxShards) throw new UsageError(`--shard: ${of} shards are more than ${maxShards}`);
   return { index, of };
 }
 
 /** `Missing shards: 3, 7..9.` for ascending numbers; empty if there are none. */
-export function missingShardsSentence(missing: readonly number[]): string {
+export function describeMissingShards(missing: readonly number[]): string {
   const ranges = missing.flatMap((index, at) => {
     if (missing[at - 1] !== index - 1) return [`, ${index}`];
     return missing[at + 1] === index + 1 ? [] : [`..${index}`];

@@ -3,10 +3,10 @@ import { relative, resolve } from "node:path";
 import { strengthOf } from "../../checker/index.js";
 import { campaignPage, type CampaignPageRun } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
-import { wordOf } from "../batch/run-summary.js";
+import { exitLabels } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
-import { missingShardsSentence } from "./shards.js";
-import { confidenceLines, sentenceOf } from "./summary-text.js";
+import { describeMissingShards } from "./shards.js";
+import { confidenceLines, describeSummary } from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
 /** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
@@ -14,8 +14,8 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
   const { stopped, canary, hunt, combinations } = summary;
   const listsAll = hunt === null && combinations === null;
   const sentences = [
-    `${sentenceOf(summary)}.`,
-    missingShardsSentence(summary.missing_shards),
+    `${describeSummary(summary)}.`,
+    describeMissingShards(summary.missing_shards),
     summary.damaged.length === 0 ? "" : `Damaged records: ${summary.damaged.length}.`,
     stopped === null ? "" : `It was stopped: ${stopped}.`,
   ];
@@ -43,7 +43,7 @@ function placeOf({ workload, nemesis, on, settings }: Pick<SummaryRow, "workload
 
 function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
   const { run, title, settings, seed, exit_code: code, attempts, counts, again } = row;
-  const state = code === null ? "not run" : wordOf[code];
+  const state = code === null ? "not run" : exitLabels[code];
   const { ok = 0, fail = 0, info = 0 } = counts ?? {};
   const attemptOf = (one: Pick<SummaryRow, "summary" | "duration_ms" | "report" | "machine">) => ({
     detail: one.summary ?? "",

@@ -1,11 +1,11 @@
-// The words of a summary, for the terminal and the page.
+// The text of a summary, for the terminal and the page.
 import { plural } from "../../history/index.js";
 import { coverageLines } from "./coverage.js";
 import { isMostlyBlind, type Summary } from "./summary.js";
 import type { Tally } from "./tally.js";
 
 /** `24 runs: 23 valid, 1 violation`. */
-export function sentenceOf({ runs, counts, starved, not_run: notRun }: Summary): string {
+export function describeSummary({ runs, counts, starved, not_run: notRun }: Summary): string {
   const sum = Object.entries(counts).map(
     ([name, count]) => `${count} ${name}${name === "unknown" && starved > 0 ? ` (${starved} starved)` : ""}`,
   );
@@ -13,14 +13,14 @@ export function sentenceOf({ runs, counts, starved, not_run: notRun }: Summary):
 }
 
 /** A broken disk may damage thousands of records. `summary.json` names them all. */
-const damagedMost = 10;
+const maxDamaged = 10;
 
 /** Names the damaged records, and says what to do. */
 function damageLines({ damaged, kind }: Summary): readonly string[] {
   if (damaged.length === 0) return [];
   return [
-    ...damaged.slice(0, damagedMost).map((sentence) => `damaged  ${sentence}`),
-    ...(damaged.length > damagedMost ? [`damaged  and ${damaged.length - damagedMost} more records`] : []),
+    ...damaged.slice(0, maxDamaged).map((sentence) => `damaged  ${sentence}`),
+    ...(damaged.length > maxDamaged ? [`damaged  and ${damaged.length - maxDamaged} more records`] : []),
     `  A violation may be lost there. Restore the record, or delete what is damaged and use minos ${kind} --resume.`,
   ];
 }
@@ -29,14 +29,22 @@ const whole = (number: number): string => Math.round(number).toLocaleString("en-
 
 /** How far a hunt has come, and whether it still finds new behaviour. */
 export function figuresLine(figures: ReturnType<Tally["figures"]>): string {
-  const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs, chance_of_news: news } = figures;
+  const {
+    simulated_ms: simulatedMs,
+    elapsed_ms: elapsedMs,
+    processor_ms: processorMs,
+    chance_of_news: chance,
+  } = figures;
   return [
-    ...(figures.void > 0 ? [`${figures.void} void`] : []),
+    ...(figures.void > 0 ? [`${figures.void} inconclusive`] : []),
     `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
     `${whole(simulatedMs / (elapsedMs || 1))} simulated s/s (${whole(simulatedMs / (processorMs || 1))} a processor)`,
     ...(figures.states === 0 && simulatedMs > 0
       ? []
-      : [`${whole(figures.states)} states`, `${(news * 100).toFixed(news < 0.1 ? 1 : 0)} % chance of a new one`]),
+      : [
+          `${whole(figures.states)} states`,
+          `${(chance * 100).toFixed(chance < 0.1 ? 1 : 0)} % chance of a new state per run`,
+        ]),
   ].join("  ");
 }
 
@@ -52,8 +60,8 @@ const sizeTitles = [
 export function confidenceLines(summary: Summary): readonly string[] {
   const { hunt, pairs, runs, damaged } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
-  const silent = valid - (hunt?.void ?? 0);
-  const covered = [...coverageLines(pairs, damaged.length > 0 ? 0 : silent, violation), ...damageLines(summary)];
+  const clean = valid - (hunt?.void ?? 0);
+  const covered = [...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation), ...damageLines(summary)];
   if (hunt?.per_run == null) return covered;
   const { per_run: perRun } = hunt;
   const sizeLines = sizeTitles.map(([name, title, unit]) => {
@@ -63,10 +71,10 @@ export function confidenceLines(summary: Summary): readonly string[] {
   return [
     `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
     // The sizes say what silence is worth. Beside a violation they only hide it.
-    ...(violation > 0 ? [] : ["  in a run, least / p10 / median / p90 / most", ...sizeLines]),
+    ...(violation > 0 ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,
-    ...(violation === 0 && isMostlyBlind(silent, runs)
-      ? [`unknown  ${runs - silent} of ${runs} runs are unknown or void, so this hunt proves too little`]
+    ...(violation === 0 && isMostlyBlind(clean, runs)
+      ? [`unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive, so this hunt proves too little`]
       : []),
     ...hunt.warnings.map((warning) => `warning  ${warning}`),
   ];

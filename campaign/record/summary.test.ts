@@ -2,7 +2,7 @@
 // summary of the whole.
 import { describe, expect, test } from "vitest";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
-import { campaignWork, huntWork, newRecord, newStore, resultOf } from "../testing/records.js";
+import { campaignWork, huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
 import { runsOf, type Header } from "./header.js";
 import type { Shard } from "./shards.js";
 import { confidenceLines } from "./summary-text.js";
@@ -11,7 +11,7 @@ import { summarise, summaryOfFolders } from "./summary.js";
 type Codes = readonly (ExitCode | null)[];
 
 function recordOf(codes: Codes, work: Header["work"] = campaignWork(4), shard: Shard | null = null) {
-  const record = newRecord(newStore(), work, shard);
+  const record = newRecord(newResultsFolder(), work, shard);
   for (const run of runsOf(record.header, shard)) {
     const code = codes[run] ?? null;
     const coverage = { seen: [`pair ${code}`], possible: ["pair 0", "pair 9"] };
@@ -42,13 +42,13 @@ describe("the verdict of all runs", () => {
     expect(summaryOf([0, 0, 0, 0], campaignWork(4, { canary: true })).valid).toBe("unknown");
   });
 
-  test("a lie that is caught is no violation of the system", () => {
+  test("a canary that is caught is no violation of the system", () => {
     const record = recordOf([0, 0, 0, 0], campaignWork(4, { canary: true }));
     record.ended(4, resultOf(1, { canary: { caught: true, told: 3 } }), true);
     expect(summarise(record.tally, null)).toMatchObject({ valid: true, runs: 4, canary: { caught: 1, of: 1 } });
   });
 
-  test("a hunt is unknown if a module failed, or if all its valid runs are void", () => {
+  test("a hunt is unknown if a module failed, or if all its valid runs are inconclusive", () => {
     const failed = recordOf([0], huntWork(4));
     failed.ended(1, resultOf(2, { error: { code: "module", message: "boom" } }), true);
     const small = recordOf([], huntWork(4, { least: { completed: 2, faults: 0 } }));
@@ -57,14 +57,14 @@ describe("the verdict of all runs", () => {
     expect([failed, small].map(({ tally }) => summarise(tally, null).exit_code)).toEqual([2, 2]);
   });
 
-  test("a hunt is unknown if most of its runs are void or unknown, and says so", () => {
+  test("a hunt is unknown if most of its runs are inconclusive or unknown, and says so", () => {
     const record = recordOf([0, 2], huntWork(4, { least: { completed: 2, faults: 0 } }));
     const sizes = { operations: 1, completed: 1, faults: 0, skipped_faults: 0, simulated_ms: 1 };
     record.ended(2, resultOf(0, { sizes }), true);
     const summary = summarise(record.tally, null);
     expect(summary.exit_code).toBe(exitCodes.unknown);
     expect(confidenceLines(summary)).toContain(
-      "unknown  2 of 3 runs are unknown or void, so this hunt proves too little",
+      "unknown  2 of 3 runs are unknown or inconclusive, so this hunt proves too little",
     );
   });
 

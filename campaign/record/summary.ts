@@ -1,11 +1,11 @@
 // The summary of a campaign or a hunt: of one session, of a folder, or of the folders of its shards.
 import { combineExitCodes, exitCodes, quoted, UsageError, violationBound, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
-import { wordOf, type RunSummary } from "../batch/run-summary.js";
+import { exitLabels, type RunSummary } from "../batch/run-summary.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "./canary-summary.js";
 import { sumCoverage } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
-import { cellOf, cellTitle, isJob, isLie, runsOf, shardsOf, type Cell } from "./header.js";
+import { cellOf, cellTitle, isJob, isCanaryRun, runsOf, shardsOf, type Cell } from "./header.js";
 import { combinationsOf, isLarge, listedOfLarge } from "./large-campaign.js";
 import { tallyOf } from "./record.js";
 import { timeIsUp } from "./session.js";
@@ -52,7 +52,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     exit_code: last?.exit_code ?? null,
     ...(starvedBefore === undefined ? {} : { starved_before: starvedBefore }),
     ...(work.kind === "hunt"
-      ? { again: [`minos hunt --seed ${seed} --runs 1`, ...work.load_words.map((word) => quoted(word))].join(" ") }
+      ? { again: [`minos hunt --seed ${seed} --runs 1`, ...work.load_words.map((arg) => quoted(arg))].join(" ") }
       : {}),
   };
 }
@@ -67,7 +67,7 @@ function missingShardsOf(tally: Tally): readonly number[] {
   const lacksRun = (index: number): boolean => {
     for (const run of runsOf(header, { index, of })) {
       const { last, final } = tally.state(run);
-      if (last === null || (isLie(header, run) && !final)) return true;
+      if (last === null || (isCanaryRun(header, run) && !final)) return true;
     }
     return false;
   };
@@ -77,37 +77,39 @@ function missingShardsOf(tally: Tally): readonly number[] {
 function canaryOf(tally: Tally) {
   const { work } = tally.header;
   if (work.kind === "hunt" || work.lies_not_applicable === null || (tally.shard?.index ?? 1) !== 1) return null;
-  const lies = work.cells.flatMap(({ canary }, run) => (canary ? [canaryResult(canary, tally.state(run).last)] : []));
-  return summariseCanary(lies, work.lies_not_applicable);
+  const canaries = work.cells.flatMap(({ canary }, run) =>
+    canary ? [canaryResult(canary, tally.state(run).last)] : [],
+  );
+  return summariseCanary(canaries, work.lies_not_applicable);
 }
 
 /** How many runs the shard has to make, without the canary; null: they have no end. */
 export const runsAsked = ({ header: { work }, shard }: Tally): number | null =>
   work.runs === null || shard === null ? work.runs : shardSize(work.runs, shard);
 
-/** Whether most runs of a hunt could not have shown a bug. `silent` counts those that are valid and not void. */
-export const isMostlyBlind = (silent: number, runs: number): boolean => 2 * silent < runs;
+/** Whether most runs of a hunt could not have shown a bug. `clean` counts those that are valid and not inconclusive. */
+export const isMostlyBlind = (clean: number, runs: number): boolean => 2 * clean < runs;
 
 /** `stopped` says why the runs ended early. */
 export function summarise(tally: Tally, stopped: string | null) {
   const { header, shard, counts, runs, without } = tally;
   const { work } = header;
   const isHunt = work.kind === "hunt";
-  const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isLie(header, run));
+  const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isCanaryRun(header, run));
   const rows = listed.map((run) => rowOf(tally, run)).toSorted((one, other) => one.run - other.run);
   const notRun = (runsAsked(tally) ?? runs) - runs;
   const missing = missingShardsOf(tally);
   const canary = canaryOf(tally);
-  const silent = counts[exitCodes.valid] - without.substance;
+  const clean = counts[exitCodes.valid] - without.substance;
   const seen = Object.values(exitCodes).filter((code) => counts[code] > 0);
   // A hunt ends at whichever limit comes first, and its rough faults leave some runs unknown.
   // A campaign promises a verdict for each of its runs, and a shard promises all its seeds.
   const isOpen = isHunt
-    ? without.verdict > 0 || isMostlyBlind(silent, runs)
+    ? without.verdict > 0 || isMostlyBlind(clean, runs)
     : notRun > 0 || seen.includes(exitCodes.unknown);
   const exitCode = combineExitCodes([
     ...seen.filter((code) => code !== exitCodes.unknown),
-    isOpen || silent <= 0 || missing.length > 0 ? exitCodes.unknown : exitCodes.valid,
+    isOpen || clean <= 0 || missing.length > 0 ? exitCodes.unknown : exitCodes.valid,
     // A damaged line may have held a violation, even if its run has another result by now.
     tally.damaged.length > 0 ? exitCodes.unknown : exitCodes.valid,
     canary === null ? exitCodes.valid : canaryExitCode(canary),
@@ -125,7 +127,7 @@ export function summarise(tally: Tally, stopped: string | null) {
     missing_shards: missing,
     /** A sentence for each record that could not be read in full. */
     damaged: [...tally.damaged],
-    counts: Object.fromEntries(seen.map((code) => [wordOf[code], counts[code]])) as Counts,
+    counts: Object.fromEntries(seen.map((code) => [exitLabels[code], counts[code]])) as Counts,
     /** Runs that are unknown because the machine was overloaded. */
     starved: rows.filter((row) => isStarved(row)).length,
     /** All runs. A hunt and a large campaign list only those that are not valid: up to 1,000 of each kind. */
@@ -133,7 +135,7 @@ export function summarise(tally: Tally, stopped: string | null) {
     /** Null unless it is a large campaign. */
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     pairs: sumCoverage(rows.flatMap(({ coverage }) => coverage ?? [])),
-    violation_rate_below: counts[exitCodes.violation] > 0 || tally.damaged.length > 0 ? null : violationBound(silent),
+    violation_rate_below: counts[exitCodes.violation] > 0 || tally.damaged.length > 0 ? null : violationBound(clean),
     canary,
     /** The working time of all sessions and workers together. */
     elapsed_ms: tally.spent.elapsedMs,
@@ -143,7 +145,7 @@ export function summarise(tally: Tally, stopped: string | null) {
   };
 }
 
-type Counts = Readonly<Partial<Record<(typeof wordOf)[ExitCode], number>>>;
+type Counts = Readonly<Partial<Record<(typeof exitLabels)[ExitCode], number>>>;
 
 /** Joins all that some folders of one work have recorded so far. Throws UsageError. */
 export function summaryOfFolders([first, ...others]: readonly BatchFolder[], stopped: string | null = null): Summary {

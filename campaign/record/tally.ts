@@ -4,7 +4,7 @@ import { exitCodes, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { sizeNames, type RunSummary, type Sizes } from "../batch/run-summary.js";
 import { shardsOf, type Header } from "./header.js";
-import { listedMost } from "./large-campaign.js";
+import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
 
 export interface RunState {
@@ -86,7 +86,7 @@ export class Tally {
 
   /** The runs of a hunt that are not valid and still have their details. */
   listed(): readonly number[] {
-    const lowest = [...this.#listed.values()].flatMap((runs) => runs.toSorted(ascending).slice(0, listedMost));
+    const lowest = [...this.#listed.values()].flatMap((runs) => runs.toSorted(ascending).slice(0, maxListed));
     return [...new Set(lowest)].toSorted(ascending);
   }
 
@@ -128,7 +128,7 @@ export class Tally {
     if (error !== undefined) this.without.verdict += 1;
     if (sizes === undefined) return;
     for (const warning of new Set(warnings))
-      if (this.#warnings.has(warning) || this.#warnings.size < listedMost)
+      if (this.#warnings.has(warning) || this.#warnings.size < maxListed)
         this.#warnings.set(warning, (this.#warnings.get(warning) ?? 0) + 1);
     for (const size of this.#sizes) {
       size.sum += sizes[size.name];
@@ -144,8 +144,8 @@ export class Tally {
   #list(run: number, code: ExitCode): void {
     const runs = this.#listed.get(code) ?? [];
     this.#listed.set(code, runs);
-    if (runs.push(run) <= 2 * listedMost) return;
-    for (const one of runs.sort(ascending).splice(listedMost))
+    if (runs.push(run) <= 2 * maxListed) return;
+    for (const one of runs.sort(ascending).splice(maxListed))
       if (this.state(one).last?.exit_code === code) this.#states.set(one, bare(code));
   }
 }

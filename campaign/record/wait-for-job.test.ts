@@ -2,18 +2,18 @@
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { inVirtualTime } from "../../test/testing/clock.js";
-import { huntWork, newRecord, newStore } from "../testing/records.js";
+import { huntWork, newRecord, newResultsFolder } from "../testing/records.js";
 import { refuse } from "./refusals.js";
 import { waitForJob, type Waiting } from "./wait-for-job.js";
 
 function job() {
-  const store = newStore();
+  const store = newResultsFolder();
   const directory = join(store, "hunts/job");
   const { signal } = new AbortController();
-  const usual = { directory, limitMs: Infinity, patienceMs: () => Infinity, signal, onProgress: () => undefined };
+  const defaults = { directory, limitMs: Infinity, patienceMs: () => Infinity, signal, onProgress: () => undefined };
   return {
     begin: () => newRecord(store, huntWork(2), { index: 1, of: 2 }, "job").folder,
-    wait: (more: Partial<Waiting>) => waitForJob({ ...usual, lookEveryMs: 1, ...more }),
+    wait: (more: Partial<Waiting>) => waitForJob({ ...defaults, pollEveryMs: 1, ...more }),
   };
 }
 

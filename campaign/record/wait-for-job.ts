@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import { UsageError } from "../../run/index.js";
 import { formatDuration } from "../../cluster/index.js";
 import { BatchFolder, headerFile } from "./folder.js";
-import { demandNoRefusal } from "./refusals.js";
+import { assertNoWorkerRejected } from "./refusals.js";
 
 export interface Waiting {
   /** It need not exist yet. */
@@ -15,7 +15,7 @@ export interface Waiting {
   readonly signal: AbortSignal;
   /** Called when the number of closed shards changes. */
   onProgress(closed: number, shards: number): void;
-  readonly lookEveryMs?: number;
+  readonly pollEveryMs?: number;
 }
 
 /**
@@ -23,7 +23,7 @@ export interface Waiting {
  * if a worker is refused, or if the job had ended before.
  */
 export async function waitForJob(waiting: Waiting): Promise<string | null> {
-  const { directory, limitMs, signal, lookEveryMs = 500 } = waiting;
+  const { directory, limitMs, signal, pollEveryMs = 500 } = waiting;
   const beganMs = performance.now();
   // Only this machine's clock counts, so clocks that differ do no harm.
   let heard = { atMs: beganMs, bytes: 0 };
@@ -31,7 +31,7 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
   let folder: BatchFolder | null = null;
   let patienceMs = waiting.patienceMs(null);
   for (;;) {
-    demandNoRefusal(directory);
+    assertNoWorkerRejected(directory);
     folder ??= existsSync(headerFile(directory)) ? BatchFolder.at(directory) : null;
     const nowMs = performance.now();
     if (folder !== null) {
@@ -51,11 +51,11 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
     if (signal.aborted) return "interrupted";
     if (nowMs - beganMs >= limitMs) return `the workers did not end within ${formatDuration(limitMs)}`;
     if (nowMs - heard.atMs >= patienceMs) {
-      // A job can have thousands of records, so this look is rare.
+      // A job can have thousands of records, so this check is rare.
       const bytes = folder?.growth().bytes ?? 0;
       if (bytes === heard.bytes) return `no worker has recorded anything for ${formatDuration(patienceMs)}`;
       heard = { atMs: nowMs, bytes };
     }
-    await setTimeout(lookEveryMs, undefined, { signal }).catch(() => undefined);
+    await setTimeout(pollEveryMs, undefined, { signal }).catch(() => undefined);
   }
 }

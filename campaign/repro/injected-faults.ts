@@ -1,4 +1,5 @@
-// The faults that took place in a run. They differ from the planned ones: some found no target, and triggers add more. Pure.
+// The faults that took place in a run. They differ from the planned ones: some found no target, and triggers add more.
+// Pure.
 import { grouped } from "../../checker/index.js";
 import type { FaultEvent } from "../../history/index.js";
 import { parseFaults, type Fault, type FaultKinds } from "../../nemesis/index.js";

@@ -1,6 +1,6 @@
 // Shows the statistics on values that are known from elsewhere.
 import { expect, test } from "vitest";
-import { chanceOfMissing, cleanRunsNeeded, surelyAtLeast, wilson } from "./rates.js";
+import { chanceOfMissing, cleanRunsNeeded, rateLowerBound, wilson } from "./rates.js";
 
 test("the interval is Wilson's", () => {
   expect(wilson(0, 10).low).toBe(0);
@@ -13,11 +13,11 @@ test("the interval is Wilson's", () => {
 });
 
 test("the bound is the exact one of Clopper and Pearson", () => {
-  expect(surelyAtLeast({ reproduced: 5, runs: 10 }, 0.025)).toBeCloseTo(0.1871, 4);
+  expect(rateLowerBound({ reproduced: 5, runs: 10 }, 0.025)).toBeCloseTo(0.1871, 4);
   // All of n: the n-th root of the error probability.
-  expect(surelyAtLeast({ reproduced: 10, runs: 10 }, 0.025)).toBeCloseTo(0.025 ** 0.1, 9);
-  expect(surelyAtLeast({ reproduced: 0, runs: 10 }, 0.025)).toBe(0);
-  expect(surelyAtLeast({ reproduced: 20, runs: 20_000 }, 0.025)).toBeCloseTo(0.000611, 5);
+  expect(rateLowerBound({ reproduced: 10, runs: 10 }, 0.025)).toBeCloseTo(0.025 ** 0.1, 9);
+  expect(rateLowerBound({ reproduced: 0, runs: 10 }, 0.025)).toBe(0);
+  expect(rateLowerBound({ reproduced: 20, runs: 20_000 }, 0.025)).toBeCloseTo(0.000611, 5);
 });
 
 test("the required clean runs are the fewest that reach the error probability", () => {

@@ -26,7 +26,7 @@ export function wilson(reproduced: number, runs: number): Interval {
  * Lower bound of a rate, wrong with probability `errorChance` (Clopper and Pearson, 1934). Runs may stop
  * after a fixed number of failures.
  */
-export function surelyAtLeast({ reproduced, runs }: Rate, errorChance: number): number {
+export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number): number {
   if (reproduced === 0) return 0;
   let [low, high] = [0, 1];
   for (let turn = 0; turn < 60; turn += 1) {

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
-import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
+import { patchSchema, findMutant, type Patch } from "../../system/index.js";
 import { makeFolder, quoted, readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
 import {
   allowingCode,
@@ -53,7 +53,7 @@ const besidePlan = v.object({
   variations: v.exactOptional(v.object({ shown: v.number(), runs: v.number() })),
 });
 
-/** Throws UsageError naming the file. The plan may name code: see `refuseCode`. */
+/** Throws UsageError naming the file. The plan may name code: see `assertNoCode`. */
 export function readReplayFile(path: string): ReplayFile {
   const file = readJson(path) as Partial<ReplayFile> | null;
   if (typeof file !== "object" || file?.format !== "minos-replay" || file.version !== 1 || file.plan === undefined)
@@ -84,7 +84,7 @@ export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
 /** The path of a patch would work on one machine only, and only until the patch changes. */
 function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
   const path = patchFileOf(plan);
-  return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: plantedBug(path).patch };
+  return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: findMutant(path).patch };
 }
 
 /** The replay file of a run in memory. */

@@ -33,7 +33,7 @@ const regressionSchema = v.object({ title: v.string(), classes: v.optional(v.arr
 
 /**
  * Reads a replay file, or the folder of a run or of a regression. Throws UsageError naming the file.
- * The plan may name code (see `refuseCode`), and its run may have had no violation (see `assertViolation`).
+ * The plan may name code (see `assertNoCode`), and its run may have had no violation (see `assertViolation`).
  */
 export function readRepro(path: string): StoredRepro {
   const at = (name: string): string => join(path, name);

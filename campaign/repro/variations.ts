@@ -1,7 +1,7 @@
 // Any change of a program shifts its timing, so one schedule may miss a bug that is still there.
 // The variations of a case keep its requests and faults, and give the nodes and links other random numbers.
 import { noFloors, type Plan } from "../../run/index.js";
-import { demandVerdict, type TryRun } from "../batch/guard.js";
+import { assertHasVerdict, type TryRun } from "../batch/guard.js";
 import { isOnlySmall } from "../batch/run-summary.js";
 import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repeat.js";
 import type { ReplayFile } from "./replay-file.js";
@@ -45,7 +45,7 @@ export type Retried =
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
   let plan = { ...file.plan, floors: noFloors };
   let unknownReason = null as string | null;
-  const runner = oneByOne(async (_, seed) => demandVerdict(await tryRun((plan = { ...plan, seed }))));
+  const runner = oneByOne(async (_, seed) => assertHasVerdict(await tryRun((plan = { ...plan, seed }))));
   const tally = await repeat(
     { plan, signature: noFailure },
     {
@@ -59,7 +59,7 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   const tried = `the case and ${variations} variations of its timing`;
   // A correct program may refuse the few requests of a case. One that always refuses some type is not fixed.
   const quietPlan = withoutFaults(file.plan);
-  const quiet = demandVerdict(await tryRun(quietPlan));
+  const quiet = assertHasVerdict(await tryRun(quietPlan));
   if (quiet.valid === false) return { kind: "violated", plan: quietPlan, isWithoutFaults: true };
   if (quiet.valid !== true)
     unknownReason ??= `no violation in ${tried}, but a run without faults is not valid. ${quiet.summary}`;

@@ -6,13 +6,13 @@ const escapeData = (text: string): string =>
 const escapeProperty = (text: string): string => escapeData(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
 
 /** GitHub shows no more for a job. */
-const annotationsMost = 50;
+const maxAnnotations = 50;
 
 /** Workflow commands that GitHub shows beside the files. */
 export function annotationsOf(results: Results, toUri: (path: string) => string): readonly string[] {
   return casesOf(results)
     .filter(needsAnnotation)
-    .slice(0, annotationsMost)
+    .slice(0, maxAnnotations)
     .map(({ name, file, state, label, why, more }) => {
       const level = state === "violated" || state === "failed" ? "error" : "warning";
       const place = file === null ? "" : `file=${escapeProperty(toUri(file))},`;

@@ -2,10 +2,10 @@
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { formatDuration } from "../../cluster/index.js";
 import { sourceOf } from "../../plan/index.js";
-import { wordOf } from "../batch/run-summary.js";
+import { exitLabels } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";
-import { missingShardsSentence } from "../record/shards.js";
-import { confidenceLines, sentenceOf } from "../record/summary-text.js";
+import { describeMissingShards } from "../record/shards.js";
+import { confidenceLines, describeSummary } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";
 import { stateOf, wholeCase, type Case, type Results } from "./results.js";
 
@@ -13,11 +13,11 @@ type Ended = Pick<SummaryRow, "exit_code" | "summary" | "violations" | "duration
 
 function caseOf(name: string, file: string | null, run: Ended): Case {
   const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
-  const more = Object.entries({ report, again }).flatMap(([word, text]) => (text ? [`${word}: ${text}`] : []));
+  const more = Object.entries({ report, again }).flatMap(([name, text]) => (text ? [`${name}: ${text}`] : []));
   const common = { group: "runs", name, file, tookMs: run.duration_ms ?? 0, more };
   if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
   const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);
-  const label = violation?.class ?? wordOf[code];
+  const label = violation?.class ?? exitLabels[code];
   return { ...common, state, label, why: summary, fingerprint: violation?.fingerprint };
 }
 
@@ -40,9 +40,9 @@ export function resultsOfRun(
 }
 
 /** GitHub refuses a summary of more than 1 MiB. */
-const linesMost = 50;
+const maxLines = 50;
 
-/** A case for each run, and one for the whole: a missed lie or a missing shard is no run's fault. */
+/** A case for each run, and one for the whole: a missed canary or a missing shard is no run's fault. */
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
   // The rough faults of a hunt leave many runs unknown, and that does not count against it.
@@ -51,14 +51,14 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
   const runs = rows
     .toSorted((one, other) => rank(one) - rank(other))
     .map((row) => caseOf(`run ${row.run} ${row.title}`, file, row));
-  const head = `${wordOf[exitCode].toUpperCase()}  ${sentenceOf(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
+  const head = `${exitLabels[exitCode].toUpperCase()}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
   const notes = [
     ...(stopped === null ? [] : [`stopped  ${stopped}`]),
-    ...(missing.length > 0 ? [missingShardsSentence(missing)] : []),
+    ...(missing.length > 0 ? [describeMissingShards(missing)] : []),
     ...confidenceLines(summary),
     ...(canary === null ? [] : canaryLines(canary)),
   ];
-  const listed = runs.filter(({ state }) => state !== "passed" && state !== "skipped").slice(0, linesMost);
+  const listed = runs.filter(({ state }) => state !== "passed" && state !== "skipped").slice(0, maxLines);
   return {
     exitCode,
     lines: [

@@ -10,7 +10,7 @@ export interface Case {
   readonly tookMs: number;
   /** Only `skipped` and `unknown` can go with exit code 0. `unneeded` is an optional case that was skipped. */
   readonly state: "passed" | "violated" | "failed" | "unknown" | "skipped" | "unneeded";
-  /** The class of a violation, or another word for the state. */
+  /** The class of a violation, or another label for the state. */
   readonly label: string;
   readonly why: string;
   /** Further lines, such as the command that shows it again. */

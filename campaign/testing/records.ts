@@ -5,25 +5,25 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { ExitCode } from "../../run/exit-code.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { usualLoad } from "../hunt/hunt-plan.js";
+import { defaultLoad } from "../hunt/hunt-plan.js";
 import { campaignOf } from "../many-runs/campaign-file.js";
 import { BatchFolder } from "../record/folder.js";
 import type { CampaignWork, Header, HuntWork } from "../record/header.js";
 import { BatchRecord } from "../record/record.js";
 import type { Shard } from "../record/shards.js";
 
-export function newStore(): string {
-  const store = realpathSync(mkdtempSync(join(tmpdir(), "minos-record-")));
-  onTestFinished(() => rmSync(store, { recursive: true }));
-  return store;
+export function newResultsFolder(): string {
+  const resultsFolder = realpathSync(mkdtempSync(join(tmpdir(), "minos-record-")));
+  onTestFinished(() => rmSync(resultsFolder, { recursive: true }));
+  return resultsFolder;
 }
 
-/** A campaign of the seeds from 1 on. Its canary has one lie. */
+/** A campaign of the seeds from 1 on. With `canary`, it has one canary run. */
 export function campaignWork(runs: number, { canary = false, build = "a" } = {}): CampaignWork {
   const { name, plans, cells } = campaignOf({ matrix: { seeds: `1..${runs}` } });
-  const lies = canary ? cells.slice(0, 1).map((cell) => ({ ...cell, canary: "stale-read" as const })) : [];
+  const canaries = canary ? cells.slice(0, 1).map((cell) => ({ ...cell, canary: "stale-read" as const })) : [];
   const about = { lies_not_applicable: canary ? [] : null, words: {}, build };
-  return { kind: "campaign", name, runs, plans, cells: [...cells, ...lies], ...about };
+  return { kind: "campaign", name, runs, plans, cells: [...cells, ...canaries], ...about };
 }
 
 /** A hunt of the seeds from 10 on. */
@@ -34,15 +34,20 @@ export const huntWork = (runs: number | null, more: Partial<HuntWork> = {}): Hun
   first_seed: 10,
   keep_going: true,
   least: { completed: 0, faults: 0 },
-  load: { system: "store", ...usualLoad },
+  load: { system: "store", ...defaultLoad },
   load_words: ["--set", "bug=M31"],
   build: "a",
   ...more,
 });
 
 /** The record of a session in a new folder, or in that of the job. */
-export function newRecord(store: string, work: Header["work"], shard: Shard | null = null, job: string | null = null) {
-  const folder = BatchFolder.begin(store, { work, shard, deal: null, time_ms: null, parallel: 1 }, job);
+export function newRecord(
+  resultsFolder: string,
+  work: Header["work"],
+  shard: Shard | null = null,
+  job: string | null = null,
+) {
+  const folder = BatchFolder.begin(resultsFolder, { work, shard, deal: null, time_ms: null, parallel: 1 }, job);
   const record = new BatchRecord(folder, shard);
   onTestFinished(() => record.close());
   return record;

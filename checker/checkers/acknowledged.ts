@@ -2,12 +2,12 @@
 // log.
 import { listed, transactionFunction, type History } from "../../history/index.js";
 import type { DecidedLogs } from "./decided-logs.js";
-import { inWords } from "../explain/in-words.js";
+import { describeViolation } from "../explain/describe-violation.js";
 import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
 import { hasKey, keysWritten, touchedKeys } from "../common/access.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
-const namedAtMost = 20;
+const maxNamed = 20;
 /** A system may answer another function without its log, for example if it changes nothing. */
 const logged: readonly string[] = ["put", "cas", transactionFunction];
 
@@ -50,12 +50,12 @@ export function checkAcknowledged(history: History, logs: DecidedLogs): CheckerR
       checker: "acknowledged",
       claims: [{ says: "log lacks writes", key, lacking, among }],
       key,
-      operations: among.slice(0, namedAtMost),
+      operations: among.slice(0, maxNamed),
       evidence: "decided-log",
       timeNs: candidates[0]?.returnNs ?? null,
       fingerprint: "lost write/acknowledged/missing",
     } as const;
-    violations.push(inWords(violation, own));
+    violations.push(describeViolation(violation, own));
   }
   return resultOf("acknowledged", violations, { compared, unknown });
 }

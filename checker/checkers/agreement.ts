@@ -3,7 +3,7 @@ import { seconds } from "../explain/moments.js";
 import type { NodeDecisions, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult } from "../common/verdict.js";
 
-interface Seen {
+interface Observation {
   readonly node: string;
   readonly hash: string;
   readonly timeNs: number | null;
@@ -19,17 +19,20 @@ export function checkAgreement(decisions: readonly NodeDecisions[], statuses: re
 
 /** The same check, one status at a time, so that a run can end when replicas diverge. */
 export class Agreement {
-  readonly #groups = new Map<number, Map<number, Seen>>();
-  readonly #first = new Map<number, { readonly index: number; readonly one: Seen; readonly other: Seen }>();
+  readonly #groups = new Map<number, Map<number, Observation>>();
+  readonly #first = new Map<
+    number,
+    { readonly index: number; readonly one: Observation; readonly other: Observation }
+  >();
   #compared = 0;
 
   addStatus({ timeNs, node, groups }: StatusSample): void {
     for (const { group, decidedIndex, logHash: hash = "" } of groups)
-      if (decidedIndex !== undefined && hash !== "") this.#look(group, decidedIndex, { node, hash, timeNs });
+      if (decidedIndex !== undefined && hash !== "") this.#compare(group, decidedIndex, { node, hash, timeNs });
   }
 
   addLog({ node, group, decisions }: NodeDecisions): void {
-    for (const { index, hash } of decisions) this.#look(group, index, { node, hash, timeNs: null });
+    for (const { index, hash } of decisions) this.#compare(group, index, { node, hash, timeNs: null });
   }
 
   result(): CheckerResult {
@@ -47,8 +50,8 @@ export class Agreement {
     return resultOf("agreement", violations, { compared: this.#compared });
   }
 
-  #look(group: number, index: number, seen: Seen): void {
-    const known = this.#groups.get(group) ?? new Map<number, Seen>();
+  #compare(group: number, index: number, seen: Observation): void {
+    const known = this.#groups.get(group) ?? new Map<number, Observation>();
     this.#groups.set(group, known);
     const other = known.get(index);
     if (other === undefined) {

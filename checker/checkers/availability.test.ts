@@ -62,7 +62,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         class: "unavailable",
         checker: "availability",
         sentence:
-          "Group 1 served nothing until 11.750 s, though every fault was healed by 10.000 s and the bound is 1000 ms (3 operations tried).",
+          "Group 1 served no request until 11.750 s, although all faults were healed by 10.000 s and it must recover within 1 s (3 operations tried).",
         key: null,
         operations: [3, 5, 7],
         timeNs: 11000000000,
@@ -72,7 +72,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         class: "unavailable",
         checker: "availability",
         sentence:
-          "Group 2 served nothing, though every fault was healed by 10.000 s and the bound is 1000 ms (2 operations tried).",
+          "Group 2 served no request, although all faults were healed by 10.000 s and it must recover within 1 s (2 operations tried).",
         key: null,
         operations: [4, 6],
         timeNs: 11000000000,
@@ -118,7 +118,7 @@ test("availability: the end came before the bound", () => {
       {
         code: "vacuous",
         cause: "final-reads-missing",
-        sentence: "group 0 served nothing in the quiet phase, but that ended before the bound of 1000 ms",
+        sentence: "the system served no request in the quiet phase, but that ended before the recovery bound of 1 s",
       },
     ],
     details: {

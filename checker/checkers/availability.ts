@@ -2,7 +2,7 @@
 // measures the longest gap between answers, and the recovery time after each fault.
 import { lackedProcess, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, TimeNs } from "../../history/index.js";
-import { doubt } from "../common/causes.js";
+import { unknownReason } from "../common/causes.js";
 import { commonestError, withCommonestError } from "../common/errors.js";
 import { dueNs, startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
@@ -26,7 +26,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const since = startOfPhase(history.others, "quiet");
   if (since === null)
     return resultOf("availability", [], undefined, [
-      doubt("cut-short", "the run never reached its quiet phase", "vacuous"),
+      unknownReason("cut-short", "the run never reached its quiet phase", "vacuous"),
     ]);
   const end = history.endNs;
   const groupsOf = groupsOfOperations(input);
@@ -34,6 +34,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const unknown: UnknownReason[] = [];
   const served: { group: number; after_ms: number | null }[] = [];
   for (const { group } of groups) {
+    const subject = groups.length > 1 ? `group ${group}` : "the system";
     const isOwn = (index: number): boolean => history.callNs(index) >= since && groupsOf(index).includes(group);
     let [tried, asked, answered] = [0, Infinity, Infinity];
     for (let index = history.calledBy(since - 1); index < history.length; index++) {
@@ -50,17 +51,19 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     if (first === null && (tried === 0 || end < deadline)) {
       const sentence =
         tried === 0
-          ? `group ${group} received no request in the quiet phase`
-          : `group ${group} served nothing in the quiet phase, but that ended before the bound of ${boundMs} ms${withCommonestError(history.where(isOwn))}`;
-      unknown.push(doubt(tried === 0 ? "keys-untouched" : "final-reads-missing", sentence));
+          ? `${subject} received no request in the quiet phase`
+          : `${subject} served no request in the quiet phase, but that ended before the recovery bound of ${boundMs / 1000} s${withCommonestError(history.where(isOwn))}`;
+      unknown.push(unknownReason(tried === 0 ? "keys-untouched" : "final-reads-missing", sentence));
       continue;
     }
     const [healed = "", firstAnswer = ""] = secondsOf(since, first ?? since);
-    const how = first === null ? `served nothing` : `served nothing until ${firstAnswer}`;
+    const how = first === null ? "served no request" : `served no request until ${firstAnswer}`;
     const unserved = () => history.where((index) => isOwn(index) && history.callNs(index) < answered);
     const errors = withCommonestError(unserved());
     if (lackedProcess(commonestError(unserved())?.reason ?? "")) {
-      unknown.push(doubt("client-broke-contract", `group ${group} ${how}, but it may not have been asked${errors}`));
+      unknown.push(
+        unknownReason("client-broke-contract", `${subject} ${how}, but it may not have received any${errors}`),
+      );
       continue;
     }
     const named: number[] = [];
@@ -68,7 +71,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     violations.push({
       class: "unavailable",
       checker: "availability",
-      sentence: `Group ${group} ${how}, though every fault was healed by ${healed} and the bound is ${boundMs} ms (${tried} operations tried${errors}).`,
+      sentence: `${groups.length > 1 ? `Group ${group}` : "The system"} ${how}, although all faults were healed by ${healed} and it must recover within ${boundMs / 1000} s (${tried} operations tried${errors}).`,
       key: null,
       operations: named,
       timeNs: deadline,

@@ -23,7 +23,7 @@ describe("catch-up", () => {
     expect(result.violations.map(({ class: kind, sentence, fingerprint }) => [kind, sentence, fingerprint])).toEqual([
       [
         "unavailable",
-        "Node n2 never caught up with group 0: at 12.500 s it had 5 decisions, though every fault was healed and the group had 7 of them 2000 ms before.",
+        "Node n2 never caught up with the other replicas: at 12.500 s it had 5 decisions, although all faults were healed and a replica had 7 of them 2 s earlier.",
         "unavailable/catch-up/replica",
       ],
     ]);
@@ -47,8 +47,8 @@ describe("catch-up", () => {
   });
 
   test("a replica that reports no decided index is not blamed", () => {
-    const unworded = { timeNs: 13 * second, node: "n2", groups: [{ group: 0, leader: "n1" }] };
-    expect(judged([sample(10 * second, "n1", 7), sample(13 * second, "n1", 9), unworded])).toMatchObject({
+    const withoutIndex = { timeNs: 13 * second, node: "n2", groups: [{ group: 0, leader: "n1" }] };
+    expect(judged([sample(10 * second, "n1", 7), sample(13 * second, "n1", 9), withoutIndex])).toMatchObject({
       valid: true,
       details: { replicas: 1 },
     });

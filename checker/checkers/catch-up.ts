@@ -32,7 +32,8 @@ export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchU
       const fromNs = last.timeNs - boundMs * 1e6;
       if (fromNs < quietSinceNs) continue;
       const target = decidedBy(progress, fromNs);
-      if (last.decided < target) violations.push(behind(group, member, last, target, boundMs));
+      const others = groups.length > 1 ? `group ${group}` : "the other replicas";
+      if (last.decided < target) violations.push(behind(others, member, last, target, boundMs));
     }
   }
   return resultOf("catch-up", violations, { replicas, caught_up: caughtUp });
@@ -42,7 +43,7 @@ export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchU
 const decidedBy = (progress: ReadonlyMap<string, readonly Progress[]>, atNs: number): number =>
   [...progress.values()]
     .flat()
-    .reduce((most, { timeNs, decided }) => (timeNs <= atNs ? Math.max(most, decided) : most), 0);
+    .reduce((max, { timeNs, decided }) => (timeNs <= atNs ? Math.max(max, decided) : max), 0);
 
 function progressOf(
   statuses: readonly StatusSample[],
@@ -56,7 +57,7 @@ function progressOf(
   return progress;
 }
 
-function behind(group: number, node: string, last: Progress, target: number, boundMs: number): Violation {
-  const sentence = `Node ${node} never caught up with group ${group}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, though every fault was healed and the group had ${target} of them ${boundMs} ms before.`;
+function behind(others: string, node: string, last: Progress, target: number, boundMs: number): Violation {
+  const sentence = `Node ${node} never caught up with ${others}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
   return systemViolation("unavailable", "catch-up", "replica", last.timeNs, sentence);
 }

@@ -73,7 +73,7 @@ const checkers: readonly (readonly [string, string, (operations: readonly Operat
 
 const count = cases(3_000);
 
-describe.each(checkers)("%s on histories of the model %s", (name, modelName, check, leastShare) => {
+describe.each(checkers)("%s on histories of the model %s", (name, modelName, check, minShare) => {
   test("never rejects a linearizable history, and finds its share of the others", () => {
     const model = modelNamed(modelName);
     const draw = draws[modelName];
@@ -89,6 +89,6 @@ describe.each(checkers)("%s on histories of the model %s", (name, modelName, che
       if (isFalse) found += 1;
     }
     expect(wrong).toBeGreaterThan(count / 10);
-    expect(found / wrong).toBeGreaterThan(leastShare);
+    expect(found / wrong).toBeGreaterThan(minShare);
   });
 });

@@ -3,9 +3,9 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import { outOfBounds, showsTotal } from "../engines/direct/counter-bounds.js";
-import { violationsOf } from "../explain/in-words.js";
+import { violationsOf } from "../explain/describe-violation.js";
 
-const shownAtMost = 5;
+const maxShown = 5;
 
 /**
  * Reports at most five violations per key. The counter starts at `initial`, or at 0.
@@ -17,7 +17,7 @@ export function checkCounter(operations: readonly Operation[], initial: JsonValu
   for (const { operations: own } of splitByKey(operations)) {
     const found = [...outOfBounds(own, typeof initial === "number" ? initial : 0)];
     wrong += found.length;
-    violations.push(...violationsOf("counter", found.slice(0, shownAtMost), own));
+    violations.push(...violationsOf("counter", found.slice(0, maxShown), own));
   }
   return resultOf("counter", violations, { answers: operations.filter(showsTotal).length, wrong });
 }

@@ -11,7 +11,7 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
     if (event.what !== "exited" && event.what !== "panic") continue;
     const sentence =
       event.what === "exited"
-        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, which was not requested.${lastWordsOf(event.detail)}`
+        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, which was not requested.${lastLogLinesOf(event.detail)}`
         : `Node ${event.node} panicked at ${seconds(event.time)}${lineOf(event.detail)}.`;
     violations.push(systemViolation("crash", "crash", event.what, event.time, sentence));
   }
@@ -26,7 +26,7 @@ function howOf(detail: JsonValue): string {
 }
 
 /** The last line of its log that speaks of an error, or else the last line. */
-function lastWordsOf(detail: JsonValue): string {
+function lastLogLinesOf(detail: JsonValue): string {
   const lines = listOf(fieldOf(detail, "log_tail")).filter((line) => typeof line === "string");
   const line =
     lines.findLast((one) => /^\S.*(?:error|exception|panic)|^(?:error|panic)/i.test(one)) ??

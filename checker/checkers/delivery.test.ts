@@ -14,7 +14,7 @@ test.each<[string, readonly Row[], readonly string[]]>([
   ["a message of unknown outcome need not come", [[5, "enqueue", 2, null, 2, null], dequeue(1), isEmpty()], []],
   ["an acknowledged message must come", [isEmpty()], ["lost write"]],
   ["a redelivery does not make up for a loss", [enqueue(2), dequeue(2), dequeue(2), isEmpty()], ["lost write"]],
-  ["a failed dequeue excuses no loss", [[2, "dequeue", null, null, 2, 3, failed], isEmpty()], ["lost write"]],
+  ["a failed dequeue explains no loss", [[2, "dequeue", null, null, 2, 3, failed], isEmpty()], ["lost write"]],
   ["an unknown dequeue leaves one loss open", [unknownDequeue, isEmpty()], ["weak"]],
   ["an unknown dequeue does no harm if nothing is missing", [unknownDequeue, dequeue(1), isEmpty()], []],
   ["a dequeue that finds nothing is no drain", [dequeue(null), isEmpty(false)], ["vacuous"]],
@@ -41,7 +41,7 @@ test("a node that was never asked makes the drain incomplete", () => {
   });
 });
 
-test("one unknown dequeue does not excuse two losses, and the sentence is true", () => {
+test("one unknown dequeue does not explain two losses, and the sentence is true", () => {
   const operations = timedHistory(unknownDequeue, enqueue(1), enqueue(2), isEmpty());
   const { violations } = checkDelivery(operations, null);
   expect(violations.map(({ sentence }) => sentence)).toEqual([

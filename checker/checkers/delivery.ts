@@ -7,17 +7,17 @@
 // A dequeue that finds nothing proves nothing, because a dead consumer may still hold messages.
 // Only `is-empty` counts those too, and so does the end of a drain.
 // A dequeue of unknown outcome may have taken one message.
-import { doubt } from "../common/causes.js";
+import { unknownReason } from "../common/causes.js";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
 import { show } from "../common/values.js";
 import { resultOf, type CheckerResult, type KeyResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { stepsOf, type Found } from "../engines/direct/answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "../engines/direct/messages.js";
-import { violationsOf } from "../explain/in-words.js";
-import { refusedByQueue } from "../models/queue.js";
+import { violationsOf } from "../explain/describe-violation.js";
+import { validateQueueOperation } from "../models/queue.js";
 
-const shownAtMost = 5;
+const maxShown = 5;
 
 /** `nodes` must all find each queue empty. Default: those that were asked after the last enqueue. */
 export function checkDelivery(
@@ -25,7 +25,7 @@ export function checkDelivery(
   initial: JsonValue,
   nodes?: readonly string[],
 ): CheckerResult {
-  const [problem] = operations.flatMap((one) => (one.outcome === "fail" ? [] : (refusedByDelivery(one) ?? [])));
+  const [problem] = operations.flatMap((one) => (one.outcome === "fail" ? [] : (validateDeliveryOperation(one) ?? [])));
   if (problem !== undefined) return resultOf("delivery", [], undefined, [{ code: "malformed", sentence: problem }]);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
@@ -43,17 +43,20 @@ export function checkDelivery(
       if (acknowledged === null && put > 0 && by.length > 0) counts.recovered += 1;
       if (by.length > 1) counts.redelivered += 1;
     }
-    const found = phantoms.slice(0, shownAtMost);
+    const found = phantoms.slice(0, maxShown);
     const loss = lossOf(messages, own, nodes);
-    const doubts: UnknownReason[] = [];
+    const unknownReasons: UnknownReason[] = [];
     if (loss !== null && "code" in loss)
-      doubts.push({ ...loss, sentence: `${key === null ? "the queue" : `queue ${show(key)}`} ${loss.sentence}` });
+      unknownReasons.push({
+        ...loss,
+        sentence: `${key === null ? "the queue" : `queue ${show(key)}`} ${loss.sentence}`,
+      });
     else if (loss !== null) found.push(loss);
     const proved = violationsOf("delivery", found, own);
     violations.push(...proved);
-    unknown.push(...doubts);
-    const { valid } = resultOf("delivery", proved, undefined, doubts);
-    const reason = (proved[0] ?? doubts[0])?.sentence ?? null;
+    unknown.push(...unknownReasons);
+    const { valid } = resultOf("delivery", proved, undefined, unknownReasons);
+    const reason = (proved[0] ?? unknownReasons[0])?.sentence ?? null;
     const durationMs = performance.now() - beganMs;
     keys.push({ key, valid, operations: own.length, engine: "delivery", durationMs, linearization: null, reason });
   }
@@ -71,8 +74,8 @@ const isProofOfEmptiness = (one: Operation): boolean =>
   one.outcome === "ok" && (one.function === "is-empty" ? one.output === true : isEndOfDrain(one));
 
 /** What is wrong with the shape of an operation, or null. */
-export function refusedByDelivery(operation: Operation): string | null {
-  if (operation.function !== "is-empty") return refusedByQueue(operation);
+export function validateDeliveryOperation(operation: Operation): string | null {
+  if (operation.function !== "is-empty") return validateQueueOperation(operation);
   return operation.outcome !== "ok" || typeof operation.output === "boolean" ? null : "is-empty returns true or false";
 }
 
@@ -86,7 +89,7 @@ function lossOf(
   if (twice !== undefined)
     return { code: "not-applicable", sentence: `got ${show(twice.value)} twice, so a redelivery could hide a loss` };
   const lastNs = messages.reduce((last, one) => Math.max(last, acknowledgementOf(one)?.returnNs ?? last), -Infinity);
-  if (lastNs === -Infinity) return doubt("no-observation", "acknowledged no message", "vacuous");
+  if (lastNs === -Infinity) return unknownReason("no-observation", "acknowledged no message", "vacuous");
   const missing = messages.flatMap((one) => (one.takes.length === 0 ? (acknowledgementOf(one) ?? []) : []));
   const undelivered = `acknowledged messages that were never delivered: ${missing.length}`;
 
@@ -97,21 +100,21 @@ function lossOf(
   const empty = proofs.at(-1);
   if (empty === undefined || silent.length > 0) {
     const through = silent.length === 0 ? "" : ` through ${silent.join(", ")}`;
-    return doubt("final-reads-missing", `was not drained: it was not seen empty${through}; ${undelivered}`);
+    return unknownReason("final-reads-missing", `was not drained: it was not seen empty${through}; ${undelivered}`);
   }
 
   const [first] = missing;
   if (first === undefined) return null;
   const unknown = operations.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
   if (missing.length <= unknown)
-    return doubt(
+    return unknownReason(
       "unknown-outcomes",
       `may have given messages to dequeues of unknown outcome (${unknown}); ${undelivered}`,
     );
   return {
     kind: "lost",
     name: "lost write",
-    operations: [...missing.slice(0, shownAtMost), empty],
+    operations: [...missing.slice(0, maxShown), empty],
     claims: [{ says: "never delivered", operation: empty.index, since: first.index, count: missing.length, unknown }],
   };
 }

@@ -5,7 +5,7 @@
 // the budget runs out, and it names the problem directly.
 import { listed, type JsonValue, type Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { wrongAnswer } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/describe-violation.js";
 import { valueWritten } from "../common/access.js";
 import type { KeySequence } from "../common/keys.js";
 import { canonical, fieldOf, listOf } from "../common/values.js";

@@ -2,12 +2,12 @@
 // This needs no search and no clock, only the order within each process. For registers, see the
 // session guarantees.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { wrongAnswer } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/describe-violation.js";
 import { splitByKey, type KeyHistory } from "../common/keys.js";
 import { canonical, numberIn } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
-const shownAtMost = 5;
+const maxShown = 5;
 
 /** Skips keys whose values may shrink. Reports at most five violations per key. */
 export function checkMonotonic(operations: readonly Operation[]): CheckerResult {
@@ -16,7 +16,7 @@ export function checkMonotonic(operations: readonly Operation[]): CheckerResult 
   return compare(splitByKey(operations).filter((key) => isGrowing(key.operations)));
 }
 
-/** The same for a history that `refusedByMonotonic` accepts. It is unknown if no answers could be compared. */
+/** The same for a history that `validateMonotonicOperation` accepts. It is unknown if no answers could be compared. */
 export function checkMonotonicReads(operations: readonly Operation[]): CheckerResult {
   // A counter or a set does not exist before its first add.
   const nothing = operations.some(({ output }) => Array.isArray(output)) ? [] : 0;
@@ -30,7 +30,7 @@ export function checkMonotonicReads(operations: readonly Operation[]): CheckerRe
 }
 
 /** What is wrong with the shape of an operation, or null. */
-export function refusedByMonotonic(operation: Operation): string | null {
+export function validateMonotonicOperation(operation: Operation): string | null {
   const { function: name, outcome, output } = operation;
   if (!["add", "inc", "increment", "get"].includes(name)) return `function "${name}" is not one of add, inc, get`;
   if (shrinks(operation)) return "the value must only grow, but this operation subtracts";
@@ -52,7 +52,7 @@ function compare(keys: readonly KeyHistory[]): CheckerResult {
       // Two operations that touch may take effect in either order.
       if (before === undefined || (before.returnNs ?? Infinity) >= operation.callNs) continue;
       compared += 1;
-      if (!isLess(operation.output, before.output) || shown++ >= shownAtMost) continue;
+      if (!isLess(operation.output, before.output) || shown++ >= maxShown) continue;
       const why = { says: "less than before", operation: operation.index, before: before.index } as const;
       violations.push(wrongAnswer("stale read", ["monotonic", "less"], [before, operation], [why]));
     }

@@ -3,7 +3,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import { trackElements } from "../engines/direct/set-elements.js";
-import { violationsOf } from "../explain/in-words.js";
+import { violationsOf } from "../explain/describe-violation.js";
 
 /**
  * Like Jepsen's set-full checker, it follows each element by itself. `linearizable("set")` proves more.

@@ -2,7 +2,7 @@
 import { getHeapStatistics, type HeapInfo } from "node:v8";
 import { describe, expect, test } from "vitest";
 import { createRandom, type Operation } from "../../history/index.js";
-import { tickAtEachLook } from "../../test/testing/clock.js";
+import { tickAtEachClockRead } from "../../test/testing/clock.js";
 import { Budget, BudgetExhausted, heapInUse, heapLimitFor } from "./budget.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { get, operations, put } from "../testing/builders.js";
@@ -69,9 +69,9 @@ describe("a budget", () => {
     clock = 70;
     const part = whole.part({ timeMs: 500 });
     clock = 99;
-    expect(() => part.look()).not.toThrow();
+    expect(() => part.poll()).not.toThrow();
     clock = 101;
-    expect(() => part.look()).toThrow(/more than 30 ms/);
+    expect(() => part.poll()).toThrow(/more than 30 ms/);
   });
 });
 
@@ -92,7 +92,7 @@ describe("an exhausted budget", () => {
   });
 
   test.each(["configuration-sets", "wing-gong"] as const)("%s stops soon after its time", (engine) => {
-    tickAtEachLook(1);
+    tickAtEachClockRead(1);
     const result = checkLinearizability(hard(40), "cas-register", {
       initial: null,
       engine,
@@ -171,19 +171,19 @@ describe("what a budget looks at", () => {
     }
     const slow = state.clockAsked - fast;
     expect(slow).toBeGreaterThan(25);
-    // Two looks that were 5 ms apart are near enough to each other, 6 ms are not.
-    for (const [apart, looks] of [
+    // Two polls that were 5 ms apart are near enough to each other, 6 ms are not.
+    for (const [apart, polls] of [
       [5, 0],
       [6, 1],
     ] as const) {
-      const looked = watched({});
+      const polled = watched({});
       for (let turn = 0; turn < 6; turn++) {
-        looked.state.now += apart;
-        looked.budget.look();
+        polled.state.now += apart;
+        polled.budget.poll();
       }
-      const before = looked.state.clockAsked;
-      looked.budget.spend(1);
-      expect(looked.state.clockAsked - before).toBe(looks);
+      const before = polled.state.clockAsked;
+      polled.budget.spend(1);
+      expect(polled.state.clockAsked - before).toBe(polls);
     }
   });
 
@@ -192,13 +192,13 @@ describe("what a budget looks at", () => {
     many.budget.spend(511);
     expect(many.state.heapAsked).toBe(0);
     many.budget.spend(1);
-    many.budget.look();
+    many.budget.poll();
     expect(many.state.heapAsked).toBeGreaterThan(0);
     const late = watched({});
-    late.budget.look();
+    late.budget.poll();
     expect(late.state.heapAsked).toBe(0);
     late.state.now += 1;
-    late.budget.look();
+    late.budget.poll();
     expect(late.state.heapAsked).toBeGreaterThan(0);
   });
 
@@ -208,16 +208,16 @@ describe("what a budget looks at", () => {
     expect(failure(() => count.budget.spend(1))).toBe("BudgetExhausted of configurations: more than 7 configurations");
     const time = watched({ timeMs: 10.4 });
     time.state.now += 10.4;
-    expect(failure(() => time.budget.look())).toBe("none");
+    expect(failure(() => time.budget.poll())).toBe("none");
     time.state.now += 0.1;
-    expect(failure(() => time.budget.look())).toBe("BudgetExhausted of time: more than 10 ms");
+    expect(failure(() => time.budget.poll())).toBe("BudgetExhausted of time: more than 10 ms");
     const memory = watched({ memoryMb: 2 });
     memory.state.now += 1;
-    memory.budget.look();
+    memory.budget.poll();
     memory.state.heap = 2 * 1024 * 1024;
-    expect(failure(() => memory.budget.look())).toBe("none");
+    expect(failure(() => memory.budget.poll())).toBe("none");
     memory.state.heap += 1;
-    expect(failure(() => memory.budget.look())).toBe(
+    expect(failure(() => memory.budget.poll())).toBe(
       "BudgetExhausted of memory: more than 2 MiB, or nearly all that the process may have",
     );
   });
@@ -235,12 +235,12 @@ describe("what a budget looks at", () => {
     // The whole began at no heap: its limit is 4 MiB, whenever a part begins.
     const part = budget.part({ memoryMb: 8 });
     state.now += 1;
-    expect(failure(() => part.look())).toBe("none");
+    expect(failure(() => part.poll())).toBe("none");
     state.heap = 4 * 1024 * 1024 + 1;
-    expect(failure(() => part.look())).toMatch(/^BudgetExhausted of memory: more than 4 MiB/);
+    expect(failure(() => part.poll())).toMatch(/^BudgetExhausted of memory: more than 4 MiB/);
     const tight = budget.part({ memoryMb: 1 });
     state.now += 1;
-    expect(failure(() => tight.look())).toMatch(/more than 1 MiB/);
+    expect(failure(() => tight.poll())).toMatch(/more than 1 MiB/);
   });
 
   test("a watcher gets every configuration once, before the search ends", () => {
@@ -252,7 +252,7 @@ describe("what a budget looks at", () => {
     expect(Math.min(...heard)).toBeGreaterThan(0);
     const before = heard.length;
     const idle = watched({}, { onVisited: (count) => heard.push(count) });
-    idle.budget.look();
+    idle.budget.poll();
     expect(heard).toHaveLength(before);
   });
 

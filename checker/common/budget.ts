@@ -58,10 +58,10 @@ export function heapLimitFor(memoryMb: number, inUse: number = heapInUse()): num
 
 /**
  * The most configurations between two checks of the clock and the heap.
- * With a slow model the checks come sooner, about every `lookWithinMs`.
+ * With a slow model the checks come sooner, about every `pollWithinMs`.
  */
-const lookEvery = 1024;
-const lookWithinMs = 5;
+const pollEvery = 1024;
+const pollWithinMs = 5;
 /** The first check of the heap comes after this many configurations or milliseconds. */
 const heapAfter = 512;
 const heapAfterMs = 1;
@@ -74,9 +74,9 @@ export class Budget {
   readonly #limits: Required<BudgetLimits>;
   #spent = 0;
   #reported = 0;
-  #lookAfter = 1;
-  #nextLook = 1;
-  #lookedMs: number;
+  #pollAfter = 1;
+  #nextPoll = 1;
+  #polledMs: number;
   #reached: (() => number) | null = null;
 
   constructor(
@@ -91,7 +91,7 @@ export class Budget {
       configurations: given.configurations ?? 20_000_000,
     };
     this.#startedMs = nowMs();
-    this.#lookedMs = this.#startedMs;
+    this.#polledMs = this.#startedMs;
     this.#deadlineMs = this.#startedMs + this.#limits.timeMs;
   }
 
@@ -146,15 +146,15 @@ export class Budget {
       this.#report();
       throw new BudgetExhausted("configurations", `more than ${this.#limits.configurations} configurations`);
     }
-    if (this.#spent >= this.#nextLook) this.look();
+    if (this.#spent >= this.#nextPoll) this.poll();
   }
 
   /** Checks the clock and the heap now. */
-  look(): void {
+  poll(): void {
     const now = this.nowMs();
-    this.#lookAfter = now - this.#lookedMs > lookWithinMs ? 1 : Math.min(lookEvery, 2 * this.#lookAfter);
-    this.#lookedMs = now;
-    this.#nextLook = this.#spent + this.#lookAfter;
+    this.#pollAfter = now - this.#polledMs > pollWithinMs ? 1 : Math.min(pollEvery, 2 * this.#pollAfter);
+    this.#polledMs = now;
+    this.#nextPoll = this.#spent + this.#pollAfter;
     this.#report();
     if (now > this.#deadlineMs) throw new BudgetExhausted("time", `more than ${Math.round(this.#limits.timeMs)} ms`);
     // Measuring the heap costs as much as judging a small history, which cannot fill the heap.

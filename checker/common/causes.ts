@@ -5,7 +5,7 @@ type Row = readonly [code: UnknownReason["code"], meaning: string, advice: strin
 
 /**
  * A cause stands above everything that can follow from it, and a verdict lists its reasons in this order.
- * Most floors grow with the time limit, so a longer run helps only where the advice says so.
+ * Most minimums grow with the time limit, so a longer run helps only where the advice says so.
  */
 export const causes = {
   "test-failed": [
@@ -75,7 +75,7 @@ export const causes = {
   ],
   "links-unused": [
     "vacuous",
-    "the nodes sent nothing over the links that the faults struck",
+    "the nodes sent nothing over the links that the faults targeted",
     "the nodes of a module seem to bypass the proxies of Minos: let each dial the `peers` that `launch` is given, and no " +
       "address that another node tells it (docs/system-module.md#addresses-and-ports); if they do not talk to " +
       "each other, use --nemesis kill,pause",
@@ -89,7 +89,7 @@ export const causes = {
   "old-version": [
     "vacuous",
     "a node did not name the new version after its upgrade",
-    "let the `launch` of `upgradeTo` start the new program, and `runningVersion` name it in the same words " +
+    "let the `launch` of `upgradeTo` start the new program, and `runningVersion` return the same version " +
       "(docs/upgrades.md); minos logs shows whether the node came back",
   ],
   "fault-not-ended": [
@@ -209,8 +209,12 @@ const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
   "not-applicable": "model-does-not-fit",
 };
 
-/** A reason for an unknown verdict. It gets the usual code of its cause, unless `code` is given. */
-export function doubt(cause: Cause, sentence: string, code: UnknownReason["code"] = causes[cause][0]): UnknownReason {
+/** A reason for an unknown verdict. It gets the default code of its cause, unless `code` is given. */
+export function unknownReason(
+  cause: Cause,
+  sentence: string,
+  code: UnknownReason["code"] = causes[cause][0],
+): UnknownReason {
   return { code, cause, sentence };
 }
 

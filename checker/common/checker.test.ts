@@ -25,9 +25,9 @@ test.each([
   [{ valid: "unknown", unknown: [{ code: "odd", sentence: "odd" }] }, "reasons that are not a list"],
   [{ valid: true, sentence: 7 }, "a sentence or warnings"],
   [{ valid: true, figures: [{ name: "speed" }] }, "figures that are not a list"],
-])("a checker that returns %j makes the verdict unknown", (result, words) => {
+])("a checker that returns %j makes the verdict unknown", (result, message) => {
   const { valid, summary } = judged(simple, { checker: saying(result) });
-  expect([valid, summary]).toEqual(["unknown", expect.stringContaining(`the mine checker returned ${words}`)]);
+  expect([valid, summary]).toEqual(["unknown", expect.stringContaining(`the mine checker returned ${message}`)]);
 });
 
 test("a valid result with a misspelt field is unknown", () => {
@@ -96,7 +96,7 @@ test("a checker that empties its list of operations takes none from the others, 
   expect([valid, counts]).toEqual([false, judged(simple, { checker: saying({ valid: true }) }).counts]);
 });
 
-test("a doubt that a checker adds to the result of another is not lost", () => {
+test("an unknown reason that a checker adds to the result of another is not lost", () => {
   const inner = linearizable("cas-register");
   const checker: Checker = { name: "mine", check: (run) => ({ ...inner.check(run), unknown }) as Result };
   expect(judged(simple, { checker }).valid).toBe("unknown");

@@ -39,7 +39,7 @@ export interface Checker {
  */
 export function all(...checkers: readonly Checker[]): Checker {
   if (checkers.length === 0) throw new Error("all() needs at least one checker");
-  for (const checker of checkers) demandChecker(checker, "an argument of all()");
+  for (const checker of checkers) assertChecker(checker, "an argument of all()");
   const early = checkers.filter((one) => one.checkPrefix !== undefined);
   const [first, ...others] = checkers.filter(({ functions }) => functions !== undefined);
   const level = others.every((one) => one.level === first?.level) ? first?.level : undefined;
@@ -55,7 +55,7 @@ export function all(...checkers: readonly Checker[]): Checker {
 }
 
 /** Throws an Error that begins with `what`, unless the value is a checker. */
-export function demandChecker(value: unknown, what: string): void {
+export function assertChecker(value: unknown, what: string): void {
   const { name, check } = (value ?? {}) as Partial<Checker>;
   if (typeof name === "string" && name !== "" && typeof check === "function") return;
   throw new Error(`${what} is not a checker: give { name, check(run) }, or one such as linearizable("counter")`);

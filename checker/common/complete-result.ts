@@ -15,7 +15,9 @@ export function completed(
   }
   const { violations = [], unknown = [], valid } = given;
   const kept: Partial<CheckerResult> =
-    "checker" in given ? given : Object.fromEntries(Object.entries(given).filter(([name]) => words.includes(name)));
+    "checker" in given
+      ? given
+      : Object.fromEntries(Object.entries(given).filter(([name]) => displayFields.includes(name)));
   return {
     checker,
     ...kept,
@@ -42,8 +44,8 @@ function storable<Value>(value: Value): Value {
 }
 
 /** A complete result names its checker. Any other keeps only these fields, because reports trust the rest. */
-const words = ["sentence", "warnings", "figures", "table", "isBoundByTime", "details"];
-const fields = ["valid", "violations", "unknown", "parts", ...words];
+const displayFields = ["sentence", "warnings", "figures", "table", "isBoundByTime", "details"];
+const fields = ["valid", "violations", "unknown", "parts", ...displayFields];
 
 function violationOf(checker: string, finding: Finding | Violation, all: Sequence<Operation>): Violation {
   if ("checker" in finding && "fingerprint" in finding) return finding;

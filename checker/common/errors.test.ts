@@ -43,6 +43,6 @@ test("errors are counted by outcome and reason, in rows and in a line for each o
   ]);
   expect(formatErrors(errors, 1)).toEqual([
     "failed: closed connection × 1 and 1 other reason",
-    "unknown outcome: closed connection × 3 and 1 other reason",
+    "indeterminate: closed connection × 3 and 1 other reason",
   ]);
 });

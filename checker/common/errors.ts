@@ -16,17 +16,21 @@ export function countErrors(history: History): readonly ErrorCount[] {
 }
 
 /** The most frequent error of some operations, whatever their outcome. Null if all succeeded. */
-export function commonestError(operations: Iterable<Operation>): (CountedReason & { readonly words: string }) | null {
+export function commonestError(
+  operations: Iterable<Operation>,
+): (CountedReason & { readonly description: string }) | null {
   const tally = new ReasonTally();
   for (const operation of operations) if (operation.outcome !== "ok") tally.add(reasonOf(operation));
   const { commonest } = tally;
-  return commonest === null ? null : { ...commonest, words: `${commonest.count} ended with "${commonest.reason}"` };
+  return commonest === null
+    ? null
+    : { ...commonest, description: `${commonest.count} ended with "${commonest.reason}"` };
 }
 
 /** `; 8100 ended with "stream not found"`, or nothing if none has an error. */
 export function withCommonestError(operations: Iterable<Operation>): string {
   const error = commonestError(those(operations, (one) => one.error !== null));
-  return error === null ? "" : `; ${error.words}`;
+  return error === null ? "" : `; ${error.description}`;
 }
 
 function reasonOf({ error, returnEvent }: Operation): string {
@@ -34,14 +38,14 @@ function reasonOf({ error, returnEvent }: Operation): string {
   return returnEvent === null ? "no answer when the history ended" : "no reason was recorded";
 }
 
-/** Formats one line per outcome: `unknown outcome: timed out × 12 and 3 other reasons`. */
-export function formatErrors(errors: readonly ErrorCount[], most = 3): readonly string[] {
+/** Formats one line per outcome: `indeterminate: timed out × 12 and 3 other reasons`. */
+export function formatErrors(errors: readonly ErrorCount[], max = 3): readonly string[] {
   return (["fail", "info"] as const).flatMap((outcome) => {
     const own = errors.filter((one) => one.outcome === outcome);
     if (own.length === 0) return [];
-    const shown = own.slice(0, most).map(({ reason, count }) => `${reason} × ${count}`);
+    const shown = own.slice(0, max).map(({ reason, count }) => `${reason} × ${count}`);
     const more = own.length - shown.length;
     const rest = more === 0 ? "" : ` and ${more} other ${more === 1 ? "reason" : "reasons"}`;
-    return [`${outcome === "fail" ? "failed" : "unknown outcome"}: ${shown.join(", ")}${rest}`];
+    return [`${outcome === "fail" ? "failed" : "indeterminate"}: ${shown.join(", ")}${rest}`];
   });
 }

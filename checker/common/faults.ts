@@ -1,5 +1,5 @@
 // The faults of a run as intervals. The widest interval, from the request to the confirmed heal,
-// excuses the system. The narrowest, from the confirmation to the heal request, counts as evidence.
+// counts in the system's favour. The narrowest, from the confirmation to the heal request, counts as evidence.
 import type { FaultEvent, HistoryEvent, JsonValue, TimeNs } from "../../history/index.js";
 import { fieldOf, grouped, listOf, numberIn } from "./values.js";
 
@@ -15,7 +15,7 @@ export interface FaultSpan {
   readonly confirmedOff: TimeNs | null;
   /** The stage `void` or `unconfirmed` was recorded, and why. */
   readonly trouble: { readonly stage: "void" | "unconfirmed"; readonly why: string } | null;
-  /** The fault was void because its group had no leader. */
+  /** The fault was skipped because its group had no leader. */
   readonly lackedLeader?: true;
   /** Summed over all cut links. Null if the evidence has no byte counts. */
   readonly offeredBytes: number | null;
@@ -87,7 +87,7 @@ function whyOf(evidence: JsonValue): string {
 }
 
 /** Whether a fault hit only unused links. Such a fault does not count. */
-export function struckNothing({ confirmedOn, targets, unusedLinks = [] }: FaultSpan): boolean {
+export function hitOnlyUnusedLinks({ confirmedOn, targets, unusedLinks = [] }: FaultSpan): boolean {
   return confirmedOn === null && unusedLinks.length > 0 && targets.every((link) => unusedLinks.includes(link));
 }
 
@@ -105,8 +105,8 @@ export function dispensable(faults: readonly FaultSpan[]): readonly FaultSpan[] 
     faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null),
     ({ kind }) => kind,
   );
-  const missed = faults.filter((fault) => fault.confirmedOn === null && !struckNothing(fault));
-  if (missed.length > faults.filter((fault) => !struckNothing(fault)).length / missOneIn) return [];
+  const missed = faults.filter((fault) => fault.confirmedOn === null && !hitOnlyUnusedLinks(fault));
+  if (missed.length > faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length / missOneIn) return [];
   return missed.filter(({ kind, requested, confirmedOff }) => {
     const proofs = worked.get(kind) ?? [];
     const missedSince = missed.filter((one) => one.kind === kind && one.fault > (proofs.at(-1)?.fault ?? 0));
@@ -121,7 +121,7 @@ function seriesOf(stage: FaultEvent | undefined): string | null {
 
 /**
  * Groups faults that are in one series, or that overlap on the same nodes.
- * Floors apply to the whole group, because its single faults may be very short.
+ * Minimums apply to the whole group, because its single faults may be very short.
  */
 export function disturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
   let groups: (readonly FaultSpan[])[] = [];

@@ -74,8 +74,8 @@ export interface Observed {
   /** Default: chosen for each key. */
   readonly engine?: EngineName;
   readonly floors?: Partial<Floors>;
-  /** The reason for each floor that does not apply to this run. It is shown with the measure. */
-  readonly floorsNotAsked?: { readonly [floor: string]: string };
+  /** The reason for each requirement that does not apply to this run. It is shown with the measure. */
+  readonly waivedFloors?: { readonly [floor: string]: string };
   /** How many damaged copies of the history are judged (default 1,000), and their seed. */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
   /** mode run: a read counts as near a fault until this long after the fault ends. */
@@ -109,7 +109,7 @@ export interface Observed {
   readonly endedByViolation?: boolean;
   /** Warnings about the file (a torn last line) or the infrastructure. */
   readonly warnings?: readonly string[];
-  /** What the run cannot have seen, one sentence each. Default: the limits of any history. */
+  /** What the run did not test, one sentence each. Default: the limits of any history. */
   readonly cannotSee?: readonly string[];
 }
 

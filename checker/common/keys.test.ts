@@ -139,7 +139,7 @@ describe("what is refused, in full", () => {
       step: () => ({ state: null }),
       identify: () => "",
       isRead: () => false,
-      refuses: () => {
+      validate: () => {
         throw new Error("no");
       },
     });

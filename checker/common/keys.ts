@@ -76,7 +76,7 @@ export function refusedOperation(operations: Sequence<Operation>, model: AnyMode
     for (const operation of isPaired ? operations : inOrderOfCall(listed(operations))) {
       const problem =
         (isPaired ? null : indices.take(operation.index) ? clients.take(operation) : "its index is taken") ??
-        (operation.outcome === "fail" ? null : opened.refuses(operation));
+        (operation.outcome === "fail" ? null : opened.validate(operation));
       if (problem === null) continue;
       const { index, function: name, callEvent: event } = operation;
       return new MalformedHistory(`operation ${index} (${name}, event ${event}): ${problem}`, { event });

@@ -20,7 +20,7 @@ export interface Model<State> {
   /** Returns equal strings for equal states. */
   identify(state: State): string;
   /** What is wrong with the operation's shape, or null. */
-  refuses(operation: Operation): string | null;
+  validate(operation: Operation): string | null;
   /**
    * Whether the operation cannot change any state.
    * Engines drop an unanswered read, and linearize an answered read as soon as a state allows it.

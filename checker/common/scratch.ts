@@ -1,7 +1,7 @@
 // Reusable memory for columns of numbers, lent to one check at a time. New arrays for every key
 // would add memory pressure, and the garbage collector would walk the whole history repeatedly.
 
-const leastBytes = 2 ** 16;
+const minBytes = 2 ** 16;
 
 export class Scratch {
   #chunk = new ArrayBuffer(0);
@@ -38,7 +38,7 @@ export class Scratch {
   /** Reserves bytes, so that the next arrays come from one chunk. */
   reserve(bytes: number): void {
     if (this.#used + bytes <= this.#chunk.byteLength) return;
-    this.#chunk = new ArrayBuffer(Math.max(leastBytes, this.#lent + bytes));
+    this.#chunk = new ArrayBuffer(Math.max(minBytes, this.#lent + bytes));
     this.#used = 0;
   }
 
@@ -54,17 +54,17 @@ export class Scratch {
 }
 
 /** The unused scratch memory, unless it was garbage collected. */
-let spare: WeakRef<Scratch> | null = null;
+let pooled: WeakRef<Scratch> | null = null;
 
 /** Lends about `bytes` of scratch memory during a call. The caller must not keep any of it. */
 export function withScratch<Result>(bytes: number, use: (scratch: Scratch) => Result): Result {
-  const scratch = spare?.deref() ?? new Scratch();
-  spare = null;
+  const scratch = pooled?.deref() ?? new Scratch();
+  pooled = null;
   scratch.reserve(bytes);
   try {
     return use(scratch);
   } finally {
     scratch.clear();
-    spare = new WeakRef(scratch);
+    pooled = new WeakRef(scratch);
   }
 }

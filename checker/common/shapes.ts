@@ -6,13 +6,13 @@ import { show } from "./values.js";
 /** What is wrong with the shape of an operation that may have happened, or null. */
 type Rule = (operation: Operation) => string | null;
 
-/** Demands a shape of the output. `what` names it. */
+/** Requires a shape of the output. `what` names it. */
 export const answers =
   (fits: (output: JsonValue, input: JsonValue) => boolean, what: string): Rule =>
   ({ function: name, outcome, input, output }) =>
     outcome !== "ok" || fits(output, input) ? null : `${name} answers ${what}`;
 
-/** Demands a shape of the input, and then what `next` demands. */
+/** Requires a shape of the input, and then what `next` requires. */
 export const takes =
   (fits: (input: JsonValue) => boolean, what: string, next: Rule = anyShape): Rule =>
   (operation) =>
@@ -23,7 +23,7 @@ export const anyShape: Rule = () => null;
 export const isSome = (value: JsonValue): boolean => value !== null;
 
 /** Joins one rule for each function. It refuses all other functions. */
-export function refusing(rules: Readonly<Record<string, Rule>>, hasKeys = false): Rule {
+export function validating(rules: Readonly<Record<string, Rule>>, hasKeys = false): Rule {
   return (operation) => {
     const { function: name, key } = operation;
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
@@ -34,12 +34,12 @@ export function refusing(rules: Readonly<Record<string, Rule>>, hasKeys = false)
 
 /** A checker whose name is its model. An operation that breaks a rule makes it unknown, and is no violation. */
 export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rule>>) {
-  const refuses = refusing(rules, true);
+  const validate = validating(rules, true);
   const check: Checker["check"] = (run) => {
-    const odd = run.operations.find((one) => one.outcome !== "fail" && refuses(one) !== null);
+    const odd = run.operations.find((one) => one.outcome !== "fail" && validate(one) !== null);
     if (odd === undefined) return checker.check(run);
-    const sentence = `${refuses(odd)}, but operation ${odd.index} has the input ${show(odd.input)} and the output ${show(odd.output)}`;
+    const sentence = `${validate(odd)}, but operation ${odd.index} has the input ${show(odd.input)} and the output ${show(odd.output)}`;
     return { valid: "unknown", unknown: [{ code: "malformed", sentence }] };
   };
-  return { checker: { ...checker, model: checker.name, check }, refuses };
+  return { checker: { ...checker, model: checker.name, check }, validate };
 }

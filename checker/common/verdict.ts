@@ -1,6 +1,6 @@
 // The results of checkers and the verdict of a run. They combine as false > unknown > true.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { doubt, type Cause } from "./causes.js";
+import { unknownReason, type Cause } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
 import type { Counterexample, IsolationLevel } from "./isolation.js";
@@ -51,7 +51,7 @@ export interface GuaranteeFinding {
 
 /** Which weaker models the operations on the key satisfy; about this key alone. */
 export interface WeakerModels {
-  /** The strongest that is known to hold, in words. */
+  /** A description of the strongest that is known to hold. */
   readonly strongest: string;
   readonly sequential: SequentialFinding;
   /** Registers only; in the order in which they were judged. */
@@ -64,7 +64,7 @@ export interface PartialLinearization {
   readonly order: readonly number[];
   /** How many came before these. */
   readonly before: number;
-  /** What was there afterwards, in words. */
+  /** A description of what was there afterwards. */
   readonly state: string;
   readonly notPlaced: readonly { readonly operation: number; readonly reason: string }[];
 }
@@ -166,7 +166,7 @@ export interface UnknownReason {
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
 export function reasonWith(cause: Cause, sentence: string, recorded: string): UnknownReason {
-  const whole = doubt(cause, `${sentence}: ${recorded}`);
+  const whole = unknownReason(cause, `${sentence}: ${recorded}`);
   return recorded.startsWith("{") ? { ...whole, brief: sentence } : whole;
 }
 
@@ -191,7 +191,7 @@ export interface Figure {
   readonly name: string;
   readonly value: number;
   readonly unit?: string;
-  /** A few more words, such as "max 156 ms". */
+  /** A short addition, such as "max 156 ms". */
   readonly detail?: string;
 }
 
@@ -264,7 +264,7 @@ export interface Verdict {
   readonly checkers: readonly CheckerResult[];
   /** How much the run could have shown. */
   readonly strength: readonly Measure[];
-  /** What such a run cannot have seen. */
+  /** What the run did not test. */
   readonly cannotSee: readonly string[];
   readonly counts: { readonly operations: number; readonly ok: number; readonly fail: number; readonly info: number };
   /** Why operations failed or are of unknown outcome. Absent if the history is malformed. */

@@ -43,18 +43,18 @@ test("another checker's finding becomes the headline if it is worse, and not if 
   );
 });
 
-test("a checker without findings changes nothing, but its doubt replaces a valid summary", () => {
+test("a checker without findings changes nothing, but its unknown reason replaces a valid summary", () => {
   expect(beside(stale, found())).toMatchObject({ valid: false, summary: beside(stale).summary });
-  const doubt = { code: "not-applicable", sentence: "it cannot tell" } as const;
-  const doubted = beside(smallRun([smallPut("k", 1, 0), smallGet("k", 1, 2)]), {
+  const reason = { code: "not-applicable", sentence: "it cannot tell" } as const;
+  const uncertain = beside(smallRun([smallPut("k", 1, 0), smallGet("k", 1, 2)]), {
     ...found(),
     valid: "unknown",
-    unknown: [doubt],
+    unknown: [reason],
   });
-  expect([doubted.valid, doubted.summary, doubted.unknown.at(-1)]).toEqual([
+  expect([uncertain.valid, uncertain.summary, uncertain.unknown.at(-1)]).toEqual([
     "unknown",
     "Unknown: not-applicable: it cannot tell.",
-    doubt,
+    reason,
   ]);
 });
 

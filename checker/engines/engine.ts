@@ -94,7 +94,7 @@ export function judgeOperations(
   // A direct check needs no budget, so it also judges the keys after one that used up the time.
   if (engine === "no-search" && collection !== undefined)
     return judgeCollection(listed(operations), model, collection, initial, budget, asked, onEngine);
-  budget.look();
+  budget.poll();
   if (engine === "no-search" && model.appends === true) {
     const answer = answerForStrings(listed(operations), initial, budget, asked);
     if (answer !== null) return { engine, answer };
@@ -139,8 +139,8 @@ function judgeCollection(
     return { engine: "no-search", answer: { valid: false, stuck: null, found: direct.found } };
   if (asked !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
   const unknown = operations.filter(({ function: name, outcome }) => outcome === "info" && name !== "get").length;
-  const most = budget.isChosen ? searchedInFull.operationsIfChosen : searchedInFull.operations;
-  const isSmall = operations.length <= most || unknown <= searchedInFull.unknown;
+  const max = budget.isChosen ? searchedInFull.operationsIfChosen : searchedInFull.operations;
+  const isSmall = operations.length <= max || unknown <= searchedInFull.unknown;
   const allowed = isSmall ? budget : budget.part(shortSearch);
   onEngine("wing-gong");
   try {

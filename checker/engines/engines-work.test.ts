@@ -90,8 +90,8 @@ test.each<readonly [string, EngineName | null, readonly Judged[], string, number
   ["a crowd", "wing-gong", crowd(6, 2), "cas-register", 17],
   ["a crowd that cannot be", "wing-gong", crowd(4, 0), "cas-register", 273],
   ["a set", "wing-gong", sets, "set", 3041],
-])("%s take %s no more configurations than they did", (_, engine, histories, model, most) => {
-  expect(work(engine, histories, model)).toBeLessThanOrEqual(most);
+])("%s take %s no more configurations than they did", (_, engine, histories, model, max) => {
+  expect(work(engine, histories, model)).toBeLessThanOrEqual(max);
 });
 
 /** What a general search asks of its model, which is all that a user's model costs. */

@@ -1,9 +1,9 @@
 // Histories as runs make them: a simulated register under many clients, unknown outcomes that take
-// effect late or never, long stalls and values that go round; correct, or with one planted bug.
+// effect late or never, long stalls and values that go round; correct, or with one deliberate bug.
 import { describe, expect, test } from "vitest";
 import { operationsOf, type HistoryEvent, type Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
-import { simulateRegister, type PlantedBug, type SimulatedRegisterOptions } from "../testing/simulated-register.js";
+import { simulateRegister, type RegisterBug, type SimulatedRegisterOptions } from "../testing/simulated-register.js";
 import type { ViolationClass } from "../common/verdict.js";
 import { cases, isNightly } from "../../test/testing/cases.js";
 
@@ -65,27 +65,24 @@ describe("a correct register", () => {
   });
 });
 
-describe("a planted bug", () => {
-  const planted: readonly (readonly [PlantedBug, ViolationClass])[] = [
+describe("a deliberate bug", () => {
+  const bugs: readonly (readonly [RegisterBug, ViolationClass])[] = [
     ["stale-reads", "stale read"],
     ["lost-writes", "lost write"],
     ["applied-twice", "resurrected write"],
   ];
-  test.each(isNightly ? planted : planted.slice(0, 1))(
-    "%s are found in every seed, most of them as: %s",
-    (bug, expected) => {
-      const classes = new Map<ViolationClass, number>();
-      for (let seed = 1; seed <= cases(10); seed++) {
-        const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
-        expect(result.valid).toBe(false);
-        expect(result.violations.map((violation) => violation.class)).toContain(expected);
-        for (const violation of result.violations) {
-          classes.set(violation.class, (classes.get(violation.class) ?? 0) + 1);
-          expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
-        }
+  test.each(isNightly ? bugs : bugs.slice(0, 1))("%s are found in every seed, most of them as: %s", (bug, expected) => {
+    const classes = new Map<ViolationClass, number>();
+    for (let seed = 1; seed <= cases(10); seed++) {
+      const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
+      expect(result.valid).toBe(false);
+      expect(result.violations.map((violation) => violation.class)).toContain(expected);
+      for (const violation of result.violations) {
+        classes.set(violation.class, (classes.get(violation.class) ?? 0) + 1);
+        expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
       }
-      const total = [...classes.values()].reduce((sum, count) => sum + count, 0);
-      expect(classes.get(expected) ?? 0).toBeGreaterThan(total / 2);
-    },
-  );
+    }
+    const total = [...classes.values()].reduce((sum, count) => sum + count, 0);
+    expect(classes.get(expected) ?? 0).toBeGreaterThan(total / 2);
+  });
 });

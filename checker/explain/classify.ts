@@ -5,7 +5,7 @@
 // is "wrong answer". Writes and comparisons weigh more than reads, because the system itself orders
 // them.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
+import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { canonical, fieldOf } from "../common/values.js";
 import type { ViolationClass } from "../common/verdict.js";
 import { denial, type Claim } from "./claims.js";
@@ -45,7 +45,7 @@ export function classify(evidence: Evidence): Classified {
   const members = core.flatMap((position) => operations[position]?.index ?? []);
   const answer = operations[witness.position]?.index ?? -1;
   return {
-    class: facts.onlyLooked(witness) && wasRightEarlier() ? "stale read" : "wrong answer",
+    class: facts.isReadOnly(witness) && wasRightEarlier() ? "stale read" : "wrong answer",
     culprit: witness,
     claims: [
       { says: "answer", operation: answer },
@@ -76,7 +76,7 @@ class Finder {
     this.#core = new Set(evidence.core);
     const chain = [evidence.witness];
     for (let at = evidence.witness; chain.length < chainLength;) {
-      const seen = lookedAt(at);
+      const seen = observedValue(at);
       const writer = seen === null ? null : this.#facts.onlyWriterOf(seen, this.#until(at));
       if (writer === null || writer.kind !== "cas" || chain.includes(writer)) break;
       if (this.#facts.doneBy(writer) < at.call) break;
@@ -101,9 +101,9 @@ class Finder {
     );
   }
 
-  #first(look: (one: RegisterOperation) => Classified | null): Classified | null {
+  #first(classifyOne: (one: RegisterOperation) => Classified | null): Classified | null {
     for (const one of this.#suspects) {
-      const found = look(one);
+      const found = classifyOne(one);
       if (found !== null) return found;
     }
     return null;
@@ -133,14 +133,14 @@ class Finder {
     if (one.required)
       return { class: name, culprit: one, claims: [{ says: "answer", operation: this.#index(one) }, ...more] };
     const seenBy = this.#index(witness);
-    const value = this.#value(lookedAt(witness) ?? 0);
+    const value = this.#value(observedValue(witness) ?? 0);
     const cameOf: Claim = { says: "came of", value, seenBy, operation: this.#index(one) };
     return { class: name, culprit: witness, claims: [{ says: "answer", operation: seenBy }, cameOf, ...more] };
   }
 
   /** Finds a value that was seen before any other possible writer began. */
   #unexplained(one: RegisterOperation): Classified | null {
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     if (seen === null || !one.required || this.#facts.canBeLeft(seen, one.return, one)) return null;
     const { operations, values, wouldWrite, attemptsOf } = this.#evidence;
     const text = values[seen];
@@ -174,7 +174,7 @@ class Finder {
 
   /** Finds an operation that saw its own effect, and so took effect twice. */
   #ownEffect(one: RegisterOperation): Classified | null {
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     if (seen === null || !one.required || !this.#facts.comesOfItself(one, seen, one.return)) return null;
     const claim: Claim = { says: "saw itself", value: this.#value(seen), operation: this.#index(one) };
     return this.#found("resurrected write", one, [claim]);
@@ -182,7 +182,7 @@ class Finder {
 
   /** Finds a put that reports its own value as previous, after that value was replaced. */
   #again(one: RegisterOperation): Classified | null {
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     if (seen === null || isWrite(one) || this.#at(one).function !== "put") return null;
     const by = this.#before(one, seen, false).find((other) => !this.#facts.canFollow(seen, other, one.return, one));
     if (by === undefined) return null;
@@ -197,7 +197,7 @@ class Finder {
 
   /** Finds two concurrent operations that both replaced a value that was written once. */
   #fork(one: RegisterOperation): Classified | null {
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     if (seen === null || !isWrite(one)) return null;
     const rivals = this.#facts.observersOf(seen).filter((other) => {
       if (other === one || !isWrite(other) || other.return < one.call || one.return < other.call) return false;
@@ -224,7 +224,7 @@ class Finder {
 
   /** Finds a value that was gone before the call. `strictly`: a write replaced that very value. */
   #replaced(one: RegisterOperation, strictly: boolean): Classified | null {
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     if (seen === null) return null;
     const until = this.#until(one);
     for (const by of this.#before(one, seen, strictly)) {
@@ -244,7 +244,7 @@ class Finder {
   #before(one: RegisterOperation, seen: number, writesOnly: boolean): readonly RegisterOperation[] {
     const others = this.#facts.normal.filter((other) => {
       if (!other.required || other.return >= one.call) return false;
-      return isWrite(other) ? other.value !== seen : !writesOnly && (lookedAt(other) ?? seen) !== seen;
+      return isWrite(other) ? other.value !== seen : !writesOnly && (observedValue(other) ?? seen) !== seen;
     });
     others.sort((left, right) => Number(isWrite(right)) - Number(isWrite(left)) || right.return - left.return);
     const inCore = others.filter(({ position }) => this.#core.has(position));
@@ -253,11 +253,11 @@ class Finder {
 
   /** Decides why a replaced value was seen: a stale or dirty read, or a lost or repeated write. */
   #blame(one: RegisterOperation, seen: number, by: RegisterOperation, replaced: Claim): Classified {
-    const newer = isWrite(by) ? by.value : (lookedAt(by) ?? 0);
+    const newer = isWrite(by) ? by.value : (observedValue(by) ?? 0);
     const missing = isWrite(by) ? by : this.#facts.onlyWriterOf(newer, by.return);
-    const onlyLooked = this.#facts.onlyLooked(one);
-    if (missing === null) return this.#found(onlyLooked ? "stale read" : "wrong answer", one, [replaced]);
-    const later = onlyLooked ? seenLater(one, seen, this.#evidence) : null;
+    const isReadOnly = this.#facts.isReadOnly(one);
+    if (missing === null) return this.#found(isReadOnly ? "stale read" : "wrong answer", one, [replaced]);
+    const later = isReadOnly ? seenLater(one, seen, this.#evidence) : null;
     if (later?.shows === "another value") return this.#found("stale read", one, [replaced]);
     const notAgain = later === null || later.by === null ? [] : this.#notAgain(newer, one);
     if (!missing.required) {
@@ -324,7 +324,7 @@ class Finder {
 }
 
 function valueAfter(one: RegisterOperation): number | null {
-  return isWrite(one) ? one.value : lookedAt(one);
+  return isWrite(one) ? one.value : observedValue(one);
 }
 
 function saysItDidNot({ outcome, output }: Operation): boolean {

@@ -11,7 +11,7 @@
 import { countWhile } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { addTo } from "../common/values.js";
-import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
+import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 
 /** A write outside the core. `moments` alternates the starts and ends of its closed intervals. */
 interface ContextMove {
@@ -55,7 +55,7 @@ export class Surroundings {
   movesAround(core: readonly RegisterOperation[], context: CoreContext): readonly ContextMove[] {
     const inside = new Set(core);
     const everything = core.some(({ kind }) => kind === "not");
-    const needed = new Set(everything ? this.#first.keys() : core.flatMap((one) => lookedAt(one) ?? []));
+    const needed = new Set(everything ? this.#first.keys() : core.flatMap((one) => observedValue(one) ?? []));
     const kinds = new Map<string, RegisterOperation[]>();
     // The set grows during the loop, so the expected values of comparisons are visited too.
     for (const value of needed) {

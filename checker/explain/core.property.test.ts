@@ -11,7 +11,7 @@ import { knownAt } from "../testing/known-at.js";
 import { tinyHistory } from "../testing/tiny-history.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
-import { tickAtEachLook } from "../../test/testing/clock.js";
+import { tickAtEachClockRead } from "../../test/testing/clock.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
 import { coreOfRegister, minimise } from "./minimise.js";
 import { coreOfModel } from "./model-core.js";
@@ -106,19 +106,19 @@ describe("looking for the first contradiction among 600 operations", () => {
   const normal = normalised(operations(...steps), null);
   if (normal === null) throw new Error("invariant: no operation contradicts itself");
 
-  const looksFrom = (trouble: Trouble): number => {
-    let looks = 0;
+  const checksFrom = (trouble: Trouble): number => {
+    let checks = 0;
     const first = firstContradiction(normal, trouble, () => {
-      looks += 1;
+      checks += 1;
       return budget();
     });
     expect(first?.operation.position).toBe(stale);
-    return looks;
+    return checks;
   };
 
   test("takes one check with a known conflict, and two with a known place", () => {
-    expect(looksFrom({ stuck: stale, conflict: [stale - 1, stale, stale - 3] })).toBe(1);
-    expect(looksFrom({ stuck: stale, conflict: [] })).toBe(2);
+    expect(checksFrom({ stuck: stale, conflict: [stale - 1, stale, stale - 3] })).toBe(1);
+    expect(checksFrom({ stuck: stale, conflict: [] })).toBe(2);
   });
 
   test.each([1, 3, 10, 30, 100, 298])(
@@ -126,14 +126,14 @@ describe("looking for the first contradiction among 600 operations", () => {
     (far) => {
       // Steps grow fourfold in both directions before the binary search. Each may overshoot
       // threefold.
-      const most = 8 + 2 * Math.log2(far);
-      expect(looksFrom({ stuck: stale - far, conflict: [] })).toBeLessThanOrEqual(most);
-      expect(looksFrom({ stuck: stale + far, conflict: [] })).toBeLessThanOrEqual(most);
+      const max = 8 + 2 * Math.log2(far);
+      expect(checksFrom({ stuck: stale - far, conflict: [] })).toBeLessThanOrEqual(max);
+      expect(checksFrom({ stuck: stale + far, conflict: [] })).toBeLessThanOrEqual(max);
     },
   );
 
   test("begins at the end where no place is known", () => {
-    expect(looksFrom({ stuck: -1, conflict: [] })).toBe(looksFrom({ stuck: 599, conflict: [] }));
+    expect(checksFrom({ stuck: -1, conflict: [] })).toBe(checksFrom({ stuck: 599, conflict: [] }));
   });
 });
 
@@ -182,7 +182,7 @@ describe("a core", () => {
   });
 });
 
-test("a machine that stalls between two looks at the clock finds the same core", () => {
+test("a machine that stalls between two readings of the clock finds the same core", () => {
   const model = registerModel("cas-register", true);
   const cores = () =>
     Array.from({ length: 30 }, (_, seed) => {
@@ -190,10 +190,10 @@ test("a machine that stalls between two looks at the clock finds the same core",
       const happened = operations.filter(({ outcome }) => outcome !== "fail");
       return coreOfModel(model, initial, happened, 1e9);
     });
-  const calm = cores();
-  expect(calm.some((core) => core !== null)).toBe(true);
-  tickAtEachLook(300);
-  expect(cores()).toEqual(calm);
+  const baseline = cores();
+  expect(baseline.some((core) => core !== null)).toBe(true);
+  tickAtEachClockRead(300);
+  expect(cores()).toEqual(baseline);
 });
 
 describe("greedy removal", () => {

@@ -3,12 +3,12 @@ import type { Contradiction } from "../engines/register/columns.js";
 import type { NormalisedRegister } from "../engines/register/normalise.js";
 import type { Explanation, Violation } from "../common/verdict.js";
 import { judgeWeaker } from "../weaker/judge-weaker.js";
-import { legendOf } from "./in-words.js";
+import { legendOf } from "./describe-violation.js";
 import { partialLinearizations, type ViolatedKey } from "./partials.js";
 import { stalenessOf } from "./staleness.js";
 
 /** With less time for explaining, the details are skipped. */
-const leastTimeMs = 1_000;
+const minTimeMs = 1_000;
 const maxLegend = 200;
 
 export interface DetailsInput extends ViolatedKey {
@@ -19,7 +19,7 @@ export interface DetailsInput extends ViolatedKey {
 export function withDetails(violation: Violation, input: DetailsInput): Violation {
   const { model, initial, operations, asked, timeMs, normal } = input;
   const { culprit, timeNs } = violation;
-  if (timeMs < leastTimeMs || culprit === undefined || timeNs === null) return violation;
+  if (timeMs < minTimeMs || culprit === undefined || timeNs === null) return violation;
   const core = violation.operations;
   const weaker = judgeWeaker(model, operations, initial, timeMs / 10, normal);
   const partials = partialLinearizations({ ...input, core, culprit, timeNs, timeMs: timeMs / 10 });

@@ -5,14 +5,14 @@ import { modelNamed } from "../models/index.js";
 import { failed, second, timedHistory, type Row } from "../testing/timed-history.js";
 import type { Violation } from "../common/verdict.js";
 import { explainModel } from "./explain-model.js";
-import { inWords } from "./in-words.js";
+import { describeViolation } from "./describe-violation.js";
 
 function explained(name: string, operations: readonly Operation[], timeMs = 10_000): Violation {
   const model = modelNamed(name);
   if (model === null) throw new Error(`invariant: no model ${name}`);
   const input = { key: "k", initial: null, attemptsOf: () => null, leaderChangesNs: [], settledNs: null, log: null };
-  const unworded = model.open((opened) => explainModel(opened, { ...input, operations, timeMs }));
-  return inWords(unworded, operations);
+  const undescribed = model.open((opened) => explainModel(opened, { ...input, operations, timeMs }));
+  return describeViolation(undescribed, operations);
 }
 
 test("a read out of line is a stale read, and it is to blame", () => {

@@ -5,7 +5,7 @@ import type { Model } from "../common/model.js";
 import type { ViolationClass } from "../common/verdict.js";
 import { denial, type Claim } from "./claims.js";
 import type { ExplainInput } from "./explain-register.js";
-import type { UnwordedViolation } from "./in-words.js";
+import type { UndescribedViolation } from "./describe-violation.js";
 import { heldTwice, releasedWhileFree } from "./locks.js";
 import { blindOf, coreOfModel, judgeCore } from "./model-core.js";
 
@@ -16,8 +16,8 @@ const keptOf = <State>(model: Model<State>, { operations }: ExplainInput): reado
 export function withCore<State>(
   model: Model<State>,
   input: ExplainInput,
-  violation: UnwordedViolation,
-): UnwordedViolation {
+  violation: UndescribedViolation,
+): UndescribedViolation {
   const kept = keptOf(model, input);
   const core = coreOfModel(model, model.initial(input.initial), kept, input.timeMs, violation.operations);
   if (core === null) return violation;
@@ -26,7 +26,7 @@ export function withCore<State>(
   return { ...violation, operations, certificate };
 }
 
-export function explainModel<State>(model: Model<State>, input: ExplainInput): UnwordedViolation {
+export function explainModel<State>(model: Model<State>, input: ExplainInput): UndescribedViolation {
   const kept = keptOf(model, input);
   const initial = model.initial(input.initial);
   const deadlineMs = performance.now() + input.timeMs;
@@ -41,7 +41,7 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
     core === null
       ? { name: "wrong answer", claims: [{ says: "no linearization", operations }] }
       : (classifyByCounting(model.name, last, input) ??
-        classifyByTrial(new Trial(model, initial, kept, members, deadlineMs), last, input));
+        classifyByChecks(new ModelCheck(model, initial, kept, members, deadlineMs), last, input));
   return {
     class: name,
     checker: "linearizability",
@@ -73,17 +73,17 @@ function classifyByCounting(model: string, last: Operation, { operations, initia
 }
 
 /** Classifies a violation by the assumption that would make its core consistent. */
-function classifyByTrial<State>(trial: Trial<State>, last: Operation, { operations }: ExplainInput): Kind {
-  const { model, members } = trial;
+function classifyByChecks<State>(check: ModelCheck<State>, last: Operation, { operations }: ExplainInput): Kind {
+  const { model, members } = check;
   const claims: readonly Claim[] = [
     { says: "answer", operation: last.index },
     { says: "no order", operations: members.map(({ index }) => index) },
   ];
-  if (model.isRead(last) && trial.explains(trial.earlier(last))) return { name: "stale read", claims };
+  if (model.isRead(last) && check.explains(check.earlier(last))) return { name: "stale read", claims };
   const denied = operations
     .filter(({ outcome, callNs }) => outcome === "fail" && callNs <= (last.returnNs ?? Infinity))
-    .slice(-deniedAtMost)
-    .find((one) => trial.explains([...trial.operations, ...blindOf(model, one)]));
+    .slice(-maxDenied)
+    .find((one) => check.explains([...check.operations, ...blindOf(model, one)]));
   if (denied !== undefined) {
     const [, ...advice] = denial(null, last.index, denied);
     return {
@@ -92,17 +92,17 @@ function classifyByTrial<State>(trial: Trial<State>, last: Operation, { operatio
     };
   }
   // A dequeue that takes a second message loses that one. It brings nothing back.
-  const repeated = trial.operations.flatMap((one) => (one.function === "dequeue" ? [] : blindOf(model, one)));
-  const again = [...trial.operations, ...repeated];
+  const repeated = check.operations.flatMap((one) => (one.function === "dequeue" ? [] : blindOf(model, one)));
+  const again = [...check.operations, ...repeated];
   // A plainly wrong answer can look like a repetition, but then the other answers refute it.
-  if (trial.explains(again) && !trial.refutes(again))
+  if (check.explains(again) && !check.refutes(again))
     return { name: "resurrected write", claims: [...claims, { says: "unless again" }] };
   return { name: "wrong answer", claims };
 }
 
-const deniedAtMost = 20;
+const maxDenied = 20;
 
-class Trial<State> {
+class ModelCheck<State> {
   constructor(
     readonly model: Model<State>,
     readonly initial: State,

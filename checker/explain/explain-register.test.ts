@@ -185,7 +185,7 @@ describe("when the time runs out", () => {
   );
 
   /** Freezes the clock for some readings. After that, a day passes between readings. */
-  function explainedWithin(looks: number): Violation {
+  function explainedWithin(clockReads: number): Violation {
     const now = performance.now.bind(performance);
     const { answer } = judgeOperations(rows, casRegister, null, new Budget());
     if (answer.valid) throw new Error("invariant: it is inconsistent");
@@ -198,7 +198,7 @@ describe("when the time runs out", () => {
       settledNs: null,
       log: null,
     };
-    let left = looks;
+    let left = clockReads;
     let days = 0;
     performance.now = () => (left-- > 0 ? 0 : 1e8 * ++days);
     try {
@@ -210,11 +210,11 @@ describe("when the time runs out", () => {
 
   test("the explanation is still true", () => {
     const seen = { nothing: 0, all: 0, some: 0, minimal: 0 };
-    for (let looks = 0; looks < 60; looks++) {
-      const { certificate, operations, culprit, timeNs, class: name, ...rest } = explainedWithin(looks);
+    for (let clockReads = 0; clockReads < 60; clockReads++) {
+      const { certificate, operations, culprit, timeNs, class: name, ...rest } = explainedWithin(clockReads);
       const context = certificate?.context ?? "any-time";
-      expect([looks, verifyCore(registerSpecification(null), rows, { operations, context })]).toEqual([
-        looks,
+      expect([clockReads, verifyCore(registerSpecification(null), rows, { operations, context })]).toEqual([
+        clockReads,
         "inconsistent",
       ]);
       if (culprit === undefined) {
@@ -236,7 +236,7 @@ describe("when the time runs out", () => {
       }
       // There may be an earlier violation that it had no time to find.
       const blamed = culprit === 5 ? { culprit: 5, at: 10 * second } : { culprit: 6, at: 12 * second };
-      expect([looks, name, { culprit, at: timeNs }]).toEqual([looks, "stale read", blamed]);
+      expect([clockReads, name, { culprit, at: timeNs }]).toEqual([clockReads, "stale read", blamed]);
       if (certificate?.minimal === true) seen.minimal += 1;
       else if (operations.length === 6) {
         seen.all += 1;

@@ -3,14 +3,14 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { Contradiction } from "../engines/register/columns.js";
-import { lookedAt, type NormalisedRegister, type RegisterOperation } from "../engines/register/normalise.js";
+import { observedValue, type NormalisedRegister, type RegisterOperation } from "../engines/register/normalise.js";
 import type { LoggedCommand } from "../common/judge-input.js";
 import { canonical, fieldOf } from "../common/values.js";
 import type { ViolationClass } from "../common/verdict.js";
 import type { Claim } from "./claims.js";
 import { classify, type Evidence } from "./classify.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
-import type { UnwordedViolation } from "./in-words.js";
+import type { UndescribedViolation } from "./describe-violation.js";
 import { coreOfRegister, type Core } from "./minimise.js";
 import { firstContradiction, troubleFound, troubleWith, type Trouble } from "./prefix.js";
 import { RegisterFacts } from "./register-facts.js";
@@ -38,7 +38,7 @@ export function explainRegister(
   input: ExplainInput,
   normal: NormalisedRegister | Contradiction,
   found: EngineAnswer & { readonly valid: false },
-): UnwordedViolation {
+): UndescribedViolation {
   if (!("values" in normal)) return selfContradiction(input, normal.operations);
   const time = new Budget({ timeMs: input.timeMs });
   const facts = new RegisterFacts(normal.operations, input.operations);
@@ -66,7 +66,7 @@ function explainPart(
   allFacts: RegisterFacts,
   { focus, known }: Part,
   time: Budget,
-): UnwordedViolation | null {
+): UndescribedViolation | null {
   const { operations, log } = input;
   const first = firstContradiction(focus, known, () => oneSearch(time));
   if (first === null) return null;
@@ -132,7 +132,7 @@ function withoutReads(normal: NormalisedRegister, given: readonly Operation[], b
 /** Breaks a tie between equal returns in favour of a core operation that read the value. */
 function witnessOf(first: RegisterOperation, core: Core, operations: readonly RegisterOperation[]): RegisterOperation {
   const together = operations.filter(
-    (one) => one.return === first.return && core.positions.includes(one.position) && lookedAt(one) !== null,
+    (one) => one.return === first.return && core.positions.includes(one.position) && observedValue(one) !== null,
   );
   return together.find(({ kind }) => kind === "read") ?? together[0] ?? first;
 }
@@ -148,7 +148,7 @@ function violationOf(
   culprit: Operation,
   claims: readonly Claim[],
   core: Core,
-): UnwordedViolation {
+): UndescribedViolation {
   return {
     class: name,
     checker: "linearizability",
@@ -187,7 +187,7 @@ function happened(operations: readonly Operation[]): readonly number[] {
 }
 
 /** One answer that no state at all can give: a mismatch that saw what it expected. */
-function selfContradiction(input: ExplainInput, positions: readonly number[]): UnwordedViolation {
+function selfContradiction(input: ExplainInput, positions: readonly number[]): UndescribedViolation {
   const culprit = operationAt(input.operations, positions[0] ?? -1);
   const claims: readonly Claim[] = [
     { says: "answer", operation: culprit.index },
@@ -197,7 +197,7 @@ function selfContradiction(input: ExplainInput, positions: readonly number[]): U
 }
 
 /** The violation to report if the budget for explaining ran out. */
-function unexplained({ key, operations }: ExplainInput): UnwordedViolation {
+function unexplained({ key, operations }: ExplainInput): UndescribedViolation {
   const kept = happened(operations).map((position) => operationAt(operations, position).index);
   return {
     class: "wrong answer",

@@ -8,7 +8,7 @@ import type { Violation } from "../common/verdict.js";
 import { withDetails } from "./details.js";
 import { explainModel, withCore } from "./explain-model.js";
 import { explainRegister, type ExplainInput } from "./explain-register.js";
-import { inWords, unworded } from "./in-words.js";
+import { describeViolation, undescribed } from "./describe-violation.js";
 
 /**
  * Explains a violation. `found` is the engine's answer.
@@ -24,30 +24,30 @@ export function explainViolation(
   const normal = model.register ? normaliseRegister(operations, initial) : null;
   const violation =
     normal === null ? model.open((opened) => explainModel(opened, input)) : explainRegister(input, normal, found);
-  return withDetails(inWords(violation, asked), { model, initial, operations, asked, timeMs, normal });
+  return withDetails(describeViolation(violation, asked), { model, initial, operations, asked, timeMs, normal });
 }
 
 /** The states of a longer history of a collection are too large for a search of its core and its details. */
-const mostSearched = 200;
+const maxSearched = 200;
 
 /** Explains what a direct check has found. Only the first finding gets the details. */
 export function explainFound(model: AnyModel, input: ExplainInput, findings: readonly Found[]): readonly Violation[] {
   const { initial, operations, timeMs } = input;
-  const isShort = operations.length <= mostSearched;
+  const isShort = operations.length <= maxSearched;
   const details = { model, initial, operations, asked: operations, timeMs, normal: null };
   return findings.map((found, place) => {
-    const plain = unworded(
+    const plain = undescribed(
       "linearizability",
       `${model.name}/${found.operations.at(-1)?.function ?? ""}`,
       found,
       operations,
     );
     const blamed = { ...plain, culprit: plain.operations.at(-1) ?? -1 };
-    if (!isShort || place > 0) return inWords(blamed, operations);
-    // Without a simple reason, the trials of the general explanation may find a class.
+    if (!isShort || place > 0) return describeViolation(blamed, operations);
+    // Without a simple reason, the checks of the general explanation may find a class.
     const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input)) : null;
     const best =
       general?.certificate?.minimal === true ? general : model.open((opened) => withCore(opened, input, blamed));
-    return withDetails(inWords(best, operations), details);
+    return withDetails(describeViolation(best, operations), details);
   });
 }

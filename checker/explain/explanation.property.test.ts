@@ -1,5 +1,5 @@
 // What an explanation adds to a core, on tiny random histories and on simulated systems with
-// planted bugs: staleness that brute force confirms, partial linearizations that replay, and
+// deliberate bugs: staleness that brute force confirms, partial linearizations that replay, and
 // fingerprints that repeats of one bug share. Seeds are in the messages.
 import { describe, expect, test } from "vitest";
 import { createRandom, operationsOf } from "../../history/index.js";

@@ -20,8 +20,8 @@ export function formatExplanation(violation: Violation): string {
   if (ms > 0) {
     lines.push(`The value had been gone for at least ${ms} ms when the read began.`);
   }
-  const least = certificate?.minimal === true ? "; without any one of them the rest is consistent" : "";
-  lines.push("", `These contradict each other${least}:`, ...operations.slice(0, 50).map(list));
+  const minimalNote = certificate?.minimal === true ? "; without any one of them the rest is consistent" : "";
+  lines.push("", `These contradict each other${minimalNote}:`, ...operations.slice(0, 50).map(list));
   if (operations.length > 50) lines.push(`  and ${operations.length - 50} more`);
   if (related.length > 0) lines.push("Also named above:", ...related.map(list));
   for (const { order, before, state, notPlaced } of explanation.partials) {

@@ -2,7 +2,7 @@
 // old value is the state again, and whether a write was repeated or lost. Sentences still state
 // only what was seen.
 import type { Operation } from "../../history/index.js";
-import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
+import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import type { Evidence } from "./classify.js";
 
 export interface SeenLater {
@@ -27,7 +27,7 @@ export function seenLater(
     .sort((left, right) => left.call - right.call);
   let old: RegisterOperation | null = null;
   for (const one of later) {
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     const through = operations[one.position];
     if (seen === null || through === undefined) continue;
     if (facts.writersOf(seen, one.return).some(({ call }) => call >= read.call)) break;

@@ -137,7 +137,7 @@ describe("the core of any model", () => {
         throw new Error("out of order");
       },
       identify: String,
-      refuses: () => null,
+      validate: () => null,
       isRead: () => false,
     });
     expect(() => broken.open((model) => coreOfModel(model, model.initial(0), given, 1_000))).toThrow("out of order");

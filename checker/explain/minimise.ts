@@ -1,5 +1,5 @@
 // Reduces an inconsistent key to the few operations that show the violation.
-import { lookedAt, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
+import { observedValue, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
 import type { ViolationCertificate } from "../common/verdict.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
 
@@ -59,9 +59,9 @@ export function coreOfRegister(
   const narrow = minimise(start, inWindows, deadlineMs);
   const anyTime = (items: readonly RegisterOperation[]): boolean =>
     isInconsistentCore(items, all, "any-time", configurationsPerTest);
-  const story = [...new Set([...narrow.items, ...explainersOf(narrow.items, all)])];
-  if (narrow.minimal && story.length <= 5 * readableSize && anyTime(story)) {
-    const whole = minimise(story, anyTime, deadlineMs);
+  const explained = [...new Set([...narrow.items, ...explainersOf(narrow.items, all)])];
+  if (narrow.minimal && explained.length <= 5 * readableSize && anyTime(explained)) {
+    const whole = minimise(explained, anyTime, deadlineMs);
     const isReadable = whole.items.length <= Math.min(readableSize, narrow.items.length + 2);
     if (whole.minimal && isReadable && whole.items.every(({ call }) => call <= before))
       return coreOf(whole.items, "any-time", true);
@@ -114,8 +114,8 @@ function lastFew(
 
 /** Every write of a value that the core looks at. */
 function explainersOf(core: readonly RegisterOperation[], known: Surroundings): readonly RegisterOperation[] {
-  const looked = new Set(core.flatMap((one) => lookedAt(one) ?? []));
-  return [...looked].flatMap((value) => known.writersOf(value));
+  const observed = new Set(core.flatMap((one) => observedValue(one) ?? []));
+  return [...observed].flatMap((value) => known.writersOf(value));
 }
 
 function coreOf(items: readonly RegisterOperation[], context: Core["context"], minimal: boolean): Core {

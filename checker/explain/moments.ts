@@ -7,7 +7,7 @@ export type Clock = Reading["clock"];
 
 export type End = "call" | "return";
 
-/** The words for moments in one text. */
+/** Describes the moments in one text. */
 export interface Moments {
   /** `at 1.203 s`, or `on line 7`. */
   at(operation: Operation, end: End): string;
@@ -33,21 +33,21 @@ export function secondsOf(...timesNs: readonly number[]): readonly string[] {
   return timesNs.map((timeNs) => seconds(timeNs, digits));
 }
 
-export function seconds(timeNs: number, digits = leastDigits): string {
+export function seconds(timeNs: number, digits = minDigits): string {
   return `${(timeNs / 1e9).toFixed(digits)} s`;
 }
 
 /** Removes the times that `seconds` has formatted from a text, with their "at" or their parentheses. */
 export const withoutMoments = (text: string): string => text.replaceAll(/ at \d+\.\d{3} s| \(\d+\.\d{3} s\)/g, "");
 
-const leastDigits = 3;
-const mostDigits = 9;
+const minDigits = 3;
+const maxDigits = 9;
 
 function digitsFor(timesNs: readonly number[]): number {
   const different = new Set(timesNs);
-  for (let digits = leastDigits; digits < mostDigits; digits++)
+  for (let digits = minDigits; digits < maxDigits; digits++)
     if (new Set([...different].map((timeNs) => seconds(timeNs, digits))).size === different.size) return digits;
-  return mostDigits;
+  return maxDigits;
 }
 
 function momentsOf(preposition: string, format: (time: number) => string): Moments {

@@ -6,7 +6,7 @@ import { CertificateMismatch } from "../common/certificate.js";
 import { judgeOperations } from "../engines/engine.js";
 import type { AnyModel, Model } from "../common/model.js";
 import type { PartialLinearization } from "../common/verdict.js";
-import { subject } from "./sentence.js";
+import { subject } from "./describe-claims.js";
 
 export interface ViolatedKey {
   readonly model: AnyModel;
@@ -48,7 +48,7 @@ interface Rest<State> {
   readonly begin: State;
   readonly before: number;
   /** Its operations, the culprit, and those of unknown outcome that no order has used yet. */
-  readonly spare: ReadonlySet<Operation>;
+  readonly available: ReadonlySet<Operation>;
 }
 
 /** Returns the partial linearizations, longest first. */
@@ -98,19 +98,17 @@ class Partials<State> {
     const { model, input } = this;
     if (!input.model.register) return null;
     const members = this.#known.filter(({ index }) => index === input.culprit || input.core.includes(index));
-    const first = members
-      .map((one) => firstPlace(order, one))
-      .reduce((least, place) => Math.min(least, place), Infinity);
+    const first = members.map((one) => firstPlace(order, one)).reduce((min, place) => Math.min(min, place), Infinity);
     const before = Math.max(0, first - margin);
     let begin = model.initial(input.initial);
     for (const operation of order.slice(0, before)) begin = after(model, begin, operation);
     const used = new Set(order.slice(0, before));
-    return { begin, before, spare: new Set(this.#known.filter((one) => !used.has(one))) };
+    return { begin, before, available: new Set(this.#known.filter((one) => !used.has(one))) };
   }
 
   /** Reorders only the tail, with the culprit and without `left`. */
-  #near({ begin, before, spare }: Rest<State>, left: Operation): Order<State> | null {
-    const operations = this.#known.filter((one) => one !== left && spare.has(one));
+  #near({ begin, before, available }: Rest<State>, left: Operation): Order<State> | null {
+    const operations = this.#known.filter((one) => one !== left && available.has(one));
     const found = this.#orderOf(operations, JSON.parse(this.model.identify(begin)) as JsonValue);
     return found === null ? null : { begin, before, order: found };
   }

@@ -43,9 +43,9 @@ describe("the trouble with a history", () => {
   });
 
   test("does not hide other errors", () => {
-    let looks = 0;
+    let clockReads = 0;
     const broken = new Budget({}, () => {
-      if (looks++ > 0) throw new Error("no clock");
+      if (clockReads++ > 0) throw new Error("no clock");
       return 0;
     });
     const again = normal(put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7));

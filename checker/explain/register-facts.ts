@@ -3,11 +3,11 @@
 // time after its call.
 import type { Operation } from "../../history/index.js";
 import { getOrCreate } from "../common/values.js";
-import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
+import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { statusIn } from "../engines/register/fields.js";
 
 /** A value's writers in order of call, and its observers in order of return. */
-interface Sightings {
+interface ValueUses {
   readonly writers: RegisterOperation[];
   readonly observers: RegisterOperation[];
 }
@@ -23,7 +23,7 @@ export interface Effect {
 const deepest = 500;
 
 export class RegisterFacts {
-  readonly #sightings = new Map<number, Sightings>();
+  readonly #uses = new Map<number, ValueUses>();
   readonly #effects = new Map<RegisterOperation, Effect | null>();
 
   /** `given`: the operations that the positions of `normal` refer to. */
@@ -33,10 +33,10 @@ export class RegisterFacts {
   ) {
     for (const one of normal) {
       if (isWrite(one) || this.#writesAgain(one)) this.#of(one.value).writers.push(one);
-      const seen = lookedAt(one);
+      const seen = observedValue(one);
       if (seen !== null) this.#of(seen).observers.push(one);
     }
-    for (const { writers, observers } of this.#sightings.values()) {
+    for (const { writers, observers } of this.#uses.values()) {
       writers.sort((one, other) => one.call - other.call);
       observers.sort((one, other) => one.return - other.return);
     }
@@ -48,14 +48,14 @@ export class RegisterFacts {
   }
 
   /** A get, or a comparison that failed. */
-  onlyLooked(one: RegisterOperation): boolean {
+  isReadOnly(one: RegisterOperation): boolean {
     const operation = this.given[one.position];
     if (isWrite(one) || operation === undefined) return false;
     return operation.function === "get" || (operation.function === "cas" && statusIn(operation.output) !== "ok");
   }
 
-  #of(value: number): Sightings {
-    return getOrCreate(this.#sightings, value, () => ({ writers: [], observers: [] }));
+  #of(value: number): ValueUses {
+    return getOrCreate(this.#uses, value, () => ({ writers: [], observers: [] }));
   }
 
   /** The value's writers that had begun by a given time, in order of call. */
@@ -128,7 +128,7 @@ export class RegisterFacts {
 
   /** Whether operations begun by then, except `without`, can restore the value after `after`. */
   canFollow(value: number, after: RegisterOperation, until: number, without: RegisterOperation | null = null): boolean {
-    const state = isWrite(after) ? after.value : lookedAt(after);
+    const state = isWrite(after) ? after.value : observedValue(after);
     if (state === null) return true;
     const mayCome = (one: RegisterOperation): boolean =>
       one !== after && one !== without && one.call <= until && !this.isBefore(one, after);
@@ -151,7 +151,7 @@ export class RegisterFacts {
   /** Whether one operation surely took effect before another one did. */
   isBefore(one: RegisterOperation, other: RegisterOperation): boolean {
     if (one === other) return false;
-    if (lookedAt(other) === one.value && this.onlyWriterOf(one.value, other.return) === one) return true;
+    if (observedValue(other) === one.value && this.onlyWriterOf(one.value, other.return) === one) return true;
     return this.doneBy(one) < other.call;
   }
 

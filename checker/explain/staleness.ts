@@ -1,5 +1,5 @@
 // Measures how long the value of a stale read had been gone when the read began.
-import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
+import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 
 /**
  * A lower bound of the staleness, in the history's unit of time. Null if none is certain.
@@ -14,11 +14,11 @@ export function stalenessOf(culprit: RegisterOperation, operations: readonly Reg
   let over = writers.reduce((latest, one) => Math.max(latest, one.return), -Infinity);
   if (writers.length === 1 && value !== 0)
     // The only write of the value happened before any of its readers returned.
-    for (const one of operations) if (lookedAt(one) === value) over = Math.min(over, one.return);
+    for (const one of operations) if (observedValue(one) === value) over = Math.min(over, one.return);
   let gone = Infinity;
   for (const one of operations) {
     if (one.call <= over || one.return >= gone) continue;
-    const seen = lookedAt(one);
+    const seen = observedValue(one);
     if ((isWrite(one) && one.value !== value) || (seen !== null && seen !== value)) gone = one.return;
   }
   return gone < culprit.call ? culprit.call - gone : null;

@@ -35,11 +35,11 @@ interface Part {
 }
 
 /** A search gets this many configurations, and some more for each operation. */
-const leastConfigurations = 10_000;
+const minConfigurations = 10_000;
 const configurationsPerOperation = 20;
 /** It gets the caller's time once more for so many operations, up to a limit. */
 const operationsPerTime = 2_000;
-const mostTimes = 12;
+const maxTimes = 12;
 /** A check of so many operations of one part would delay a run. */
 const longPart = 20_000;
 
@@ -133,13 +133,13 @@ export class GrowingHistory {
 
   /** A linearization from the state at the cut, as places in `operations`. Throws BudgetExhausted. */
   #search(operations: readonly Operation[], cut: Part["cut"], limits: BudgetLimits): readonly number[] | "none" {
-    const configurations = leastConfigurations + configurationsPerOperation * operations.length;
+    const configurations = minConfigurations + configurationsPerOperation * operations.length;
     const translated = this.model.asRegister?.(operations) ?? null;
     const given = translated === null ? this.model : casRegister;
     const model = cut === null ? given : startingAt(given, cut.state);
     // The engines of registers and strings start from a value, which is also their model's state.
     const initial = cut === null ? this.initial : (cut.state as JsonValue);
-    const times = Math.min(mostTimes, 1 + operations.length / operationsPerTime);
+    const times = Math.min(maxTimes, 1 + operations.length / operationsPerTime);
     const budget = new Budget({ ...limits, configurations, timeMs: times * (limits.timeMs ?? Infinity) });
     const { answer } = judgeOperations(translated ?? operations, model, initial, budget);
     return answer.valid ? Array.from(answer.order) : "none";

@@ -4,7 +4,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { EngineDoesNotApply, judgeOperations } from "../engines/engine.js";
-import { tickAtEachLook } from "../../test/testing/clock.js";
+import { tickAtEachClockRead } from "../../test/testing/clock.js";
 import { checkLinearizability, linearizationCheck } from "./linearizability.js";
 import { resolveModel } from "../models/index.js";
 import { anyModel } from "../common/model.js";
@@ -23,7 +23,7 @@ describe("a result", () => {
   test("of a valid key is its linearization, by index, and nothing else", () => {
     const history = operations(put(1, 0, 1), get(1, 2, 3)).map((one) => ({ ...one, index: 10 * one.index + 5 }));
     vi.advanceTimersByTime(1_000);
-    tickAtEachLook(1);
+    tickAtEachClockRead(1);
     const beganMs = performance.now();
     const result = checkLinearizability(history, "cas-register", register);
     const key = { key: "k", valid: true, operations: 2, engine: "no-search", linearization: [5, 15], reason: null };
@@ -156,7 +156,7 @@ describe("an answer that the verifier rejects", () => {
       initial: () => 0,
       step: (state, { function: name }) => (name === "get" && asked++ < honestFrom === denies ? "illegal" : { state }),
       identify: String,
-      refuses: () => null,
+      validate: () => null,
       isRead: ({ function: name }) => name === "get",
     });
   };
@@ -176,7 +176,7 @@ describe("an answer that the verifier rejects", () => {
   });
 
   test("does not replace a model's own error", () => {
-    const throws = (where: "step" | "refuses") =>
+    const throws = (where: "step" | "validate") =>
       anyModel<number>({
         name: "throws",
         initial: () => 0,
@@ -185,14 +185,14 @@ describe("an answer that the verifier rejects", () => {
           return { state };
         },
         identify: String,
-        refuses: () => {
-          if (where === "refuses") throw new Error("no shape");
+        validate: () => {
+          if (where === "validate") throw new Error("no shape");
           return null;
         },
         isRead: () => false,
       });
     expect(() => checkLinearizability(history, throws("step"), register)).toThrow("no step");
-    expect(() => checkLinearizability(history, throws("refuses"), register)).toThrow("no shape");
+    expect(() => checkLinearizability(history, throws("validate"), register)).toThrow("no shape");
   });
 });
 

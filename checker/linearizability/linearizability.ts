@@ -16,7 +16,7 @@ import type { LoggedCommand } from "../common/judge-input.js";
 import { keysIn, refusedOperation, smallestFirst, type KeySequence } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
-import { demandObservation } from "./observation.js";
+import { unknownUnlessObserved } from "./observation.js";
 import { withOneKey, type OneKey } from "./one-key.js";
 import { queueSpecification, setSpecification, unorderedQueueSpecification } from "../verifier/collections.js";
 import { verifyCore } from "../verifier/verifier-core.js";
@@ -81,7 +81,7 @@ export function* judgeKeyByKey(
   );
   if (quick !== null) {
     yield [quick, 1];
-    return demandObservation(quick, operations, model, options.initial, [{ key: null, operations }]);
+    return unknownUnlessObserved(quick, operations, model, options.initial, [{ key: null, operations }]);
   }
   const malformed = refusedOperation(operations, model);
   if (malformed !== null) return malformedResult(malformed);
@@ -105,7 +105,7 @@ export function* judgeKeyByKey(
     keys: results.flatMap(({ keys }) => keys),
   };
   const whole = judgedAll.valid === true ? withProved(judgedAll) : judgedAll;
-  return demandObservation(whole, operations, model, options.initial, keys);
+  return unknownUnlessObserved(whole, operations, model, options.initial, keys);
 }
 
 /** Says so if less than linearizability is proved for some keys. */
@@ -118,7 +118,7 @@ function withProved(result: LinearizabilityResult): LinearizabilityResult {
   return { ...result, proved, sentence };
 }
 
-/** Violations, a doubt, or the weaker property that holds. */
+/** Violations, an unknown reason, or the weaker property that holds. */
 type Why = readonly Violation[] | UnknownReason | PartlyProved | null;
 
 /** The result for one key: a linearization, or why there is none. */
@@ -197,7 +197,7 @@ export function indicesOf(
   if (prepared !== null && prepared.indices === null) return Array.from(positions);
   const known = prepared?.indices ?? (operations instanceof Picked ? operations.places : null);
   const indices: number[] = [];
-  // A list that grows by `push` keeps half as much again to spare.
+  // A list that grows by `push` keeps half as much again in reserve.
   indices.length = positions.length;
   for (let at = 0; at < positions.length; at++) {
     const position = positions[at] ?? operations.length;

@@ -21,7 +21,7 @@ interface Evidence {
  * check of a model ends here, with or without a search. A valid result names the keys that it says
  * nothing about.
  */
-export function demandObservation<Judged extends CheckerResult>(
+export function unknownUnlessObserved<Judged extends CheckerResult>(
   result: Judged,
   operations: Sequence<Operation>,
   model: AnyModel,

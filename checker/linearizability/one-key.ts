@@ -63,7 +63,7 @@ function read<State>(
     }
     if (indices !== null) indices[position] = index;
     if (outcome === "fail") continue;
-    if (model.refuses(operation) !== null) return null;
+    if (model.validate(operation) !== null) return null;
     if (contradiction === -1 && !filler.add(operation, position)) contradiction = position;
   }
   return { scratch, indices, columns: contradiction === -1 ? filler.columns() : { operations: [contradiction] } };

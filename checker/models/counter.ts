@@ -2,7 +2,7 @@
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 
-function refuses({ function: name, input, output, outcome }: Operation): string | null {
+function validate({ function: name, input, output, outcome }: Operation): string | null {
   if (name === "get") {
     if (input !== null) return "a get takes no input";
     return outcome !== "ok" || Number.isSafeInteger(output) ? null : "a get answers an integer";
@@ -26,7 +26,7 @@ export const counter = anyModel<number>(
       return known && output !== null && output !== after ? "illegal" : { state: after };
     },
     identify: String,
-    refuses,
+    validate,
     observes: ({ function: name, output }) => name === "get" || output !== null,
     isRead: ({ function: name }) => name === "get",
   },

@@ -49,7 +49,7 @@ export interface ModelDefinition<State, Functions extends FunctionTable<Function
   /** A hash for `equal`. Without it, every state is compared with every other. */
   hash?(state: State): number | string;
   /** Returns what is wrong with an operation's shape, or null. Files may violate your types. */
-  refuses?(operation: Operation): string | null;
+  validate?(operation: Operation): string | null;
   /**
    * Whether an operation cannot change any state. Default: false, which is always safe.
    * True makes the search faster, and drops unanswered reads.
@@ -73,7 +73,7 @@ export interface DefinedModel<State, Functions extends FunctionTable<Functions>>
 export type AnyFunctions = Readonly<Record<string, { readonly input: JsonValue; readonly output: JsonValue }>>;
 
 const fields =
-  "name initial step nondeterministic partition identify equal hash refuses isRead observes describe".split(" ");
+  "name initial step nondeterministic partition identify equal hash validate isRead observes describe".split(" ");
 
 /** Makes a model of your own ready for `linearizable` and `check`. Throws an Error for a wrong definition. */
 export function defineModel<State, Functions extends FunctionTable<Functions> = AnyFunctions>(
@@ -103,15 +103,15 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
 /** Types an operation, and drops its output if the outcome is unknown. */
 function typed<Functions extends FunctionTable<Functions>>(operation: Operation): OperationOf<Functions> {
   const plain = operation.outcome === "info" && operation.output !== null ? { ...operation, output: null } : operation;
-  // `refuses` checks the content of files. After that, the author's types are trusted.
+  // `validate` checks the content of files. After that, the author's types are trusted.
   return plain as unknown as OperationOf<Functions>;
 }
 
 /** The fields that deterministic and powerset models share. */
 function shared<State, Functions extends FunctionTable<Functions>>(definition: ModelDefinition<State, Functions>) {
   const observes = definition.observes?.bind(definition);
-  const refuses = (operation: Operation) => definition.refuses?.(operation) ?? null;
-  return { name: definition.name, refuses, ...(observes === undefined ? {} : { observes }) };
+  const validate = (operation: Operation) => definition.validate?.(operation) ?? null;
+  return { name: definition.name, validate, ...(observes === undefined ? {} : { observes }) };
 }
 
 function modelOf<State, Functions extends FunctionTable<Functions>>(

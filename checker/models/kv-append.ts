@@ -2,7 +2,7 @@
 import { refusedAnswer, type Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 
-function refuses(operation: Operation): string | null {
+function validate(operation: Operation): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "get") return outcome !== "ok" || typeof output === "string" ? null : "a get answers a text";
   if (name !== "put" && name !== "append") return `function "${name}" is not one of get, put, append`;
@@ -24,7 +24,7 @@ export const kvAppend = anyModel<string>(
       return output === state ? { state: output } : "illegal";
     },
     identify: (state) => state,
-    refuses,
+    validate,
     observes: ({ function: name }) => name === "get",
     isRead: ({ function: name }) => name === "get",
   },

@@ -13,11 +13,11 @@ import { registerModel } from "./register.js";
 
 const cells = registerModel("kv", true);
 
-function refuses(operation: Operation): string | null {
+function validate(operation: Operation): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "put" && input === null) return "a put needs a value other than null; delete removes one";
   if (name !== "delete") {
-    if (name === "get" || name === "put" || name === "cas") return cells.refuses(operation);
+    if (name === "get" || name === "put" || name === "cas") return cells.validate(operation);
     return `function "${name}" is not one of get, put, cas, delete`;
   }
   if (input !== null) return "a delete takes no input";
@@ -42,7 +42,7 @@ const model: Model<JsonValue> = {
   ...cells,
   step: (state, operation) =>
     operation.function === "delete" ? stepDelete(state, operation) : cells.step(state, operation),
-  refuses,
+  validate,
   isRead: (operation) =>
     operation.function === "delete"
       ? operation.outcome === "ok" && fieldOf(operation.output, "status") === "not-found"

@@ -29,7 +29,7 @@ interface Reference {
   ask(random: Random): Asked;
   answers(state: JsonValue, asked: Asked): readonly Answered[];
   /** Sometimes another answer that may be wrong. */
-  lie(random: Random, asked: Asked, output: JsonValue): JsonValue;
+  falsify(random: Random, asked: Asked, output: JsonValue): JsonValue;
   /** The violation this object is known for: [function, input, output, call, return]. */
   readonly typical: readonly (readonly [string, JsonValue, JsonValue, number, number | null])[];
 }
@@ -71,7 +71,7 @@ function registerAnswers(state: JsonValue, { name, input }: Asked): readonly Ans
   ];
 }
 
-function registerLie(random: Random, { name }: Asked, output: JsonValue): JsonValue {
+function falsifyRegister(random: Random, { name }: Asked, output: JsonValue): JsonValue {
   if (random.chance(0.6)) return output;
   if (name === "get") return random.pick<JsonValue>([null, 1, 2, 3]);
   if (name === "put") return { previous: random.pick<JsonValue>([null, 1, 2, 3]) };
@@ -84,7 +84,7 @@ const references: Readonly<Record<string, Reference>> = {
     initial: null,
     ask: (random) => askRegister(random, ["get", "put"]),
     answers: registerAnswers,
-    lie: registerLie,
+    falsify: falsifyRegister,
     typical: [
       ["put", 1, null, 0, 1],
       ["put", 2, null, 2, 3],
@@ -95,7 +95,7 @@ const references: Readonly<Record<string, Reference>> = {
     initial: null,
     ask: (random) => askRegister(random, ["get", "put", "cas"]),
     answers: registerAnswers,
-    lie: registerLie,
+    falsify: falsifyRegister,
     typical: [
       ["put", 1, null, 0, 1],
       ["cas", { expected: 1, new: 2 }, { status: "ok" }, 2, 5],
@@ -106,7 +106,7 @@ const references: Readonly<Record<string, Reference>> = {
     initial: null,
     ask: (random) => askRegister(random, ["get", "put", "cas", "delete"]),
     answers: registerAnswers,
-    lie: registerLie,
+    falsify: falsifyRegister,
     typical: [
       ["put", 1, null, 0, 1],
       ["delete", null, null, 2, 3],
@@ -123,7 +123,7 @@ const references: Readonly<Record<string, Reference>> = {
       if (name === "get") return [{ state, output: state }];
       return [{ state: name === "put" ? input : `${String(state)}${String(input)}`, output: null }];
     },
-    lie: (random, { name }, output) => (name === "get" ? random.pick<JsonValue>([output, "", "a", "ab"]) : output),
+    falsify: (random, { name }, output) => (name === "get" ? random.pick<JsonValue>([output, "", "a", "ab"]) : output),
     typical: [
       ["append", "a", null, 0, 1],
       ["append", "b", null, 2, 3],
@@ -149,7 +149,7 @@ const references: Readonly<Record<string, Reference>> = {
         { state: after, output: name === "add" ? !holds : holds },
       ];
     },
-    lie: (random, { name }, output) => {
+    falsify: (random, { name }, output) => {
       if (random.chance(0.6)) return output;
       return name === "get" ? random.pick<JsonValue>([[], [1], [2, 1], [1, 1]]) : random.chance(0.5);
     },
@@ -173,7 +173,7 @@ const references: Readonly<Record<string, Reference>> = {
         { state: after, output: after },
       ];
     },
-    lie: (random, { name }, output) => (random.chance(0.6) || name !== "get" ? output : random.integer(-1, 4)),
+    falsify: (random, { name }, output) => (random.chance(0.6) || name !== "get" ? output : random.integer(-1, 4)),
     typical: [
       ["add", 1, null, 0, 1],
       ["add", 1, null, 0, 1],
@@ -190,7 +190,7 @@ const references: Readonly<Record<string, Reference>> = {
       if (name === "acquire") return state === null ? [{ state: owner, output: null }] : [];
       return state === owner ? [{ state: null, output: true }] : [];
     },
-    lie: (_random, _asked, output) => output,
+    falsify: (_random, _asked, output) => output,
     typical: [
       ["acquire", "p", null, 0, 1],
       ["acquire", "q", null, 2, 3],
@@ -205,7 +205,7 @@ const references: Readonly<Record<string, Reference>> = {
       if (name === "enqueue") return [{ state: [...elements, input], output: null }];
       return [{ state: elements.slice(1), output: elements[0] ?? null }];
     },
-    lie: (random, asked, output) =>
+    falsify: (random, asked, output) =>
       asked.name === "dequeue" && random.chance(0.3) ? otherValue(random, asked, output) : output,
     typical: [
       ["enqueue", 1, null, 0, 1],
@@ -223,7 +223,7 @@ const references: Readonly<Record<string, Reference>> = {
       if (elements.length === 0) return [{ state, output: null }];
       return elements.map((element, place) => ({ state: elements.toSpliced(place, 1), output: element }));
     },
-    lie: (random, asked, output) =>
+    falsify: (random, asked, output) =>
       asked.name === "dequeue" && random.chance(0.3) ? otherValue(random, asked, output) : output,
     typical: [
       ["enqueue", 1, null, 0, 1],
@@ -254,8 +254,8 @@ function sequentialRun(reference: Reference, random: Random, count: number): Ope
 
 const mayAnswerNothing = ["put", "delete", "append", "add", "remove", "acquire", "release", "enqueue"];
 
-/** Stretches intervals, makes some outcomes unknown, tells some lies. */
-function disturb(reference: Reference, random: Random, run: readonly Operation[], lies: boolean): Operation[] {
+/** Stretches intervals, makes some outcomes unknown, falsifies some answers. */
+function disturb(reference: Reference, random: Random, run: readonly Operation[], falsifies: boolean): Operation[] {
   return run
     .map((one) => {
       const callNs = one.callNs - random.integer(0, 3) * 5;
@@ -263,9 +263,9 @@ function disturb(reference: Reference, random: Random, run: readonly Operation[]
       if (random.chance(0.2)) return { ...one, callNs, returnNs: null, outcome: "info" as const, output: null };
       const asked = { name: one.function, input: one.input };
       const other = reference.ask(random);
-      if (lies && random.chance(0.1) && mayAnswerNothing.includes(other.name))
+      if (falsifies && random.chance(0.1) && mayAnswerNothing.includes(other.name))
         return { ...one, callNs, returnNs, function: other.name, input: other.input, output: null };
-      const output = lies ? reference.lie(random, asked, one.output) : one.output;
+      const output = falsifies ? reference.falsify(random, asked, one.output) : one.output;
       return { ...one, callNs, returnNs, output };
     })
     .toSorted((left, right) => left.callNs - right.callNs)
@@ -278,9 +278,9 @@ function oracle(reference: Reference, operations: readonly Operation[]): boolean
   const search = (state: JsonValue): boolean => {
     const waiting = operations.filter((one) => one.outcome === "ok" && !used.has(one));
     if (waiting.length === 0) return true;
-    const least = Math.min(...waiting.map(({ returnNs }) => returnNs ?? Infinity));
+    const min = Math.min(...waiting.map(({ returnNs }) => returnNs ?? Infinity));
     for (const one of operations) {
-      if (used.has(one) || one.callNs > least) continue;
+      if (used.has(one) || one.callNs > min) continue;
       used.add(one);
       for (const answer of reference.answers(state, { name: one.function, input: one.input })) {
         const fits =

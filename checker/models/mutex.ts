@@ -7,7 +7,7 @@ import { canonical } from "../common/values.js";
 /** Free, or the text of the owner. */
 type Lock = "free" | { readonly owner: string };
 
-function refuses({ function: name, output, outcome }: Operation): string | null {
+function validate({ function: name, output, outcome }: Operation): string | null {
   if (name !== "acquire" && name !== "release") return `function "${name}" is not one of acquire, release`;
   // An acquire that finds the lock taken has the outcome fail.
   return outcome !== "ok" || output === null || output === true ? null : `${name} answers null or true`;
@@ -27,7 +27,7 @@ export const mutex = anyModel<Lock>({
     return state !== "free" && state.owner === owner ? { state: "free" } : "illegal";
   },
   identify: (state) => (state === "free" ? "" : state.owner),
-  refuses,
+  validate,
   observes: () => true,
   isRead: () => false,
   describe: (state) => (state === "free" ? "free" : `held by ${state.owner}`),

@@ -5,7 +5,7 @@ import { defineModel } from "./define-model.js";
 import { anyModel, type AnyModel } from "../common/model.js";
 import { canonical, listOf } from "../common/values.js";
 
-export function refusedByQueue(operation: Operation): string | null {
+export function validateQueueOperation(operation: Operation): string | null {
   const { function: name, input } = operation;
   if (name === "enqueue") return input === null ? "enqueue needs an element other than null" : refusedAnswer(operation);
   if (name !== "dequeue") return `function "${name}" is not one of enqueue, dequeue`;
@@ -47,7 +47,7 @@ export const queue = anyModel<State>(
     },
     identify: (state) => describe(state) + Object.entries(state.drains).join(" "),
     describe,
-    refuses: refusedByQueue,
+    validate: validateQueueOperation,
     observes: isDequeue,
     isRead: ({ function: name, input, output, outcome }) =>
       name === "dequeue" && outcome === "ok" && output === null && input === null,
@@ -81,7 +81,7 @@ export const unorderedQueue: AnyModel = {
       return place === -1 ? "illegal" : taken(elements.toSpliced(place, 1), state, input, 0);
     },
     describe,
-    refuses: refusedByQueue,
+    validate: validateQueueOperation,
     observes: isDequeue,
   }),
   collection: "unordered-queue",

@@ -9,7 +9,7 @@ import { anyModel, type Model } from "../common/model.js";
 import { expectedIn, newIn, previousIn, statusIn } from "../engines/register/fields.js";
 import { canonical, fieldOf } from "../common/values.js";
 
-function refusesRegister(operation: Operation, withCas: boolean): string | null {
+function validateRegisterOperation(operation: Operation, withCas: boolean): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "get") return input === null ? null : "a get takes no input";
   if (name === "put") {
@@ -59,7 +59,7 @@ export function registerModel(name: string, withCas: boolean): Model<JsonValue> 
     initial: (value) => value,
     step: stepRegister,
     identify: canonical,
-    refuses: (operation) => refusesRegister(operation, withCas),
+    validate: (operation) => validateRegisterOperation(operation, withCas),
     observes: ({ function: name, output }) => name === "get" || name === "cas" || output !== null,
     isRead: ({ function: name, output, outcome }) =>
       name === "get" || (name === "cas" && outcome === "ok" && fieldOf(output, "status") !== "ok"),

@@ -10,7 +10,7 @@ function sorted(elements: Iterable<string>): Elements {
   return [...new Set(elements)].sort();
 }
 
-function refuses({ function: name, input, output, outcome }: Operation): string | null {
+function validate({ function: name, input, output, outcome }: Operation): string | null {
   switch (name) {
     case "get":
       if (input !== null) return "a get takes no input";
@@ -49,7 +49,7 @@ export const set = anyModel<Elements>(
       return { state: name === "add" ? sorted([...state, element]) : state.filter((other) => other !== element) };
     },
     identify: (state) => state.join(" "),
-    refuses,
+    validate,
     observes: ({ function: name, output }) => name === "get" || name === "contains" || output !== null,
     isRead: ({ function: name }) => name === "get" || name === "contains",
     describe: (state) => `{${state.join(", ")}}`,

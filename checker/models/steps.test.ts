@@ -23,7 +23,7 @@ function asked(model: string, initial: JsonValue, row: Asked) {
   });
 }
 
-const refused = (model: string, row: Asked) => resolveModel(model).open((opened) => opened.refuses(operationOf(row)));
+const refused = (model: string, row: Asked) => resolveModel(model).open((opened) => opened.validate(operationOf(row)));
 const isRead = (model: string, row: Asked) => resolveModel(model).open((opened) => opened.isRead(operationOf(row)));
 
 describe("a model is found by its name", () => {

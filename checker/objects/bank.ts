@@ -6,7 +6,7 @@ import { splitByKey } from "../common/keys.js";
 import { answers, anyShape, shapedModel, takes } from "../common/shapes.js";
 import { canonical, fieldOf, grouped, numberIn, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../common/verdict.js";
-import { answered, endNs, unless, who, worded } from "./common.js";
+import { answered, endNs, unless, who, describeWith } from "./common.js";
 
 /** What a bank began with. */
 interface Opening {
@@ -35,17 +35,17 @@ function openingOf(first: Operation, initial: JsonValue): Opening {
   return { total: totalOf(stated), accounts: new Set(balancesIn(stated).map(([account]) => account)) };
 }
 
-/** The class of a read's first mistake, and the words for it. */
+/** The class of a read's first mistake, and its description. */
 function mistakeIn(output: JsonValue, { total, accounts }: Opening, mayOverdraw: boolean) {
   const balances = balancesIn(output);
   const [stranger] = balances.find(([account]) => accounts?.has(account) === false) ?? [];
-  if (stranger !== undefined) return { name: "unexpected account", words: `the bank has no account ${stranger}` };
+  if (stranger !== undefined) return { name: "unexpected account", description: `the bank has no account ${stranger}` };
   const [empty] = balances.find(([, balance]) => balance === null) ?? [];
-  if (empty !== undefined) return { name: "missing balance", words: `account ${empty} has no balance` };
+  if (empty !== undefined) return { name: "missing balance", description: `account ${empty} has no balance` };
   if (totalOf(output) !== total)
-    return { name: "wrong total", words: `they add up to ${totalOf(output)}, not ${total}` };
+    return { name: "wrong total", description: `they add up to ${totalOf(output)}, not ${total}` };
   const debt = mayOverdraw ? undefined : balances.find(([, balance]) => Number(balance) < 0);
-  return debt === undefined ? null : { name: "negative balance", words: `account ${debt[0]} holds ${debt[1]}` };
+  return debt === undefined ? null : { name: "negative balance", description: `account ${debt[0]} holds ${debt[1]}` };
 }
 
 /** Reports the first read with each class of mistake. */
@@ -59,11 +59,11 @@ function judgeBank(operations: readonly Operation[], { initial, clock }: Recorde
     return mistake === null ? [] : { ...mistake, read };
   });
   const firsts = [...grouped(wrong, ({ name }) => name).values()].flatMap((same) => same.slice(0, 1));
-  const violations = firsts.map(({ name, words, read }) => {
+  const violations = firsts.map(({ name, description, read }) => {
     const other = name === "wrong total" ? opening.shownBy : undefined;
-    const sentence = worded(clock, (at) => {
+    const sentence = describeWith(clock, (at) => {
       const as = other === undefined ? "" : ` as in the read by ${who(other)} ${at(other)}`;
-      return `A read by ${who(read)} returned the balances ${show(read.output)} ${at(read)}: ${words}${as}.`;
+      return `A read by ${who(read)} returned the balances ${show(read.output)} ${at(read)}: ${description}${as}.`;
     });
     return violationAt(name, ["bank", "read"], other === undefined ? [read] : [other, read], sentence);
   });
@@ -107,16 +107,16 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   return { ...resultOf("bank", violations, { reads, wrong }, wrong > 0 ? [] : unknown), sentence, warnings };
 }
 
-const mostAccounts = 10_000;
+const maxAccounts = 10_000;
 const isBank = (input: JsonValue): boolean =>
-  Number.isSafeInteger(fieldOf(input, "opening")) && (numberIn(input, "accounts") ?? Infinity) <= mostAccounts;
+  Number.isSafeInteger(fieldOf(input, "opening")) && (numberIn(input, "accounts") ?? Infinity) <= maxAccounts;
 
 const rules = {
   transfer: anyShape,
   get: answers(isBalances, "a map or a list of integers"),
   balances: takes(
     isBank,
-    `{accounts, opening}, with at most ${mostAccounts} accounts`,
+    `{accounts, opening}, with at most ${maxAccounts} accounts`,
     answers(
       (output, input) => Array.isArray(output) && output.length === numberIn(input, "accounts") && isBalances(output),
       "a list with an integer for each account, also for one that was never written",

@@ -3,7 +3,7 @@ import type { Operation } from "../../history/index.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { withMoments, type Clock, type End } from "../explain/moments.js";
 
-export const shownAtMost = 5;
+export const maxShown = 5;
 
 export const answered = (operations: readonly Operation[], ...names: readonly string[]): Operation[] =>
   operations.filter((one) => one.outcome === "ok" && names.includes(one.function));
@@ -14,7 +14,7 @@ export const endNs = ({ returnNs }: Operation): number => returnNs ?? Infinity;
 export const who = ({ process, node }: Operation): string => `process ${process}${node === null ? "" : ` (${node})`}`;
 
 /** Writes a sentence. `at` gives `at 1.203 s` or `on line 7`, by default for the answer. */
-export const worded = (
+export const describeWith = (
   clock: Clock | undefined,
   write: (at: (one: Operation, end?: End) => string) => string,
 ): string => withMoments((moments) => write((one, end = "return") => moments.at(one, end)), clock);

@@ -11,7 +11,7 @@ import { answers, shapedModel, takes } from "../common/shapes.js";
 import { grouped, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
-import { answered, endNs, shownAtMost, unless, who, worded } from "./common.js";
+import { answered, endNs, maxShown, unless, who, describeWith } from "./common.js";
 
 const name = "lease";
 
@@ -57,7 +57,7 @@ const overlap = ([one, other]: readonly [Use, Use]): boolean =>
 /** Says which guarantee two conflicting grants break. */
 function ofGrants(pair: readonly [Use, Use], clock?: Clock): Violation {
   const [first, second] = pair;
-  const sentence = worded(clock, (at) => {
+  const sentence = describeWith(clock, (at) => {
     const both = pair
       .map(({ operation, token }) => `${who(operation)} got the lock with token ${token} ${at(operation)}`)
       .join(", and ");
@@ -71,7 +71,7 @@ function ofGrants(pair: readonly [Use, Use], clock?: Clock): Violation {
 }
 
 function ofWrites([newer, old]: readonly [Use, Use], clock?: Clock): Violation {
-  const sentence = worded(
+  const sentence = describeWith(
     clock,
     (at) =>
       `Fencing broke: a write with token ${old.token} by ${who(old.operation)} began ${at(old.operation, "call")} and was accepted, though a write with token ${newer.token} had been accepted ${at(newer.operation)}.`,
@@ -113,8 +113,8 @@ function judgeLock(operations: readonly Operation[], steadyUntilNs: number, cloc
   const others = conflicts.filter((pair) => held.length === 0 || !overlap(pair));
   return {
     violations: [
-      ...[...held.slice(0, shownAtMost), ...others.slice(0, shownAtMost)].map((pair) => ofGrants(pair, clock)),
-      ...unfenced.slice(0, shownAtMost).map((pair) => ofWrites(pair, clock)),
+      ...[...held.slice(0, maxShown), ...others.slice(0, maxShown)].map((pair) => ofGrants(pair, clock)),
+      ...unfenced.slice(0, maxShown).map((pair) => ofWrites(pair, clock)),
     ],
     granted: grants.length,
     refused: tries.length - grants.length,

@@ -64,7 +64,7 @@ function hasOrder(
   );
 }
 
-test("leases are convicted exactly if no order of holders and of writes explains them", () => {
+test("leases are invalid exactly if no order of holders and of writes explains them", () => {
   const draw: Draw = (random) => {
     const token = random.integer(1, 4);
     if (random.chance(0.5)) return ["lease-acquire", { ttl_ms: 30 }, random.chance(0.8) ? token : null];
@@ -91,7 +91,7 @@ test("leases are convicted exactly if no order of holders and of writes explains
   });
 });
 
-test("a clock fault excuses a lease that ends early, and no token that falls", () => {
+test("a clock fault permits a lease that ends early, but no token that falls", () => {
   const judged = (kind: string, ...tokens: number[]) => {
     const operations = tokens.map((token, at) =>
       operation(at, "lease-acquire", { ttl_ms: 30 }, token, 2 * at, 2 * at + 1),
@@ -106,7 +106,7 @@ test("a clock fault excuses a lease that ends early, and no token that falls", (
   ]);
 });
 
-test("a clock fault excuses no two holders before it", () => {
+test("a clock fault does not permit two holders before it", () => {
   const operations = [1, 2].map((token) => operation(token, "lease-acquire", { ttl_ms: 30 }, token, token, token + 1));
   const faults = [{ kind: "clock-jump", requested: 10 } as FaultSpan];
   const { violations } = objectModels.lease.checker.check({
@@ -141,7 +141,7 @@ test("two holders at once are reported also after the tokens have fallen", () =>
   expect(classes).toEqual(["lock held twice", "token not rising", "token not rising"]);
 });
 
-test("a read of a bank is convicted exactly if no transfers lead to it", () => {
+test("a read of a bank is a violation exactly if no transfers lead to it", () => {
   const reached = new Set(["1,1,1"]);
   for (const state of reached)
     for (const [from, to] of [
@@ -162,7 +162,7 @@ test("a read of a bank is convicted exactly if no transfers lead to it", () => {
   );
 });
 
-test("set-full convicts exactly if the last read lacks an element that was known before it", () => {
+test("set-full reports a violation exactly if the last read lacks an element that was known before it", () => {
   const draw: Draw = (random) =>
     random.chance(0.5)
       ? ["add", random.integer(1, 3), null]
@@ -178,7 +178,7 @@ test("set-full convicts exactly if the last read lacks an element that was known
   });
 });
 
-test("total-queue convicts exactly if a message is foreign, or no dequeues match the acknowledged enqueues", () => {
+test("total-queue reports a violation exactly if a message is foreign, or no dequeues match the acknowledged enqueues", () => {
   const draw: Draw = (random) =>
     random.chance(0.5) ? ["enqueue", random.integer(1, 2), null] : ["dequeue", null, random.integer(1, 2)];
   const matches = ([put, ...puts]: readonly Operation[], takes: readonly Operation[]): boolean =>
@@ -192,7 +192,7 @@ test("total-queue convicts exactly if a message is foreign, or no dequeues match
   });
 });
 
-test("ids are convicted exactly if two are equal", () => {
+test("ids are invalid exactly if two are equal", () => {
   const differ = (all: readonly Operation[]) =>
     answered(all, "generate").every((one) => all.every((other) => other === one || other.output !== one.output));
   compare(objectModels.uniqueIds.checker, (random) => ["generate", null, random.integer(1, 9)], differ);

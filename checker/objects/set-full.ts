@@ -6,8 +6,8 @@ import { splitByKey } from "../common/keys.js";
 import { answers, isSome, shapedModel, takes } from "../common/shapes.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import { missed, trackElements } from "../engines/direct/set-elements.js";
-import { violationsOf } from "../explain/in-words.js";
-import { answered, endNs, shownAtMost, unless } from "./common.js";
+import { violationsOf } from "../explain/describe-violation.js";
+import { answered, endNs, maxShown, unless } from "./common.js";
 
 const name = "set-full";
 
@@ -40,7 +40,7 @@ function check({ operations, initial }: Recorded): CheckerResult {
       if (mistake?.kind === "stale") counts.stale += 1;
     }
     const withTimes = wrong
-      .slice(0, shownAtMost)
+      .slice(0, maxShown)
       .map((one) => ({ ...one, operations: one.operations.flatMap(({ index }) => operations[index] ?? []) }));
     violations.push(...violationsOf(name, withTimes, own));
   }

@@ -1,15 +1,15 @@
 // Each acknowledged message comes out of its queue, and only messages that a client has sent do. Times do not count.
 // The definition is that of Jepsen's total-queue: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-total-queue
 import type { Operation } from "../../history/index.js";
-import { doubt } from "../common/causes.js";
+import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
 import { anyShape, isSome, shapedModel, takes } from "../common/shapes.js";
 import { canonical, grouped, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
-import { subject } from "../explain/sentence.js";
-import { answered, shownAtMost, unless, worded } from "./common.js";
+import { subject } from "../explain/describe-claims.js";
+import { answered, maxShown, unless, describeWith } from "./common.js";
 
 const name = "total-queue";
 
@@ -32,12 +32,12 @@ const lossOf = ({ acknowledged, taken }: Message, clock?: Clock): Violation[] =>
       taken.length === 0
         ? "no dequeue returned it"
         : `only ${taken.length} of its ${acknowledged.length} acknowledged copies came out`;
-    const sentence = worded(clock, (at) => `The ${subject(one)} was acknowledged ${at(one)}, but ${but}.`);
+    const sentence = describeWith(clock, (at) => `The ${subject(one)} was acknowledged ${at(one)}, but ${but}.`);
     return violationAt("lost write", [name, "lost"], [one], sentence);
   });
 
 function surpriseOf(one: Operation, clock?: Clock): Violation {
-  const sentence = worded(
+  const sentence = describeWith(
     clock,
     (at) => `The ${subject(one)} returned ${show(one.output)} ${at(one)}, which no client tried to enqueue.`,
   );
@@ -65,14 +65,16 @@ function check({ operations, initial, clock }: Recorded): CheckerResult {
     const lost = missing.reduce((sum, { acknowledged, taken }) => sum + acknowledged.length - taken.length, 0);
     counts.lost += lost;
     const open = own.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
-    const excuse = `messages that Jepsen counts as lost (${lost}) may have gone to dequeues of unknown outcome (${open})`;
+    const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to dequeues of unknown outcome (${open})`;
     const isUnread = lost > 0 && own.every((one) => one.function !== "dequeue");
     if (isUnread)
-      unknown.push(doubt("no-observation", "no client dequeued from a queue with messages; end the test with a drain"));
-    else if (lost > open) violations.push(...missing.slice(0, shownAtMost).flatMap((one) => lossOf(one, clock)));
-    else if (lost > 0) unknown.push(doubt("unknown-outcomes", excuse));
+      unknown.push(
+        unknownReason("no-observation", "no client dequeued from a queue with messages; end the test with a drain"),
+      );
+    else if (lost > open) violations.push(...missing.slice(0, maxShown).flatMap((one) => lossOf(one, clock)));
+    else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
     const unexpected = messages.flatMap(({ attempts, taken }) => (attempts === 0 ? taken : []));
-    violations.push(...unexpected.slice(0, shownAtMost).map((one) => surpriseOf(one, clock)));
+    violations.push(...unexpected.slice(0, maxShown).map((one) => surpriseOf(one, clock)));
   }
   unknown.push(...unless(counts.acknowledged > 0, "no enqueue was acknowledged, so no message could be lost"));
   const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.lost} lost, ${counts.duplicated} duplicated, ${counts.recovered} delivered without an acknowledgement.`;

@@ -6,7 +6,7 @@ import { answers, isSome, shapedModel } from "../common/shapes.js";
 import { canonical, getOrCreate } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import { nodeOf } from "../explain/moments.js";
-import { answered, shownAtMost, unless, worded } from "./common.js";
+import { answered, maxShown, unless, describeWith } from "./common.js";
 
 const name = "unique-ids";
 
@@ -20,8 +20,8 @@ function check({ operations, clock }: Recorded): CheckerResult {
     for (const one of own) {
       const id = typeof one.output === "string" ? one.output : canonical(one.output);
       const first = getOrCreate(owners, id, () => one);
-      if (first === one || (repeats += 1) > shownAtMost) continue;
-      const sentence = worded(
+      if (first === one || (repeats += 1) > maxShown) continue;
+      const sentence = describeWith(
         clock,
         (at) => `The id ${id} was given twice: by ${nodeOf(first)} ${at(first)}, and by ${nodeOf(one)} ${at(one)}.`,
       );

@@ -7,7 +7,7 @@ import { checkLinearizability } from "../linearizability/linearizability.js";
 import { resolveModel } from "../models/index.js";
 import type { MeasureId } from "./measure.js";
 import { weaknesses } from "./test-strength.js";
-import { measureWords } from "./measure.js";
+import { describeMeasure } from "./measure.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { cas, get, mismatch, operation, operations, put } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
@@ -60,7 +60,7 @@ describe("corruptions", () => {
     expect(caught?.sample).toEqual({ judged: 1000, of: 1000, undecided: 0, seed: 1, kinds });
   });
 
-  test("a floor for the reads that would have exposed an older value stands beside their share", () => {
+  test("a minimum for the reads that would have exposed an older value stands beside their share", () => {
     const history = alternating(50, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
     const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
@@ -73,7 +73,7 @@ describe("corruptions", () => {
     ]);
   });
 
-  test("reads near faults are counted by themselves, and a floor for them stands there", () => {
+  test("reads near faults are counted by themselves, and a minimum for them stands there", () => {
     const history = alternating(50, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
     const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
@@ -100,19 +100,19 @@ describe("corruptions", () => {
     expect(measure({}).map(({ id }) => id)).not.toContain("exposing_reads_near_faults");
   });
 
-  test("a floor that is not asked for has its reason beside the figure, also where nothing was broken", () => {
+  test("a minimum that is not required has its reason beside the figure, also where nothing was broken", () => {
     const history = alternating(50, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
     const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
       measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
-    const floorsNotAsked = { exposing_read_share: "too short", exposing_reads_near_faults: "nothing is broken" };
-    const reported = measure({ floorsNotAsked });
+    const waivedFloors = { exposing_read_share: "too short", exposing_reads_near_faults: "nothing is broken" };
+    const reported = measure({ waivedFloors });
     expect(reported.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "not-asked", reason: "too short" },
       { kind: "not-asked", reason: "nothing is broken" },
     ]);
-    const asked = measure({ floorsNotAsked, floors: { exposing_read_share: 0.3, exposing_reads_near_faults: 1 } });
-    expect(asked.flatMap(({ bound }) => bound ?? [])).toEqual([
+    const required = measure({ waivedFloors, floors: { exposing_read_share: 0.3, exposing_reads_near_faults: 1 } });
+    expect(required.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "at-least", value: 0.3 },
       { kind: "at-least", value: 1 },
     ]);
@@ -177,7 +177,7 @@ describe("corruptions", () => {
       });
       return [
         measures.length,
-        caught === undefined ? undefined : /: (stale.*?);/.exec(measureWords(caught).meaning)?.[1],
+        caught === undefined ? undefined : /: (stale.*?);/.exec(describeMeasure(caught).meaning)?.[1],
       ];
     };
     const single = "stale 0 of 0, dropped 10 of 10, swapped 0 of 0";
@@ -261,7 +261,7 @@ describe("corruptions", () => {
   test("the figures of a seed are the same in every version", () => {
     const history = alternating(40, false).map((one, at) => ({ ...one, returnNs: (one.returnNs ?? 0) + (at % 5) * 3 }));
     const { exposing, caught } = measured(history, { seed: 11, count: 200 });
-    expect([exposing?.value, caught === undefined ? "" : measureWords(caught).meaning]).toEqual([
+    expect([exposing?.value, caught === undefined ? "" : describeMeasure(caught).meaning]).toEqual([
       0.025,
       "the history is altered in one place and checked again: stale 33 of 67, dropped 67 of 67, swapped 15 of 66; 200 of 200 judged, drawn with seed 11",
     ]);

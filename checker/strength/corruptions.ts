@@ -9,7 +9,7 @@
 // - swapped: two consecutive reads exchange their answers.
 //
 // The limit is work and not time, so a history always gives the same figures. Invalid histories are
-// skipped, and so are very large keys that cannot be cut into pieces, unless a floor asks for them.
+// skipped, and so are very large keys that cannot be cut into pieces, unless a minimum requires them.
 // Of a long run, only a sample of pieces is damaged.
 import {
   createRandom,
@@ -34,13 +34,13 @@ import { inOnePiece, piecesOf, type Piece, type PlannedPiece } from "./pieces.js
 
 interface CorruptionInput extends Pick<
   Recorded,
-  "initial" | "corruptions" | "floors" | "floorsNotAsked" | "nearFaultNs"
+  "initial" | "corruptions" | "floors" | "waivedFloors" | "nearFaultNs"
 > {
   readonly operations: Sequence<Operation>;
   readonly faults: readonly Pick<FaultSpan, "confirmedOn" | "confirmedOff">[];
 }
 
-const usualCount = 1000;
+const defaultCount = 1000;
 /** A larger key takes seconds to prepare. */
 const largestPart = 200_000;
 /** The operations that each measure may judge again: about half a second without a search. */
@@ -52,7 +52,7 @@ const workOfConfiguration = 4;
 /** The pieces of each sample hold about so many operations. A shorter run is taken whole. */
 const sampleSize = 50_000;
 const olderValues = 3;
-/** So many reads near faults are judged. Below the floor, more follow: up to `triesForFloor` times the floor. */
+/** So many reads near faults are judged. Below the minimum, more follow: up to `triesForFloor` times the minimum. */
 const readsNearFaults = 300;
 const triesForFloor = 20;
 
@@ -77,7 +77,7 @@ export function measureCorruptions(
   model: AnyModel,
   keys: readonly KeyResult[],
 ): readonly RunMeasure[] {
-  const { seed = 1, count = usualCount } = run.corruptions ?? {};
+  const { seed = 1, count = defaultCount } = run.corruptions ?? {};
   if (count === 0) return [];
   const planned = plannedParts(run, model, keys);
   // This old label seeds the draws. Renaming it would change every figure.
@@ -108,11 +108,11 @@ function plannedParts(
   model: AnyModel,
   keys: readonly KeyResult[],
 ): readonly PlannedPart[] {
-  const isAsked = (floors.exposing_read_share ?? floors.exposing_reads_near_faults) !== undefined;
+  const isRequired = (floors.exposing_read_share ?? floors.exposing_reads_near_faults) !== undefined;
   const judged = new Map(keys.map((key) => [canonical(key.key), key]));
   return keysIn(operations, model.partition).flatMap((part) => {
     const linearization = judged.get(canonical(part.key))?.linearization ?? null;
-    if (linearization === null || (part.operations.length > largestPart && !isAsked && !model.register)) return [];
+    if (linearization === null || (part.operations.length > largestPart && !isRequired && !model.register)) return [];
     const translated = model.asRegister?.(listed(part.operations)) ?? null;
     const whole = { operations: translated ?? part.operations, initial, linearization };
     const judgedAs = translated === null ? model : casRegister;
@@ -251,7 +251,7 @@ type NearRead = Read & { readonly callNs: number };
 const overlaps = (stretches: Stretches, fromNs: number, untilNs: number): boolean =>
   stretches.some((stretch) => fromNs <= stretch.untilNs && untilNs >= stretch.fromNs);
 
-const mostTriesFor = (floor: number): number => readsNearFaults + triesForFloor * floor;
+const maxTriesFor = (floor: number): number => readsNearFaults + triesForFloor * floor;
 
 function readsNear(parts: readonly Part[], stretches: Stretches): readonly NearRead[] {
   return readsOf(parts).flatMap((read) => {
@@ -262,7 +262,7 @@ function readsNear(parts: readonly Part[], stretches: Stretches): readonly NearR
 
 /** Makes the earliest parts near faults, until they hold all the reads that may be tried. */
 function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, { floors }: CorruptionInput) {
-  const wanted = mostTriesFor(floors?.exposing_reads_near_faults ?? 0);
+  const wanted = maxTriesFor(floors?.exposing_reads_near_faults ?? 0);
   const reads: NearRead[] = [];
   let operations = 0;
   for (const part of planned.toSorted((left, right) => left.fromNs - right.fromNs)) {
@@ -278,11 +278,10 @@ function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, {
 function exposingNearFaults(reads: readonly NearRead[], stretches: Stretches, run: CorruptionInput): RunMeasure[] {
   const bound = boundOf("exposing_reads_near_faults", run);
   if (stretches.length === 0 && bound === null) return [];
-  const least = run.floors?.exposing_reads_near_faults ?? 0;
+  const min = run.floors?.exposing_reads_near_faults ?? 0;
   const { exposed, sample } = exposing(
     reads.toSorted((left, right) => left.callNs - right.callNs),
-    (tried, found, isExhausted) =>
-      found >= least ? tried >= readsNearFaults || isExhausted : tried >= mostTriesFor(least),
+    (tried, found, isExhausted) => (found >= min ? tried >= readsNearFaults || isExhausted : tried >= maxTriesFor(min)),
   );
   return [measureRun("exposing_reads_near_faults", exposed, bound, sample)];
 }

@@ -1,6 +1,6 @@
-// Finds out why a run did too little. A missed floor is a symptom; the errors of the operations name its cause.
+// Finds out why a run did too little. A missed requirement is a symptom; the errors of the operations name its cause.
 import { brokenContractIn, those, type CountedReason, type History } from "../../history/index.js";
-import { adviceOf, causeOf, causesFirst, doubt, type Cause } from "../common/causes.js";
+import { adviceOf, causeOf, causesFirst, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
 import type { PackedRun } from "../common/packed-run.js";
@@ -86,7 +86,7 @@ export function diagnosed(reasons: readonly UnknownReason[], run: PackedRun): re
   }));
 }
 
-/** It adds none to a run that has no reason for doubt. */
+/** It adds none to a run that has no unknown reason. */
 function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
   const has = (some: (cause: Cause) => boolean): boolean => reasons.some((reason) => some(causeOf(reason)));
   const { history } = run;
@@ -94,7 +94,7 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   if (has((cause) => symptoms.has(cause) || ofSlowNodes.has(cause)) && !has((cause) => cause === "nodes-starved")) {
     const [quietNs, endNs] = [startOfPhase(history.others, "quiet") ?? 0, history.endNs];
     const starved = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietNs, endNs);
-    if (starved !== null) found.push(doubt("nodes-starved", starved));
+    if (starved !== null) found.push(unknownReason("nodes-starved", starved));
   }
   if (!has((cause) => symptoms.has(cause))) return found;
   // A cause only explains. It must not turn a small run, which `minos ci` accepts, into a weak one.
@@ -102,9 +102,9 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const unanswered = history.count((index) => history.outcome(index) !== "ok");
   const error = commonestError(unansweredIn(history));
   if (error !== null && unanswered > history.length / 2) {
-    const sentence = `${unanswered} of ${history.length} operations did not succeed; ${error.words}`;
+    const sentence = `${unanswered} of ${history.length} operations did not succeed; ${error.description}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
-    found.push(doubt(cause, sentence, unanswered === history.length ? "nothing-to-judge" : lack));
+    found.push(unknownReason(cause, sentence, unanswered === history.length ? "nothing-to-judge" : lack));
   }
   // Whatever a client throws or leaves open after its call is of unknown outcome.
   const open = has((cause) => cause === "unknown-outcomes")
@@ -116,7 +116,9 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   if (dropped > history.length) {
     const limit = runnerAsLimit(history);
     const sentence = `${dropped} of ${dropped + history.length} operations were never sent, because all clients were busy`;
-    found.push(limit === null ? doubt("clients-busy", sentence, lack) : doubt("runner-busy", limit, lack));
+    found.push(
+      limit === null ? unknownReason("clients-busy", sentence, lack) : unknownReason("runner-busy", limit, lack),
+    );
   }
   return found;
 }
@@ -139,7 +141,7 @@ export function runnerAsLimit(history: History): string | null {
 
 /**
  * Why the client is to blame for missing answers, or null. A client that has worked may throw or hang
- * because of the system, and such an operation has an honest outcome. Garbage has no such excuse.
+ * because of the system, and such an operation has an honest outcome. Garbage has no such explanation.
  */
 export function brokenClient(history: History): UnknownReason | null {
   const hasWorked = hasAnswer(history);
@@ -152,4 +154,4 @@ export function brokenClient(history: History): UnknownReason | null {
 }
 
 const blamingClient = ({ reason, count }: CountedReason, history: History): UnknownReason =>
-  doubt("client-broke-contract", `${reason} (${count} of ${history.length} operations)`);
+  unknownReason("client-broke-contract", `${reason} (${count} of ${history.length} operations)`);

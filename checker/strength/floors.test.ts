@@ -1,4 +1,4 @@
-// Tests each optional floor from both sides, on a history small enough to count by hand.
+// Tests each optional requirement from both sides, on a history small enough to count by hand.
 import { expect, test } from "vitest";
 import { History, operationsOf, type HistoryEvent } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
@@ -6,8 +6,8 @@ import { optionalFloors, type FloorName } from "./floors.js";
 import { measureOptional, weaknesses } from "./test-strength.js";
 
 type Run = Parameters<typeof measureOptional>[0];
-const measureFloors = (floors: NonNullable<Run["floors"]>, floorsNotAsked: Record<string, string>, run: Run) =>
-  measureOptional({ ...run, floors, floorsNotAsked });
+const measureFloors = (floors: NonNullable<Run["floors"]>, waivedFloors: Record<string, string>, run: Run) =>
+  measureOptional({ ...run, floors, waivedFloors });
 const measured = Object.entries(optionalFloors).flatMap(([name, { measure }]) => (measure === null ? [] : name));
 
 const ms = 1_000_000;
@@ -100,7 +100,7 @@ const figures: readonly (readonly [FloorName, number])[] = [
 /** These are upper limits. */
 const limits: readonly (readonly [FloorName, number])[] = [["max_runner_lag_p99_ms", 3]];
 
-test.each(figures)("%s is %d: a floor there holds, one above makes the run weak", (name, value) => {
+test.each(figures)("%s is %d: a minimum there holds, one above makes the run weak", (name, value) => {
   const at = measureFloors({ [name]: value }, {}, input);
   expect(at.map((one) => one.value)).toEqual([value]);
   expect(weaknesses(at)).toEqual([]);
@@ -133,19 +133,19 @@ test.each(limits)("%s is %d: a limit there holds, one below makes the run starve
   expect(weaknesses(below)).toMatchObject([{ code: "starved" }]);
 });
 
-test("every floor is tried above, and one that is not asked for is not measured", () => {
+test("every requirement is tried above, and one that is not set is not measured", () => {
   expect([...figures, ...limits].map(([name]) => name)).toEqual(measured);
   expect(measureFloors({}, {}, input)).toEqual([]);
 });
 
 test.each([...figures, ...limits])(
-  "%s is reported without a floor, and with the reason, where it cannot be asked for",
+  "%s is reported without a minimum, and with the reason, where it cannot be required",
   (name, value) => {
     const [reported, ...rest] = measureFloors({}, { [name]: "nothing is broken" }, input);
     expect(rest).toEqual([]);
     expect(reported).toMatchObject({ value, bound: { kind: "not-asked", reason: "nothing is broken" } });
-    const [asked] = measureFloors({ [name]: value }, { [name]: "nothing is broken" }, input);
-    expect(asked?.bound).toEqual({ kind: limits.some(([limit]) => limit === name) ? "at-most" : "at-least", value });
+    const [required] = measureFloors({ [name]: value }, { [name]: "nothing is broken" }, input);
+    expect(required?.bound).toEqual({ kind: limits.some(([limit]) => limit === name) ? "at-most" : "at-least", value });
   },
 );
 
@@ -224,12 +224,12 @@ test.for([11, 30])("an operation that was never sent does not change the mean co
 });
 
 test.for([
-  { what: "struck the leader during an operation", struckMs: 15, leader: "n1", count: 1 },
-  { what: "struck an idle leader", struckMs: 25, leader: "n1", count: 0 },
-  { what: "struck another node", struckMs: 15, leader: "n3", count: 0 },
-])("of two idle leader changes, $count count after a fault that $what", ({ struckMs, leader, count }) => {
+  { what: "hit the leader during an operation", injectedMs: 15, leader: "n1", count: 1 },
+  { what: "hit an idle leader", injectedMs: 25, leader: "n1", count: 0 },
+  { what: "hit another node", injectedMs: 15, leader: "n3", count: 0 },
+])("of two idle leader changes, $count count after a fault that $what", ({ injectedMs, leader, count }) => {
   const own = [header, call(10, 0, "n1", "k"), end(20, 0, "k"), change(30, leader), change(40, leader)];
-  const faults = faultSpans([fault(struckMs, 0, "confirmed-on")]);
+  const faults = faultSpans([fault(injectedMs, 0, "confirmed-on")]);
   const run = { ...input, history: History.of(own), faults };
   expect(measureFloors({ leader_changes_open: 1 }, {}, run)).toMatchObject([{ value: count }]);
 });

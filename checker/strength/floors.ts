@@ -1,4 +1,4 @@
-// The floors: the requirements of test strength that a run must meet to be valid. One row declares each.
+// The test-strength requirements (`floors` in a plan) that a valid run must meet. One row declares each.
 // Plans, their schemas, verdicts, the report and docs/test-strength.md follow from these rows.
 import type { Cause } from "../common/causes.js";
 import * as measure from "./measurements.js";
@@ -47,7 +47,7 @@ export interface Floor {
   readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);
   /** It applies only to long runs of a preset on real nodes. A preset or a workload may waive it in `floorsBeyond`. */
   readonly isOfPresets?: true;
-  /** For a floor of presets: why this test cannot meet it, or false. */
+  /** For a requirement of presets: why this test cannot meet it, or false. */
   readonly waiver?: (test: PlannedTest) => string | false;
   /** It cannot be measured if the clients choose their nodes. */
   readonly isPerNode?: true;
@@ -249,13 +249,13 @@ export const floorNames = Object.keys(rows) as readonly FloorName[];
 
 /** The minimums and limits of a plan. A run that misses one is unknown (docs/test-strength.md). */
 export type Floors = Readonly<Record<keyof typeof requiredFloors, number> & Partial<Record<FloorName, number>>>;
-/** The floors that a preset or a workload cannot meet, each with the reason. */
+/** The requirements that a preset or a workload cannot meet, each with the reason. */
 export type FloorsBeyond = Readonly<Partial<Record<FloorName, string>>>;
 
 export type MeasureOfFloor<Name = FloorName> = Name extends `max_${infer Id}` ? Id : Name;
 export const measureIdOf = (name: FloorName) => name.replace(/^max_/, "") as MeasureOfFloor;
 
-/** The floor of a measure, if it has one. */
+/** The requirement of a measure, if it has one. */
 export const floorOfMeasure: ReadonlyMap<string, Floor> = new Map(
   floorNames.map((name) => [measureIdOf(name), floorTable[name]]),
 );

@@ -1,4 +1,4 @@
-// More evidence never lowers a measure of strength below a floor that a shorter run reaches.
+// More evidence never lowers a measure of strength below a minimum that a shorter run reaches.
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
@@ -52,21 +52,24 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
   expect([weaknessesWith(3), weaknessesWith(10)]).toEqual([3, 0]);
 });
 
-test.each(isNightly ? [1, 2, 3, 4, 5] : [1])("seed %d: a longer run of the same load keeps all floors", (seed) => {
-  const floors = {
-    exposing_read_share: 0.3,
-    exposing_reads_near_faults: 10,
-    mean_concurrency: 2,
-    in_flight_at_fault: 1,
-    called_during_fault: 10,
-    node_share: 0.05,
-  };
-  for (const operations of [600, isNightly ? 60_000 : 3_000]) {
-    const { input } = wholeRun({ seed, operations, keys: 2, domain: "unique" });
-    const more = { floors: { ...input.floors, ...floors }, nearFaultNs: 0, corruptions: { count: 1 } };
-    expect(judge({ ...input, ...more }).unknown, `${operations} operations`).toEqual([]);
-  }
-});
+test.each(isNightly ? [1, 2, 3, 4, 5] : [1])(
+  "seed %d: a longer run of the same load meets all requirements",
+  (seed) => {
+    const floors = {
+      exposing_read_share: 0.3,
+      exposing_reads_near_faults: 10,
+      mean_concurrency: 2,
+      in_flight_at_fault: 1,
+      called_during_fault: 10,
+      node_share: 0.05,
+    };
+    for (const operations of [600, isNightly ? 60_000 : 3_000]) {
+      const { input } = wholeRun({ seed, operations, keys: 2, domain: "unique" });
+      const more = { floors: { ...input.floors, ...floors }, nearFaultNs: 0, corruptions: { count: 1 } };
+      expect(judge({ ...input, ...more }).unknown, `${operations} operations`).toEqual([]);
+    }
+  },
+);
 
 test("a long run may miss one in fifty faults, but no kind that never worked", () => {
   const { input } = wholeRun({ operations: 600 });
@@ -75,8 +78,8 @@ test("a long run may miss one in fifty faults, but no kind that never worked", (
     const events = input.events.flatMap((event): readonly HistoryEvent[] => {
       if (event.type !== "fault" || event.fault !== 0) return [event];
       const again = Array.from({ length: worked }, (_, at) => ({ ...event, fault: 2 + at }));
-      const voids = missed.map((kind, at) => ({ ...event, fault: 2 + worked + at, kind, stage: "void" as const }));
-      return [event, ...again, ...(event === own[0] ? voids : [])];
+      const skipped = missed.map((kind, at) => ({ ...event, fault: 2 + worked + at, kind, stage: "void" as const }));
+      return [event, ...again, ...(event === own[0] ? skipped : [])];
     });
     const expectedFaults = 2 + worked + missed.length;
     const floors = { confirmed_faults: expectedFaults };
@@ -95,7 +98,7 @@ test.each<[string, Partial<FaultSpan>, readonly number[], readonly number[]]>([
   ["for no fault that may still be on", { confirmedOn: null, confirmedOff: null }, [50], []],
   ["for no fault that began and did not end", { confirmedOff: null }, [50], []],
   ["for no kind that has stopped working", { confirmedOn: null }, [198, 199], []],
-])("a long run is excused %s", (_, change, changed, expected) => {
+])("a long run is forgiven %s", (_, change, changed, expected) => {
   const worked = { kind: "kill", targets: ["n1"], requested: 1, confirmedOn: 2, confirmedOff: 3 };
   const faults = Array.from({ length: 200 }, (__, fault) => ({
     fault,

@@ -1,6 +1,6 @@
 // Of a long run, only pieces are damaged. The figures say so, and the reads near faults are still found.
 import { expect, test } from "vitest";
-import { measureWords } from "./measure.js";
+import { describeMeasure } from "./measure.js";
 import type { KeyResult } from "../common/verdict.js";
 import { casRegister } from "../models/index.js";
 import { operation } from "../testing/builders.js";
@@ -18,7 +18,7 @@ test("a sample names its pieces, and a late fault keeps its reads", () => {
   });
   const faults = [{ confirmedOn: 2 * 51_000, confirmedOff: null }];
   const run = { operations, initial: null, faults, nearFaultNs: 0, corruptions: { count: 3 } };
-  const [share, near] = measureCorruptions(run, casRegister, keys).map((one) => ({ ...one, ...measureWords(one) }));
+  const [share, near] = measureCorruptions(run, casRegister, keys).map((one) => ({ ...one, ...describeMeasure(one) }));
   expect(share).toMatchObject({ id: "exposing_read_share", value: 1 });
   expect(share?.meaning).toContain("500 of 500 judged in pieces with 50000 of 52000 operations, drawn with seed 1");
   expect(near).toMatchObject({ id: "exposing_reads_near_faults", value: 10 });

@@ -1,9 +1,9 @@
 // The measures of a run's test strength: how much the run could have shown. Code uses their ids and
-// never parses their words.
+// never parses their descriptions.
 import { floorOfMeasure, type FloorName, type FloorUnit, type MeasureOfFloor } from "./floors.js";
 import type { Observed } from "../common/judge-input.js";
 
-/** The unit, name and meaning of each measure that has no floor. */
+/** The unit, name and meaning of each measure that has no requirement. */
 const measures = {
   concurrent_share: ["share", "share of concurrent operations", "operations that overlapped another on their key"],
   most_concurrent: [
@@ -49,7 +49,7 @@ const descriptionOf = (id: MeasureId) =>
 
 export type MeasureBound =
   | { readonly kind: "at-least" | "at-most"; readonly value: number }
-  /** The preset has a floor for this measure, but it is waived for this run. */
+  /** The preset has a requirement for this measure, but it is waived for this run. */
   | { readonly kind: "not-asked"; readonly reason: string };
 
 export const corruptionKinds = ["stale", "dropped", "swapped"] as const;
@@ -104,8 +104,8 @@ export function measurePart(subject: PartMeasure["subject"], id: MeasureId, valu
 }
 
 /** The bound that a plan sets, or the reason why it sets none. */
-export function boundOf(name: FloorName, plan: Pick<Observed, "floors" | "floorsNotAsked">): MeasureBound | null {
-  const [value, reason] = [plan.floors?.[name], plan.floorsNotAsked?.[name]];
+export function boundOf(name: FloorName, plan: Pick<Observed, "floors" | "waivedFloors">): MeasureBound | null {
+  const [value, reason] = [plan.floors?.[name], plan.waivedFloors?.[name]];
   if (value !== undefined) return { kind: name.startsWith("max_") ? "at-most" : "at-least", value };
   return reason === undefined ? null : { kind: "not-asked", reason };
 }
@@ -116,18 +116,18 @@ export function keepsBound({ value, bound }: Measure): boolean {
 }
 
 /** What a measure is called, and what its value means. */
-export interface MeasureWords {
+export interface MeasureDescription {
   readonly name: string;
   readonly meaning: string;
 }
 
-export function measureWords(measure: Measure): MeasureWords {
+export function describeMeasure(measure: Measure): MeasureDescription {
   const [, name, meaning] = descriptionOf(measure.id);
-  const more = measure.subject === null ? sampleInWords(measure.sample) : (measure.links ?? []).slice(0, 4).join(", ");
+  const more = measure.subject === null ? describeSample(measure.sample) : (measure.links ?? []).slice(0, 4).join(", ");
   return { name, meaning: more === "" ? meaning : `${meaning}: ${more}` };
 }
 
-function sampleInWords(sample: Sample | undefined): string {
+function describeSample(sample: Sample | undefined): string {
   if (sample === undefined) return "";
   const { judged, of, undecided, seed, kinds, within } = sample;
   const byKind =

@@ -1,10 +1,10 @@
-// Measures what the floors require, and finds out why a run missed one. Most of it is the activity around faults
+// Measures test strength, and finds out why a run missed a requirement. Most of it is the activity around faults
 // and leader changes.
 import type { History } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { leaderChanges, type LeaderChange } from "../common/events.js";
-import { disturbances, isProved, struckNothing, type FaultSpan } from "../common/faults.js";
+import { disturbances, isProved, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
 import type { WorkloadSetup } from "../common/judge-input.js";
 import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js";
 import { OpenOperations } from "./open-operations.js";
@@ -42,7 +42,7 @@ export function fewestInFlight({ history, faults }: MeasuredRun): number {
     );
     return starts.length === 0 ? [] : openAt(history, Math.min(...starts));
   });
-  return leastOfBest(counts);
+  return minOfBest(counts);
 }
 
 export function leaderChangesUnderLoad({ history, faults }: MeasuredRun): number {
@@ -75,7 +75,7 @@ export function provedCutShare({ faults }: MeasuredRun): number {
 }
 
 /**
- * A floor of single faults looks at the best ten. A long run always has some fault that met no load,
+ * A minimum for single faults looks at the best ten. A long run always has some fault that met no load,
  * and it shows no less than a short run with these ten.
  */
 const enoughFaults = 10;
@@ -83,7 +83,7 @@ const enoughFaults = 10;
 const best = <Item>(items: readonly Item[], worth: (item: Item) => number): readonly Item[] =>
   items.toSorted((left, right) => worth(right) - worth(left)).slice(0, enoughFaults);
 
-const leastOfBest = (counts: readonly number[]): number => best(counts, Number).at(-1) ?? 0;
+const minOfBest = (counts: readonly number[]): number => best(counts, Number).at(-1) ?? 0;
 
 const aSecondNs = 1_000_000_000;
 
@@ -110,7 +110,7 @@ export function fewestCalled({ faults, history }: MeasuredRun): number {
     const to = Math.max(...spans.map((span) => span.to));
     return [Math.max(0, history.calledBy(to) - history.calledBy(from - 1))];
   });
-  return leastOfBest(counts);
+  return minOfBest(counts);
 }
 
 export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): number {
@@ -165,7 +165,7 @@ export function contendedTransactions(history: History): number {
   return contended.size;
 }
 
-/** Why a run missed a floor, and the evidence that ends the message. */
+/** Why a run missed a requirement, and the evidence that ends the message. */
 export type Diagnosis = readonly [cause: Cause, evidence?: string];
 
 export const whyIndeterminate = ({ history }: MeasuredRun): Diagnosis => [
@@ -185,7 +185,7 @@ export function whyNodeIsIdle({ history, nodes }: MeasuredRun): Diagnosis {
 }
 
 export function whyLeaderStayed({ faults }: MeasuredRun): Diagnosis {
-  const isCutInVain = faults.some(struckNothing) && !faults.some(({ cuts }) => cuts.length > 0);
+  const isCutInVain = faults.some(hitOnlyUnusedLinks) && !faults.some(({ cuts }) => cuts.length > 0);
   return isCutInVain ? ["links-unused", "; no fault affected a link that the system uses"] : ["leader-kept"];
 }
 

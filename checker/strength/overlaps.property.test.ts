@@ -21,13 +21,13 @@ test("each operation meets as many others as brute force counts", () => {
       const between = (key: JsonValue, fromNs: number, untilNs: number): number =>
         chosen.filter((one) => one.key === key && one.callNs <= untilNs && (one.returnNs ?? Infinity) >= fromNs).length;
       const told = new Map<number, number>();
-      const most = sweepOverlaps(history, {
+      const max = sweepOverlaps(history, {
         counts: (index) => index % 5 > 0,
         completed: (index, _, overlapping) => void told.set(index, overlapping),
       });
       const ended = chosen.filter(({ returnNs }) => returnNs !== null);
       expect(told).toEqual(new Map(ended.map((one) => [one.index, between(one.key, one.callNs, one.returnNs ?? 0)])));
-      expect(most).toBe(Math.max(0, ...chosen.map(({ key, callNs }) => between(key, callNs, callNs))));
+      expect(max).toBe(Math.max(0, ...chosen.map(({ key, callNs }) => between(key, callNs, callNs))));
     }),
     { numRuns: cases(300) },
   );

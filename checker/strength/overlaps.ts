@@ -21,7 +21,7 @@ export function sweepOverlaps(history: History, watch: OverlapWatch): number {
   // For each open operation, and each of its keys: how many had ended there before its call.
   const firstBefore = new Int32Array(history.length);
   const furtherBefore = new Map<number, number[]>();
-  let [next, most] = [0, 0];
+  let [next, max] = [0, 0];
   const callUntil = (timeNs: number): void => {
     for (; next < history.length && history.callNs(next) <= timeNs; next++) {
       if (!watch.counts(next)) continue;
@@ -31,7 +31,7 @@ export function sweepOverlaps(history: History, watch: OverlapWatch): number {
         while (called.length <= key) called[ended.push(0) - 1] = 0;
         const calls = (called[key] = (called[key] ?? 0) + 1);
         const ends = ended[key] ?? 0;
-        most = Math.max(most, calls - ends);
+        max = Math.max(max, calls - ends);
         if (at === 0) firstBefore[next] = ends;
         else addTo(furtherBefore, next, ends);
       }
@@ -51,7 +51,7 @@ export function sweepOverlaps(history: History, watch: OverlapWatch): number {
     if (keys.length > 1) furtherBefore.delete(index);
   }
   callUntil(Infinity);
-  return most;
+  return max;
 }
 
 /** Numbers the keys that an operation touches. Only a transaction has several. */

@@ -24,8 +24,8 @@ test("the worst lag replaces a missing percentile", () => {
 });
 
 test("above a limit of the runner's a run is starved, and its sentence says how long its quota held it back", () => {
-  const measure = (id: MeasureId, value: number, most?: number) =>
-    measureRun(id, value, most === undefined ? null : { kind: "at-most", value: most });
+  const measure = (id: MeasureId, value: number, max?: number) =>
+    measureRun(id, value, max === undefined ? null : { kind: "at-most", value: max });
   const held = measure("runner_throttled_ms", 70);
   const late = measure("runner_lag_p99_ms", 5, 4);
   expect(isStarved([late])).toBe(true);

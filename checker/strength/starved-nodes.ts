@@ -25,8 +25,8 @@ export function starvedNodes(
   }
   const starved = [...waits].filter(([, { sumNs }]) => 2 * sumNs >= toNs - fromNs);
   if (starved.length === 0) return null;
-  const least = Math.min(...starved.map(([, { sumNs }]) => sumNs)) / (toNs - fromNs);
+  const min = Math.min(...starved.map(([, { sumNs }]) => sumNs)) / (toNs - fromNs);
   const names = starved.map(([node]) => node).toSorted();
   const seconds = ((toNs - fromNs) / 1e9).toFixed(1);
-  return `${names.join(", ")} starved, and waited for a processor for at least ${Math.floor(100 * least)} % of ${seconds} s`;
+  return `${names.join(", ")} starved, and waited for a processor for at least ${Math.floor(100 * min)} % of ${seconds} s`;
 }

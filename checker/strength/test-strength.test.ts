@@ -1,5 +1,5 @@
 // What a run could have shown, figure by figure, on events small enough to count by hand; and what
-// it cannot have seen.
+// it did not test.
 import { describe, expect, test } from "vitest";
 import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
@@ -105,7 +105,7 @@ const table = (
   faults: readonly FaultSpan[] = [],
   floors: Partial<Floors> = {},
   nodes = ["n1", "n2", "n3"],
-) => measureStrength({ mode, history, faults, floors, floorsNotAsked: {}, nodes });
+) => measureStrength({ mode, history, faults, floors, waivedFloors: {}, nodes });
 const figures = (...given: Parameters<typeof table>) =>
   table(...given).map(({ id, subject, value }) => [subject === null ? id : { ...subject, id }, value]);
 
@@ -143,7 +143,7 @@ describe("test strength", () => {
       history: new History(),
       faults: [],
       floors: {},
-      floorsNotAsked: {},
+      waivedFloors: {},
       nodes: ["n1"],
     });
     expect(new Set(empty.map(({ value }) => value))).toEqual(new Set([0]));
@@ -277,7 +277,7 @@ describe("the span of a fault", () => {
     ]);
   });
 
-  test("says in at most 200 characters why it was void", () => {
+  test("says in at most 200 characters why it was skipped", () => {
     const [span] = faultSpans([fault(1, 0, "void", "kill", [], "x".repeat(500))]);
     expect(span?.trouble).toEqual({ stage: "void", why: `"${"x".repeat(199)}` });
   });
@@ -302,7 +302,7 @@ test.each([
   ["at-most", 4, ["completed operations: 5 operations, above the limit of 4"]],
   ["at-most", 5, []],
   ["at-most", undefined, []],
-] as const)("a weakness is a figure strictly below its floor or above its limit: %s %j", (kind, value, sentences) => {
+] as const)("a weakness is a figure strictly below its minimum or above its limit: %s %j", (kind, value, sentences) => {
   const found = weaknesses([measureRun("completed_operations", 5, value === undefined ? null : { kind, value })]);
   expect(found).toMatchObject(sentences.map((sentence) => ({ code: "weak", sentence })));
 });

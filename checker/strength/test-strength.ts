@@ -1,10 +1,10 @@
-// Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
+// Test strength: how much a run could have shown. Below a minimum the run is `unknown: weak`.
 import { History } from "../../history/index.js";
-import { doubt } from "../common/causes.js";
+import { unknownReason } from "../common/causes.js";
 import { leaderChanges } from "../common/events.js";
-import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
+import { dispensable, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { boundOf, keepsBound, measurePart, measureRun, measureWords } from "./measure.js";
+import { boundOf, keepsBound, measurePart, measureRun, describeMeasure } from "./measure.js";
 import type { Measure, MeasureId, PartMeasure, RunMeasure } from "./measure.js";
 import { share } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
@@ -13,18 +13,18 @@ import { openAt, servedBy, type MeasuredRun } from "./measurements.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { runnerLag } from "./runner-lag.js";
 
-type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "floorsNotAsked" | "nodes" | "setup">;
-type RunWithFloors = MeasuredRun & Pick<PackedRun, "floors" | "floorsNotAsked">;
+type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "waivedFloors" | "nodes" | "setup">;
+type RunWithFloors = MeasuredRun & Pick<PackedRun, "floors" | "waivedFloors">;
 
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
   const run = { ...input, nodes };
-  const { concurrent, most } = concurrencyByKey(history);
+  const { concurrent, max } = concurrencyByKey(history);
   const measures = [
     measureRequired("completed_operations", run),
     measureRequired("max_info_share", run),
     measureRun("concurrent_share", concurrent),
-    measureRun("most_concurrent", most),
+    measureRun("most_concurrent", max),
   ];
   return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
 }
@@ -41,7 +41,7 @@ function measuresOfRun(run: RunWithFloors): readonly Measure[] {
     ...(nodes.length === 0 ? [] : [measureRequired("operations_per_node", run)]),
     ...nodes.map((node) => measurePart({ node }, "completed_operations", servedBy(history, node))),
     measureRun("leader_changes", changes.length),
-    // Where the plan sets or waives its floor, `measureOptional` measures it.
+    // Where the plan sets or waives its minimum, `measureOptional` measures it.
     ...(boundOf("leader_changes_open", run) === null ? [measureRun("leader_changes_open", open.length)] : []),
     measureRequired("max_runner_lag_ms", run),
     ...(throttledMs === null ? [] : [measureRun("runner_throttled_ms", throttledMs)]),
@@ -53,7 +53,7 @@ function measuresOfRun(run: RunWithFloors): readonly Measure[] {
 const measureRequired = (name: keyof typeof requiredFloors, run: RunWithFloors): RunMeasure =>
   measureRun(measureIdOf(name), requiredFloors[name].measure(run), boundOf(name, run));
 
-/** Measures each optional floor that is set, or that is waived with a reason. */
+/** Measures each optional requirement that is set, or that is waived with a reason. */
 export function measureOptional(run: RunWithFloors): readonly RunMeasure[] {
   return floorNames.flatMap((name) => {
     const [{ measure }, bound] = [floorTable[name], boundOf(name, run)];
@@ -62,9 +62,9 @@ export function measureOptional(run: RunWithFloors): readonly RunMeasure[] {
   });
 }
 
-/** Lowers the floor of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
+/** Lowers the minimum of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
 function minFaults(floor: number, faults: readonly FaultSpan[]): number {
-  const others = faults.filter((fault) => !struckNothing(fault)).length - dispensable(faults).length;
+  const others = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - dispensable(faults).length;
   return others === faults.length ? floor : Math.min(floor, Math.max(1, others));
 }
 
@@ -88,10 +88,10 @@ function measureFault(span: FaultSpan, history: History): readonly PartMeasure[]
 }
 
 /** Only operations with a known outcome count. */
-function concurrencyByKey(history: History): { readonly concurrent: number; readonly most: number } {
+function concurrencyByKey(history: History): { readonly concurrent: number; readonly max: number } {
   const isAnswered = (index: number): boolean => history.outcome(index) !== "info";
   let [overlapped, last] = [0, -1];
-  const most = sweepOverlaps(history, {
+  const max = sweepOverlaps(history, {
     counts: isAnswered,
     completed(index, _, overlapping) {
       // A transaction comes once for each of its keys, and counts once.
@@ -100,7 +100,7 @@ function concurrencyByKey(history: History): { readonly concurrent: number; read
       last = index;
     },
   });
-  return { concurrent: share(overlapped, history.count(isAnswered)), most };
+  return { concurrent: share(overlapped, history.count(isAnswered)), max };
 }
 
 /** Why the run is too weak, or its runner was too slow, for it to be called valid. */
@@ -114,11 +114,11 @@ export function weaknesses(
     const { id, value, unit, bound } = measure;
     if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) return [];
     const missed = bound.kind === "at-least" ? "below the minimum" : "above the limit";
-    const sentence = `${measureWords(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
+    const sentence = `${describeMeasure(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
     const why = floorOfMeasure.get(id)?.cause ?? "too-short";
-    if (why === "runner-starved") return doubt(why, `${sentence}${held}`);
+    if (why === "runner-starved") return unknownReason(why, `${sentence}${held}`);
     const [cause, evidence = ""] = typeof why === "string" ? [why] : why({ ...run, nodes: run.nodes ?? [] });
-    return doubt(cause, `${sentence}${evidence}`, "weak");
+    return unknownReason(cause, `${sentence}${evidence}`, "weak");
   });
 }
 

@@ -51,7 +51,7 @@ describe("faults", () => {
     expect(gaps([], [], { expectedFaults: 0 })).toEqual([]);
   });
 
-  test("that were never begun, void, unconfirmed or never ended are reported, with the reason where one was recorded", () => {
+  test("that were never begun, skipped, unconfirmed or never ended are reported, with the reason where one was recorded", () => {
     const others = [
       ...complete,
       fault(4, 2, "requested"),
@@ -66,7 +66,7 @@ describe("faults", () => {
     ];
     expect(gaps(busy, others, { expectedFaults: 8 })).toEqual([
       "fault 1 of the schedule was never begun",
-      'fault 2 (kill) was void: "no leader"',
+      'fault 2 (kill) was skipped: "no leader"',
       "fault 3 (kill) was never confirmed at its target",
       'fault 4 (kill) was never confirmed at its target: "still up"',
       "fault 5 (kill) was never seen to end",

@@ -1,8 +1,8 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
 import { hasOne, those, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
-import { doubt, type Cause } from "../common/causes.js";
+import { unknownReason, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
-import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
+import { dispensable, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { contendedTransactions } from "./measurements.js";
 import { canonical, show } from "../common/values.js";
@@ -31,24 +31,24 @@ export function vacuities(input: VacuityInput): readonly UnknownReason[] {
   return [...faultGaps(input), ...gaps];
 }
 
-const vacuous = (cause: Cause, sentence: string): UnknownReason => doubt(cause, sentence, "vacuous");
+const vacuous = (cause: Cause, sentence: string): UnknownReason => unknownReason(cause, sentence, "vacuous");
 
 function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
   const gaps: UnknownReason[] = [];
-  const excused = new Set(dispensable(faults).map(({ fault }) => fault));
+  const exempt = new Set(dispensable(faults).map(({ fault }) => fault));
   for (let fault = 0; fault < expectedFaults; fault++) {
-    if (excused.has(fault)) continue;
+    if (exempt.has(fault)) continue;
     const span = faults.find((one) => one.fault === fault);
     const name = `fault ${fault}${span === undefined ? "" : ` (${span.kind})`}`;
     if (span === undefined) gaps.push(vacuous("fault-not-begun", `${name} of the schedule was never begun`));
-    else if (span.trouble?.stage === "void") gaps.push(withTrouble(causeOfVoid(span), `${name} was void`, span));
-    else if (struckNothing(span)) continue;
+    else if (span.trouble?.stage === "void") gaps.push(withTrouble(causeOfSkip(span), `${name} was skipped`, span));
+    else if (hitOnlyUnusedLinks(span)) continue;
     else if (span.confirmedOn === null)
       gaps.push(withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span));
     else if (span.confirmedOff === null)
       gaps.push(withTrouble("fault-not-ended", `${name} was never seen to end`, span));
   }
-  if (expectedFaults > 0 && faults.length > 0 && faults.every(struckNothing))
+  if (expectedFaults > 0 && faults.length > 0 && faults.every(hitOnlyUnusedLinks))
     gaps.push(vacuous("links-unused", "no fault affected a link that the system uses"));
   const overlapped = faults.filter(
     ({ confirmedOn, healRequested }) =>
@@ -59,7 +59,7 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
   return gaps;
 }
 
-const causeOfVoid = ({ lackedLeader }: FaultSpan): Cause => (lackedLeader ? "no-leader-known" : "fault-not-begun");
+const causeOfSkip = ({ lackedLeader }: FaultSpan): Cause => (lackedLeader ? "no-leader-known" : "fault-not-begun");
 
 function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): UnknownReason {
   return trouble === null ? vacuous(cause, sentence) : reasonWith(cause, sentence, trouble.why);
@@ -111,7 +111,7 @@ function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {
   return keys.flatMap((key) => {
     const text = canonical(key);
     if (!written.has(text)) return gap(key, "write");
-    // One read of a user's workload may show all keys. Its final reads say what it owes.
+    // One read of a user's workload may show all keys. Its final reads say what is required.
     return read.has(text) || setup?.declared !== undefined ? [] : gap(key, "read");
   });
 }
@@ -131,9 +131,9 @@ function finalReadGaps(input: VacuityInput): UnknownReason[] {
       for (const one of requests === undefined ? keysOf(operation) : [asked(operation)])
         done.add(`${through(node)} ${canonical(one)}`);
   }
-  const owed = requests?.map(asked) ?? keys;
+  const required = requests?.map(asked) ?? keys;
   const missing = [...new Set((clientsRoute ? [null] : nodes).map(through))].flatMap((node) =>
-    owed.filter((one) => !done.has(`${node} ${canonical(one)}`)).map((one) => `${show(one)} through ${node}`),
+    required.filter((one) => !done.has(`${node} ${canonical(one)}`)).map((one) => `${show(one)} through ${node}`),
   );
   if (missing.length === 0) return [];
   const more = missing.length > 3 ? `, and ${missing.length - 3} more` : "";

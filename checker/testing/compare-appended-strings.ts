@@ -22,7 +22,7 @@ export function appendedStringsCase(seed: number, number: number): Compared {
   } catch (error) {
     const problem = error instanceof Error ? (error.stack ?? error.message) : String(error);
     throw new Error(
-      `seed ${seed}, case ${number}: ${problem}\n${describe(history)}\nagain: npm run fuzz -- checker --texts --seed ${seed} --case ${number}`,
+      `seed ${seed}, case ${number}: ${problem}\n${describe(history)}\nrerun: npm run fuzz -- checker --texts --seed ${seed} --case ${number}`,
       { cause: error },
     );
   }

@@ -70,7 +70,7 @@ function draw(style: Style, count: number): Draft[] {
   let fresh = 1;
   const { written } = style;
   // Any of them, so that chains and cycles of cas come about; the latest most of all.
-  const look = (): JsonValue => {
+  const pickValue = (): JsonValue => {
     if (random.chance(0.02)) return random.pick(domain);
     if (random.chance(0.03)) return fresh;
     if (written.length === 0 || random.chance(0.2)) return initial;
@@ -85,7 +85,7 @@ function draw(style: Style, count: number): Draft[] {
     const kind = random.unit();
     const name = kind < style.getShare ? "get" : kind < style.getShare + style.putShare ? "put" : "cas";
     const from = random.integer(0, style.span);
-    const expected = look();
+    const expected = pickValue();
     return {
       name,
       from,
@@ -140,7 +140,7 @@ function answerTruly(style: Style, drafts: readonly Draft[]): void {
     } else if (random.chance(Math.max(0.1, notShare))) draft.output = { status: "mismatch" };
     else draft.output = { status: before === null ? "not-found" : "mismatch", observed: before };
     if (draft.unknown || draft.name === "get") continue;
-    // A put that was applied and is said to have failed is one of the lies to be found.
+    // A put that was applied and is said to have failed is one of the falsified answers to be found.
     if (random.chance(0.01)) draft.failed = true;
   }
   for (let damages = random.integer(0, 2); damages > 0; damages--) {

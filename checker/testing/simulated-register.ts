@@ -1,4 +1,4 @@
-// Histories of a simulated key-value register, correct or with one planted bug, as a run would
+// Histories of a simulated key-value register, correct or with one deliberate bug, as a run would
 // record them: clients pinned to nodes, unknown outcomes whose effect comes late or never, long
 // stalls, values of small domains that go round and round.
 import {
@@ -16,7 +16,7 @@ import { fieldOf } from "../common/values.js";
  * `lost-writes`: for a while acknowledged writes are undone a little later. `applied-twice`: a
  * write that the client retried takes effect a second time, later.
  */
-export type PlantedBug = "stale-reads" | "lost-writes" | "applied-twice";
+export type RegisterBug = "stale-reads" | "lost-writes" | "applied-twice";
 
 export interface SimulatedRegisterOptions {
   readonly seed: number;
@@ -37,7 +37,7 @@ export interface SimulatedRegisterOptions {
   readonly reportsValues?: boolean;
   readonly getShare?: number;
   readonly casShare?: number;
-  readonly bug?: PlantedBug;
+  readonly bug?: RegisterBug;
   /**
    * For that long the runner does nothing: replies wait unread, nothing is called, time-outs are
    * late. The system goes on.
@@ -145,9 +145,9 @@ class Simulation {
     if (heap.length > 0) heap[0] = last;
     for (let at = 0; ;) {
       const left = 2 * at + 1;
-      const least = left + 1 < heap.length && this.#isEarlier(left + 1, left) ? left + 1 : left;
-      if (left >= heap.length || !this.#swapIfEarlier(least, at)) return first;
-      at = least;
+      const smallest = left + 1 < heap.length && this.#isEarlier(left + 1, left) ? left + 1 : left;
+      if (left >= heap.length || !this.#swapIfEarlier(smallest, at)) return first;
+      at = smallest;
     }
   }
 
@@ -173,7 +173,7 @@ class Simulation {
   }
 
   /** The bug is at work in the middle third of the run. */
-  #isBroken(bug: PlantedBug): boolean {
+  #isBroken(bug: RegisterBug): boolean {
     const third = this.options.operations / 3;
     return this.options.bug === bug && this.#called > third && this.#called < 2 * third;
   }

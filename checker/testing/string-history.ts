@@ -27,7 +27,7 @@ export function stringHistory(random: Random): TinyHistory {
   const past: string[] = [];
   const share = { get: random.pick([0.3, 0.5, 0.7]), put: random.pick([0, 0.1, 0.3]) };
   const unknownShare = random.pick(isLong ? [0, 0, 0.1] : [0, 0, 0.15, 0.4]);
-  const lie = random.pick(isLong ? [0, 0, 0.05] : [0, 0.3, 0.6]);
+  const falsifiedShare = random.pick(isLong ? [0, 0, 0.05] : [0, 0.3, 0.6]);
   const operations: Operation[] = [];
   const written: string[] = [];
   let state = typeof initial === "string" ? initial : "";
@@ -44,7 +44,8 @@ export function stringHistory(random: Random): TinyHistory {
     const failed = to !== null && random.chance(0.03);
     const extra: Partial<Operation> = failed ? { outcome: "fail" } : {};
     if (random.chance(share.get)) {
-      const output = to === null ? null : random.chance(lie) ? lieAbout(state, past, written, random) : state;
+      const output =
+        to === null ? null : random.chance(falsifiedShare) ? falsifiedRead(state, past, written, random) : state;
       operations.push(operation(index, "get", null, output, from, to, extra));
       continue;
     }
@@ -62,7 +63,7 @@ export function stringHistory(random: Random): TinyHistory {
 /**
  * An older text; or one like the true one: cut, with a part too many, or some parts in any order.
  */
-function lieAbout(state: string, past: readonly string[], written: readonly string[], random: Random): string {
+function falsifiedRead(state: string, past: readonly string[], written: readonly string[], random: Random): string {
   const draw = random.unit();
   if (random.chance(0.5) && past.length > 0) return random.pick(past);
   if (draw < 0.3) return state.slice(0, random.integer(0, state.length));

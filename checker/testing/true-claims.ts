@@ -3,7 +3,7 @@
 // values, so it suits only small histories.
 import { drainPlaceOf, type JsonValue, type Operation } from "../../history/index.js";
 import type { Claim } from "../explain/claims.js";
-import { describeClaims } from "../explain/sentence.js";
+import { describeClaims } from "../explain/describe-claims.js";
 import { canonical, fieldOf } from "../common/values.js";
 import type { Violation, ViolationClass } from "../common/verdict.js";
 import {

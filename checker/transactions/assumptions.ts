@@ -5,12 +5,12 @@ import { canonical, show } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { lastValueOf, roles, type Facts } from "./common/facts.js";
 import { allowsDirtyReads } from "./common/levels.js";
-import { Words } from "./explain/words.js";
+import { Describer } from "./explain/describer.js";
 
 /** Why no level can be judged, or null. */
 export function whyUnusable(facts: Facts): UnknownReason | null {
   const { history, transactionOf, writtenTwice } = facts;
-  const say = new Words(facts, []);
+  const say = new Describer(facts, []);
   const who = (step: number): string => `transaction ${transactionOf[step] ?? 0} of ${say.by(step)}`;
   const ambiguous = (cause: string): UnknownReason => ({
     code: "not-applicable",

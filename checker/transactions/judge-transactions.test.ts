@@ -135,7 +135,7 @@ test("a search that uses up the time leaves no weak level unknown", () => {
   let nowMs = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   const search = vi.spyOn(Search.prototype, "run").mockImplementation(function (this: Search) {
-    for (const budget = this["budget"]; ; nowMs++) budget.look();
+    for (const budget = this["budget"]; ; nowMs++) budget.poll();
   });
   onTestFinished(() => [clock, search].forEach((spy) => spy.mockRestore()));
   const { levels } = judgeTransactions(history, { budget: { timeMs: 1000 } });

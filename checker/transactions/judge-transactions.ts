@@ -22,7 +22,7 @@ import { versionsOf } from "./versions/versions.js";
 
 /** The limits of the first try: its share of the time, and its work for each level. */
 const shortShare = 0.75;
-const shortWork = { least: 100_000, perStep: 20 };
+const shortWork = { min: 100_000, perStep: 20 };
 
 /**
  * The synchronous form of `checkTransactions`. Throws an Error if the level does not exist, and
@@ -54,7 +54,7 @@ export function* judgeLevelByLevel(
   // gets a short try. A long search must wait until the weak levels have their answers.
   const short = budget.part({
     timeMs: shortShare * budget.leftMs,
-    configurations: shortWork.least + shortWork.perStep * facts.role.length,
+    configurations: shortWork.min + shortWork.perStep * facts.role.length,
   });
   for (const [round, limit] of [
     [askedFirst, short],
@@ -67,7 +67,7 @@ export function* judgeLevelByLevel(
       yield levels;
     }
   }
-  if (options.onlyLevel !== true) judgement.lookBehindFlaws(budget);
+  if (options.onlyLevel !== true) judgement.searchBehindFlaws(budget);
   return judgement.result();
 }
 
@@ -147,7 +147,7 @@ class Judgement {
   }
 
   /** If a mild flaw decided the level, lists may show cycles of further classes at little cost. */
-  lookBehindFlaws(budget: Budget): void {
+  searchBehindFlaws(budget: Budget): void {
     if (
       this.#answers.has(this.asked) ||
       this.levels["read-committed"] !== true ||
@@ -166,7 +166,7 @@ class Judgement {
     if (this.#lacksClock(level))
       return { holds: "unknown", code: "not-applicable", reason: "the history does not record real time" };
     try {
-      budget.look();
+      budget.poll();
       const facts = allowsDirtyReads(level) ? (this.#dirtyFacts ??= withoutInfos(this.facts)) : this.facts;
       return getOrCreate(this.#engines, facts, () => engineOf(facts))(level, budget.part({}));
     } catch (error) {

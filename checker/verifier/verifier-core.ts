@@ -22,19 +22,19 @@ function useful(others: readonly Operation[], core: readonly Operation[]): reado
   const writes = others.filter(
     ({ outcome, output }) => outcome === "info" || (part(output, "status") ?? "ok") === "ok",
   );
-  const looked = new Set(["null"]);
+  const observed = new Set(["null"]);
   for (const { input, output } of core) {
     const told = [part(output, "observed"), part(output, "previous")];
     if (part(output, "status") === "mismatch" && told[0] === undefined) return writes;
-    for (const value of [...told, output, part(input, "expected")]) looked.add(text(value));
+    for (const value of [...told, output, part(input, "expected")]) observed.add(text(value));
   }
   const written = writes.map(({ function: name, input }) => text(name === "put" ? input : part(input, "new")));
-  for (let size = 0; size !== looked.size;) {
-    size = looked.size;
+  for (let size = 0; size !== observed.size;) {
+    size = observed.size;
     for (const [at, { input, output }] of writes.entries())
-      if (looked.has(written[at] ?? "")) looked.add(text(part(input, "expected") ?? part(output, "previous")));
+      if (observed.has(written[at] ?? "")) observed.add(text(part(input, "expected") ?? part(output, "previous")));
   }
-  return writes.filter((_, at) => looked.has(written[at] ?? ""));
+  return writes.filter((_, at) => observed.has(written[at] ?? ""));
 }
 
 /** Is the core inconsistent in its context? `undecided` after that many steps. */
@@ -62,7 +62,7 @@ export function verifyCore<State>(
   for (let branch = waiting.pop(); branch !== undefined; branch = waiting.pop()) {
     const { state, used, latestCall } = branch;
     const ends = core.map(({ returnNs }, at) => (used.includes(at) ? Infinity : (returnNs ?? Infinity)));
-    const deadline = ends.reduce((least, end) => Math.min(least, end), Infinity);
+    const deadline = ends.reduce((min, end) => Math.min(min, end), Infinity);
     if (deadline === Infinity) return "consistent";
     for (const [at, move] of moves.entries()) {
       const time = Math.max(move.callNs, latestCall);

@@ -52,7 +52,7 @@ export function verifyLinearization<State>(
   for (let place = 0; place < operations.length; place++) {
     const operation = operations.at(place);
     indices[place] = operation?.index ?? NaN;
-    if (operation?.outcome === "ok") marks[place] = owed;
+    if (operation?.outcome === "ok") marks[place] = required;
   }
   const placeOf = finderIn(indices);
   let [state, latestCallNs] = [initial, -Infinity];
@@ -69,11 +69,11 @@ export function verifyLinearization<State>(
     if (after === undefined) return `${named(index)} cannot answer so in state ${show(state)}`;
     state = after;
   }
-  const missing = indices[marks.indexOf(owed)];
+  const missing = indices[marks.indexOf(required)];
   return missing === undefined ? null : `${named(missing)} is missing`;
 }
 
-const [owed, placed] = [1, 2];
+const [required, placed] = [1, 2];
 
 /** Finds the place of an index, or -1. Indices nearly always ascend, and an order stays near its last one. */
 function finderIn(indices: Float64Array): (index: number) => number {

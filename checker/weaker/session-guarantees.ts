@@ -38,8 +38,8 @@ const maxEdges = 400_000;
 
 /** Accepts each guarantee that can hold with those accepted before. Witnesses are positions. */
 export function judgeGuarantees(known: Sessions, guess: Sessions | null): readonly GuaranteeFinding[] {
-  const certainly = new Demands(known);
-  const possibly = guess === known ? certainly : guess === null ? null : new Demands(guess);
+  const certainly = new RequiredOrders(known);
+  const possibly = guess === known ? certainly : guess === null ? null : new RequiredOrders(guess);
   const nothing = { given: [], witness: [] } as const;
   if (possibly?.contradictionIn(sessionGuarantees) === null)
     return sessionGuarantees.map((guarantee) => ({ guarantee, holds: true, ...nothing }));
@@ -59,7 +59,7 @@ export function judgeGuarantees(known: Sessions, guess: Sessions | null): readon
 }
 
 /** The pairs of writes that the guarantees order. */
-class Demands {
+class RequiredOrders {
   /** The edges of all four guarantees that may be on a cycle. Null if there are too many. */
   readonly #tangled: readonly GuaranteeEdge[] | null;
 

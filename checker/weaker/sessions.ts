@@ -2,7 +2,12 @@
 // between sessions.
 import type { Operation } from "../../history/index.js";
 import { addTo, grouped } from "../common/values.js";
-import { isWrite, lookedAt, type NormalisedRegister, type RegisterOperation } from "../engines/register/normalise.js";
+import {
+  isWrite,
+  observedValue,
+  type NormalisedRegister,
+  type RegisterOperation,
+} from "../engines/register/normalise.js";
 
 /** The virtual write of the initial value. */
 export const initialWrite = -1;
@@ -89,13 +94,13 @@ function guess(
 ): Map<RegisterOperation, number> | null {
   const guessed = new Map<RegisterOperation, number>();
   const answered = [...writers.values()].flat().filter(({ required }) => required);
-  let looked = 0;
+  let examined = 0;
   for (let one = open.pop(); one !== undefined; one = open.pop()) {
     const value = seenBy(one);
     const not = value === "something" ? one.value : null;
     const candidates = value === "something" ? answered : (writers.get(value ?? 0) ?? []);
-    looked += candidates.length;
-    if (looked > maxGuessing) return null;
+    examined += candidates.length;
+    if (examined > maxGuessing) return null;
     const source = latestBefore(candidates, one, not);
     const canBeInitial = not === null ? value === 0 : not !== 0;
     if (source === null && !canBeInitial) return null;
@@ -122,7 +127,7 @@ export function withProofs(witness: Iterable<number>, provedBy: Sessions["proved
 
 /** The value that an operation saw. `something` if it only excludes a value. */
 function seenBy(operation: RegisterOperation): number | "something" | null {
-  return operation.kind === "not" ? "something" : lookedAt(operation);
+  return operation.kind === "not" ? "something" : observedValue(operation);
 }
 
 /** The last candidate called before the reader's answer, or else any candidate. */

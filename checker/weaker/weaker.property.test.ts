@@ -24,7 +24,7 @@ function drawHistory(random: Random): Drawn {
   const unknownShare = random.pick([0, 0, 0.3]);
   let nextValue = 1;
   let writes = 0;
-  const looked = (): JsonValue => (random.chance(0.15) ? initial : random.integer(1, isUnique ? 4 : 2));
+  const observed = (): JsonValue => (random.chance(0.15) ? initial : random.integer(1, isUnique ? 4 : 2));
   const written = (): JsonValue => (isUnique ? nextValue++ : random.chance(0.1) ? initial : random.integer(1, 2));
   const operations: Operation[] = [];
   const sessions = random.integer(2, 3);
@@ -42,15 +42,16 @@ function drawHistory(random: Random): Drawn {
         operations.push(operation(index, name, input, isUnknown ? null : output, from, end, { process, ...failed }));
       };
       const draw = random.unit();
-      if (draw < 0.5 || writes >= 4) add("get", null, looked());
+      if (draw < 0.5 || writes >= 4) add("get", null, observed());
       else if (draw < 0.75) {
         writes += 1;
-        add("put", written(), reportsValues && random.chance(0.5) ? { previous: looked() } : null);
+        add("put", written(), reportsValues && random.chance(0.5) ? { previous: observed() } : null);
       } else if (draw < 0.93) {
         writes += 1;
-        add("cas", { expected: looked(), new: written() }, { status: "ok" });
-      } else if (draw < 0.97) add("cas", { expected: looked(), new: 9 }, { status: "mismatch", observed: looked() });
-      else add("cas", { expected: looked(), new: 9 }, { status: "mismatch" });
+        add("cas", { expected: observed(), new: written() }, { status: "ok" });
+      } else if (draw < 0.97)
+        add("cas", { expected: observed(), new: 9 }, { status: "mismatch", observed: observed() });
+      else add("cas", { expected: observed(), new: 9 }, { status: "mismatch" });
       if (isUnknown) break;
     }
   }

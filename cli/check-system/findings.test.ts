@@ -228,7 +228,7 @@ test("a write that timed out before it was sent may fail", () => {
   expect(tried({}, [{ atS: 3, node: n2, name: "put", outcome: "fail", error, tookS: 0.5 }])).toEqual([]);
 });
 
-test("advice for a compose file and a client command names their words, and no field of a module", () => {
+test("advice for a compose file and a client command names their settings, and no field of a module", () => {
   const answered: Asked = { atS: 6, node: n1, name: "get", outcome: "ok" };
   const timedOut: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "timed out", tookS: 0.5 };
   const events = [...[...calls, answered, timedOut].flatMap(operation), ...faults];
@@ -244,7 +244,7 @@ test("advice for a compose file and a client command names their words, and no f
       verdict: { violations: [], unknown: [] },
     }),
   );
-  for (const word of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"])
-    expect(text).toContain(word);
+  for (const fragment of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"])
+    expect(text).toContain(fragment);
   expect(text).not.toMatch(/timing\.|`info`|`connect`|`invoke`/);
 });

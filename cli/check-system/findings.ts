@@ -41,7 +41,7 @@ export interface TriedDescription {
   readonly verdict: Pick<Verdict, "violations" | "unknown" | "errors">;
 }
 
-interface Seen extends TriedDescription {
+interface Observed extends TriedDescription {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
 }
@@ -75,7 +75,7 @@ const isStopped = ({ kind, targets, confirmedOn, healRequested }: FaultSpan, nod
   fromNs < (healRequested ?? Infinity);
 
 /** Whether no fault affects the node, and it has had time to answer. */
-const isWell = ({ faults, advice }: Seen, node: string, timeNs: number): boolean =>
+const isWell = ({ faults, advice }: Observed, node: string, timeNs: number): boolean =>
   faults.every(
     ({ targets, requested, confirmedOff }) =>
       (!advice.nodesDependOnEachOther && !targets.some((target) => target.split(">").includes(node))) ||
@@ -83,7 +83,7 @@ const isWell = ({ faults, advice }: Seen, node: string, timeNs: number): boolean
       timeNs > (confirmedOff ?? Infinity) + answerNs,
   );
 
-function* ofStatus(seen: Seen): Generator<Finding> {
+function* ofStatus(seen: Observed): Generator<Finding> {
   const { nodes, samples, faults, advice } = seen;
   for (const node of nodes) {
     const own = samples.filter((sample) => sample.node === node);
@@ -117,7 +117,7 @@ function* ofStatus(seen: Seen): Generator<Finding> {
 }
 
 /** Checks the reported leaders and logs over the whole run. */
-function* ofGroups(seen: Seen): Generator<Finding> {
+function* ofGroups(seen: Observed): Generator<Finding> {
   const { system, events, samples, operations, verdict, reads, advice } = seen;
   const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
@@ -165,7 +165,7 @@ function* ofGroups(seen: Seen): Generator<Finding> {
   }
 }
 
-function* ofClients(seen: Seen): Generator<Finding> {
+function* ofClients(seen: Observed): Generator<Finding> {
   const { operations, faults, verdict, system, advice } = seen;
   // Null: a client that routes.
   for (const node of new Set(operations.map((operation) => operation.node))) {
@@ -203,7 +203,13 @@ const aboutTime = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|cl
 /** A client may know that the time ran out before it sent the write, as while it connected. */
 const aboutUnsent = new RegExp(`\\b${notSent}\\b`, "i");
 
-function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads, advice }: Seen): Generator<Finding> {
+function* ofOutcomes({
+  operations,
+  verdict,
+  operationTimeoutMs: timeoutMs,
+  reads,
+  advice,
+}: Observed): Generator<Finding> {
   const { violations, unknown } = verdict;
   const happened = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
   for (const violation of happened.slice(0, 1)) {
@@ -217,16 +223,16 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
   const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
   // A transaction that ends before its commit is sent has failed for certain, whatever the error.
   // So has a dequeue that ends before its acknowledgement.
-  const doubtful = writes
+  const uncertain = writes
     .filter((one) => !isTransaction(one) && one.function !== "dequeue" && !aboutUnsent.test(one.error ?? ""))
     .filter(
       ({ outcome, error, callNs, returnNs }) =>
         outcome === "fail" && aboutTime.test(error ?? "") && (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
     );
-  const [first] = doubtful;
+  const [first] = uncertain;
   if (first !== undefined && happened.length === 0)
     yield wrong(
-      `${plural(doubtful.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
+      `${plural(uncertain.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
       `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
     );
   const misfit = unknown.find(({ code }) => code === "malformed");
@@ -234,7 +240,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
       `no write was of unknown outcome (\`${advice.unknown}\`), though nodes were stopped`,
-      `look whether the client answers \`${advice.unknown}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
+      `check whether the client answers \`${advice.unknown}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
     );
   if (!operations.some(({ outcome }) => outcome === "fail"))
     yield unused(
@@ -243,7 +249,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
     );
 }
 
-function* ofFunctions(operations: readonly Operation[], { functions }: Seen["system"]): Generator<Finding> {
+function* ofFunctions(operations: readonly Operation[], { functions }: Observed["system"]): Generator<Finding> {
   const answered = operations.filter(({ outcome }) => outcome === "ok");
   const idle = functions.filter((name) => !answered.some((operation) => operation.function === name));
   for (const name of idle)
@@ -260,7 +266,7 @@ function* ofFunctions(operations: readonly Operation[], { functions }: Seen["sys
     yield unused("no `cas` ever reported a mismatch", 'answer `{ status: "mismatch", observed }` then, as an `ok`');
 }
 
-function* ofFaults({ faults, events, advice }: Seen): Generator<Finding> {
+function* ofFaults({ faults, events, advice }: Observed): Generator<Finding> {
   for (const { kind, targets, trouble, confirmedOn } of faults)
     if (trouble !== null)
       yield wrong(
@@ -278,7 +284,7 @@ function* ofFaults({ faults, events, advice }: Seen): Generator<Finding> {
 }
 
 /** Reports times above half of the declared limit: they are unsafe on a busy machine. */
-function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Seen): Generator<Finding> {
+function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Observed): Generator<Finding> {
   const spans = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
     faults.flatMap((fault) => {
       const [began, ended] = [fault[from], fault[to]];
@@ -300,11 +306,11 @@ function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Seen)
   for (const event of events) {
     if (event.type !== "node" || event.what !== "leader-change") continue;
     const { from } = event.detail as { readonly from?: string };
-    const struck = faults.findLast(
+    const lastFault = faults.findLast(
       ({ confirmedOn, targets }) =>
         confirmedOn !== null && confirmedOn < event.time && targets.some((name) => name === from),
     );
-    const tookMs = (event.time - (struck?.confirmedOn ?? event.time)) / 1e6;
+    const tookMs = (event.time - (lastFault?.confirmedOn ?? event.time)) / 1e6;
     if (tookMs <= 2 * timing.electionTimeoutMs + 1_000) continue;
     yield missing(
       `the next leader came ${seconds(tookMs)} after a fault, and ${advice.electionTimeout} is ${seconds(timing.electionTimeoutMs)}`,

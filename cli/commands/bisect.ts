@@ -3,14 +3,14 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { assertBugOfBuild, bisect, commitRunners, readRepro, Repository } from "../../campaign/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
-import { knownBadOf, refuseCode, withKnownBad } from "../../plan/index.js";
+import { knownBadOf, assertNoCode, withKnownBad } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption, durationOption, largestSeed, numberOption, parallelOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
-interface BisectWords {
+interface BisectOptions {
   readonly good: string;
   readonly bad: string;
   readonly repository: string;
@@ -32,7 +32,7 @@ export function registerBisect(program: Command, session: Session): void {
     .option("--bad <commit>", "a commit with the failure", "HEAD")
     .option(
       "--repository <folder>",
-      "a folder of the git repository; the run's relative paths start there, and the bundled store is built from its system/store",
+      "a folder of the git repository; the run's relative paths start there, and the included store is built from its system/store",
       ".",
     )
     .option(
@@ -46,41 +46,44 @@ export function registerBisect(program: Command, session: Session): void {
     .addOption(
       numberOption("--seed <n>", "the first seed (default: the one after the recorded run's)", [0, largestSeed]),
     )
-    .action(async (path: string, words: BisectWords) => {
-      session.exitCode = await performBisect(path, words, session.terminal);
+    .action(async (path: string, options: BisectOptions) => {
+      session.exitCode = await performBisect(path, options, session.terminal);
     });
 }
 
-async function performBisect(path: string, words: BisectWords, terminal: Terminal): Promise<ExitCode> {
+async function performBisect(path: string, options: BisectOptions, terminal: Terminal): Promise<ExitCode> {
   const recorded = readRepro(path);
   assertBugOfBuild(recorded);
   const { plan, signature, fingerprints } = recorded;
-  if (words.allowCode !== true)
-    refuseCode({ ...withKnownBad(plan, null), ...(words.system === undefined ? {} : { system: undefined }) }, path);
+  if (options.allowCode !== true)
+    assertNoCode({ ...withKnownBad(plan, null), ...(options.system === undefined ? {} : { system: undefined }) }, path);
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
     try {
-      const repository = await Repository.at(words.repository, signal);
-      const [good, bad] = [await repository.commit(words.good, "--good"), await repository.commit(words.bad, "--bad")];
+      const repository = await Repository.at(options.repository, signal);
+      const [good, bad] = [
+        await repository.commit(options.good, "--good"),
+        await repository.commit(options.bad, "--bad"),
+      ];
       const bug = knownBadOf(plan);
       if (bug !== null) terminal.err(`the mutant ${bug} is left out: commits are tested as they are`);
       terminal.err(`recorded: ${recorded.summary}`);
-      const system = words.system === undefined ? plan.system : resolve(words.system);
+      const system = options.system === undefined ? plan.system : resolve(options.system);
       return await bisect({
         line: await repository.line(good, bad),
         // Other bugs may come and go between the commits, so only the same fingerprints count.
         repro: { plan, signature: { ...signature, fingerprints } },
         atCommit: commitRunners({
           plan,
-          threads: words.parallel,
+          threads: options.parallel,
           executable: process.argv[1] ?? "",
           repository,
           system,
-          prepare: words.prepare ?? null,
+          prepare: options.prepare ?? null,
           signal,
         }),
         isSimulated: plan.on === "simulation",
-        firstSeed: words.seed ?? plan.seed + 1,
-        budgetMs: words.budget,
+        firstSeed: options.seed ?? plan.seed + 1,
+        budgetMs: options.budget,
         signal,
         onProgress: (progress) => terminal.status(bisectProgressLine(progress)),
         onDecided: (entry) => terminal.err(entryLine(entry)),

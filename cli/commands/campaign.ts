@@ -9,7 +9,7 @@ import {
   canaryOfCells,
   cellOptions,
   cellTitle,
-  demandSameBuild,
+  assertSameBuild,
   folderToResume,
   isJob,
   matrixOf,
@@ -17,7 +17,7 @@ import {
   parseShard,
   placesOf,
   readCampaign,
-  refuseWorker,
+  recordWorkerError,
   roomAtMaxRate,
   roomOfCluster,
   roomOfSimulation,
@@ -49,14 +49,14 @@ import {
 } from "../../plan/index.js";
 import { besideEvents } from "../batch-live.js";
 import type { Session } from "../cli.js";
-import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
+import { addFreezeOptions, freezeForMs, type FreezeFlags } from "../freeze-options.js";
 import {
   addRunOptions,
   optionsFrom,
   requestFrom,
   settingsFrom,
   withSystemIfRequired,
-  type RunWords,
+  type RunFlags,
 } from "../run-options.js";
 import { allowCodeOption, jobOption } from "../options.js";
 import { performBatch, type BatchSession } from "../perform-batch.js";
@@ -65,7 +65,7 @@ import { addResultOptions } from "../result-files.js";
 import { addShortHelp } from "../short-help.js";
 import type { Terminal } from "../terminal.js";
 
-interface CampaignWords extends RunWords, FreezeWords {
+interface CampaignOptions extends RunFlags, FreezeFlags {
   readonly seeds?: string;
   readonly workloads?: string;
   readonly nemeses?: string;
@@ -110,15 +110,15 @@ export function registerCampaign(program: Command, session: Session): void {
   addResultOptions(command, session.terminal);
   command.option("--canary", "add seven runs in which Minos falsifies some answers; the checker must detect each kind");
   addFreezeOptions(addRunOptions(command, ["canary"])).action(
-    async (file: string | undefined, words: CampaignWords) => {
+    async (file: string | undefined, options: CampaignOptions) => {
       let read: Campaign | null = null;
       try {
-        if (file !== undefined && words.resume === undefined) read = await readCampaign(file);
-        session.exitCode = await performWords(read, words, besideEvents(session.terminal, words.events));
+        if (file !== undefined && options.resume === undefined) read = await readCampaign(file);
+        session.exitCode = await performCampaign(read, options, besideEvents(session.terminal, options.events));
       } catch (error) {
-        throw words.dryRun === true
+        throw options.dryRun === true
           ? error
-          : refuseWorker(words, { kind: "campaign", name: read?.name ?? null }, error);
+          : recordWorkerError(options, { kind: "campaign", name: read?.name ?? null }, error);
       }
     },
   );
@@ -129,37 +129,37 @@ export function registerCampaign(program: Command, session: Session): void {
   );
 }
 
-async function performWords(read: Campaign | null, words: CampaignWords, terminal: Terminal): Promise<ExitCode> {
-  if (words.budget !== undefined) parseDuration(words.budget, "--budget");
-  const { resume: folder } = words;
-  if (words.job !== undefined && (words.shard === undefined || folder !== undefined))
+async function performCampaign(read: Campaign | null, options: CampaignOptions, terminal: Terminal): Promise<ExitCode> {
+  if (options.budget !== undefined) parseDuration(options.budget, "--budget");
+  const { resume: folder } = options;
+  if (options.job !== undefined && (options.shard === undefined || folder !== undefined))
     throw new UsageError(
       "--job goes with --shard, and resumes that shard by itself",
       "see docs/campaigns.md#use-many-machines",
     );
-  if (folder !== undefined) return performMany(() => resume(words, folder, terminal), terminal);
+  if (folder !== undefined) return performMany(() => resume(options, folder, terminal), terminal);
   // For a single run, this option would name one canary.
-  const { canary, ...rest } = words;
+  const { canary, ...rest } = options;
   if (read !== null) {
-    const asked = overridden(canary === true ? { ...read, canary } : read, words);
-    if (words.dryRun === true) return printRuns(asked, words, terminal);
+    const asked = overridden(canary === true ? { ...read, canary } : read, options);
+    if (options.dryRun === true) return printRuns(asked, options, terminal);
     return performMany(() => begin(rest, asked, terminal), terminal);
   }
   const cells = matrixOf({
-    workloads: list(words.workloads),
-    nemeses: list(words.nemeses),
-    settings: list(words.mutants).map((bug) =>
-      settingOfMutant(testedBy(words), parseOption("mutant", bug, "--mutants")),
+    workloads: list(options.workloads),
+    nemeses: list(options.nemeses),
+    settings: list(options.mutants).map((bug) =>
+      settingOfMutant(testedBy(options), parseOption("mutant", bug, "--mutants")),
     ),
-    seeds: words.seeds === undefined ? [] : parseSeeds(words.seeds),
+    seeds: options.seeds === undefined ? [] : parseSeeds(options.seeds),
   });
-  if (words.parallel !== undefined) parallelFrom(words.parallel);
-  if (words.dryRun === true) return printRuns({ plans: [planOf(words)], cells }, words, terminal);
-  if (cells.length === 1 && words.canary !== true && campaignOnlyOptions.every((word) => words[word] === undefined))
-    return oneRun(words, cells[0], terminal);
+  if (options.parallel !== undefined) parallelFrom(options.parallel);
+  if (options.dryRun === true) return printRuns({ plans: [planOf(options)], cells }, options, terminal);
+  if (cells.length === 1 && options.canary !== true && campaignOnlyOptions.every((name) => options[name] === undefined))
+    return oneRun(options, cells[0], terminal);
   // This only finds the campaign's name. Each cell may choose its own faults.
   const prepared = await prepareRun(requestFrom({ ...rest, nemesis: "none" }), settingsFrom(rest));
-  return performMany(() => begin(rest, campaignOfWords(words, cells, prepared), terminal), terminal);
+  return performMany(() => begin(rest, campaignOfOptions(options, cells, prepared), terminal), terminal);
 }
 
 /** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
@@ -177,14 +177,14 @@ async function performMany(open: () => Promise<BatchSession>, terminal: Terminal
 const campaignOnlyOptions = ["seeds", "parallel", "budget", "shard", "events", "name"] as const;
 
 /** Applies `--on` to a campaign file, and refuses options that conflict with the file. */
-export function overridden(asked: Campaign, words: CampaignWords): Campaign {
+export function overridden(asked: Campaign, options: CampaignOptions): Campaign {
   for (const name of ["seeds", "workloads", "nemeses", "mutants", "plan"] as const)
-    if (words[name] !== undefined)
+    if (options[name] !== undefined)
       throw new UsageError(
         `--${name} does not go with a campaign file`,
         "write it into the file, or leave the file out",
       );
-  const { on } = words;
+  const { on } = options;
   if (typeof on !== "string") return asked;
   // Runs that differed only in their cluster become one.
   const cells = new Map(asked.cells.map((cell) => [JSON.stringify({ ...cell, on }), { ...cell, on }]));
@@ -193,12 +193,12 @@ export function overridden(asked: Campaign, words: CampaignWords): Campaign {
 
 async function printRuns(
   { plans, cells }: Pick<Campaign, "plans" | "cells">,
-  words: CampaignWords,
+  options: CampaignOptions,
   terminal: Terminal,
 ) {
-  const { canary: _, ...rest } = words;
+  const { canary: _, ...rest } = options;
   await prepareAll(rest, { plans, cells });
-  const places = placesOf({ plans, cells, words: runOptionsOf(words) }, parseShard(words.shard, cells.length));
+  const places = placesOf({ plans, cells, words: runOptionsOf(options) }, parseShard(options.shard, cells.length));
   const runs = places.flatMap((at) => (cells[at] === undefined ? [] : [[at, cells[at]] as const]));
   for (const [at, cell] of runs) terminal.out(`${String(at + 1).padStart(4)} ${cellTitle(cell)}`);
   terminal.out(`${runs.length} runs`);
@@ -209,31 +209,31 @@ async function printRuns(
 const list = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
-const testedBy = (words: CampaignWords): string => sourceOf(givenOptions(requestFrom(words))).name;
+const testedBy = (options: CampaignOptions): string => sourceOf(givenOptions(requestFrom(options))).name;
 
-async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
-  const { flags, file } = requestFrom(words);
+async function oneRun(options: CampaignOptions, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
+  const { flags, file } = requestFrom(options);
   const prepared = await prepareRun(
     { flags: cell === undefined ? flags : cellOptions(cell, flags), file },
-    settingsFrom(words),
+    settingsFrom(options),
   );
   const { plan } = prepared;
   terminal.err(
     `campaign "${plan.name}" on ${plan.on}: ${plan.nodes} nodes in groups of ${plan.replication}, ` +
       `${plan.time_limit_ms / 1000} s of ${plan.workload.name} under ${plan.nemesis.faults.length} faults, seed ${plan.seed}`,
   );
-  return runAndPrint({ ...prepared, freezeForMs: freezeForMs(words, plan) }, words, terminal);
+  return runAndPrint({ ...prepared, freezeForMs: freezeForMs(options, plan) }, options, terminal);
 }
 
-const planOf = ({ plan }: CampaignWords) => (plan === undefined ? {} : readPlanFields(plan));
+const planOf = ({ plan }: CampaignOptions) => (plan === undefined ? {} : readPlanFields(plan));
 
 /** Builds a campaign from the options, with `--plan` as its only plan. */
-function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared: PreparedRun): Campaign {
+function campaignOfOptions(options: CampaignOptions, cells: readonly Cell[], prepared: PreparedRun): Campaign {
   return {
     name: prepared.plan.name,
-    plans: [planOf(words)],
+    plans: [planOf(options)],
     cells: cells.map((cell) => ({ ...cell, entry: 0 })),
-    canary: words.canary === true,
+    canary: options.canary === true,
     parallel: null,
     timeMs: null,
   };
@@ -241,14 +241,14 @@ function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared:
 
 /** One request for all runs that differ only in their seeds. */
 export function requestsOf(
-  words: CampaignWords,
+  options: CampaignOptions,
   { plans, cells }: Pick<Campaign, "plans" | "cells">,
 ): readonly PlanRequest[] {
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   return [...kinds.values()].map((cell) => {
     const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return withSystemIfRequired({ flags: cellOptions(cell, optionsFrom(words)), file }, words);
+    return withSystemIfRequired({ flags: cellOptions(cell, optionsFrom(options)), file }, options);
   });
 }
 
@@ -256,14 +256,17 @@ export function requestsOf(
 type PreparedRuns = PreparedRun & { readonly build: string | null };
 
 /** Validates every combination, ignoring seeds, before the first run starts. */
-async function prepareAll(words: CampaignWords, campaign: Pick<Campaign, "plans" | "cells">): Promise<PreparedRuns> {
+async function prepareAll(
+  options: CampaignOptions,
+  campaign: Pick<Campaign, "plans" | "cells">,
+): Promise<PreparedRuns> {
   const builds = new Set<string | undefined>();
   let first: PreparedRun | null = null;
   let failed: ModuleError | null = null;
-  for (const request of requestsOf(words, campaign)) {
+  for (const request of requestsOf(options, campaign)) {
     try {
-      const prepared = await prepareRun(request, settingsFrom(words));
-      freezeForMs(words, prepared.plan);
+      const prepared = await prepareRun(request, settingsFrom(options));
+      freezeForMs(options, prepared.plan);
       first ??= prepared;
       builds.add(prepared.plan.build ?? prepared.plan.system_version);
     } catch (error) {
@@ -275,67 +278,67 @@ async function prepareAll(words: CampaignWords, campaign: Pick<Campaign, "plans"
   return { ...first, build: [...builds].filter(Boolean).join(",") || null };
 }
 
-async function begin(words: CampaignWords, asked: Campaign, terminal: Terminal): Promise<BatchSession> {
-  const prepared = await prepareAll(words, asked);
+async function begin(options: CampaignOptions, asked: Campaign, terminal: Terminal): Promise<BatchSession> {
+  const prepared = await prepareAll(options, asked);
   const { name, plans, cells } = asked;
-  const shard = parseShard(words.shard, cells.length);
-  const lies = asked.canary ? canaryOfCells(cells, prepared) : null;
+  const shard = parseShard(options.shard, cells.length);
+  const canaries = asked.canary ? canaryOfCells(cells, prepared) : null;
   const work: CampaignWork = {
     kind: "campaign",
     name,
     runs: cells.length,
-    cells: [...cells, ...(lies?.cells ?? [])],
-    lies_not_applicable: lies?.notApplicable ?? null,
+    cells: [...cells, ...(canaries?.cells ?? [])],
+    lies_not_applicable: canaries?.notApplicable ?? null,
     plans,
-    words: runOptionsOf(words),
+    words: runOptionsOf(options),
     build: prepared.build,
   };
-  const timeMs = budgetOf(words) ?? asked.timeMs;
+  const timeMs = budgetOf(options) ?? asked.timeMs;
   const folder = BatchFolder.begin(
-    words.results,
+    options.results,
     {
       work,
       shard,
       deal: shard === null ? null : slowFirst({ ...work, cells }),
       // Only a job keeps the option. So a resume without it finishes the campaign.
-      time_ms: words.job === undefined ? asked.timeMs : timeMs,
-      parallel: words.parallel === undefined ? asked.parallel : parallelFrom(words.parallel),
+      time_ms: options.job === undefined ? asked.timeMs : timeMs,
+      parallel: options.parallel === undefined ? asked.parallel : parallelFrom(options.parallel),
     },
-    words.job ?? null,
+    options.job ?? null,
   );
-  const leftMs = (timeMs ?? Infinity) - (words.job === undefined ? 0 : folder.ageMs);
-  return sessionOf(words, new BatchRecord(folder, shard), { work, prepared, leftMs }, terminal);
+  const leftMs = (timeMs ?? Infinity) - (options.job === undefined ? 0 : folder.ageMs);
+  return sessionOf(options, new BatchRecord(folder, shard), { work, prepared, leftMs }, terminal);
 }
 
-const budgetOf = ({ budget }: CampaignWords): number | null =>
+const budgetOf = ({ budget }: CampaignOptions): number | null =>
   budget === undefined ? null : parseDuration(budget, "--budget");
 
 /** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
-export async function resume(words: CampaignWords, word: string, terminal: Terminal): Promise<BatchSession> {
-  const { folder, work: stored } = folderToResume(words.results, word, "campaign");
+export async function resume(options: CampaignOptions, path: string, terminal: Terminal): Promise<BatchSession> {
+  const { folder, work: stored } = folderToResume(options.results, path, "campaign");
   const work = { ...stored, words: withCurrentKeys(stored.words), plans: stored.plans.map(withCurrentKeys) };
   const record = new BatchRecord(folder);
   const { header } = folder;
   const prepared = await prepareAll(
-    { ...work.words, results: words.results },
+    { ...work.words, results: options.results },
     { ...work, cells: work.cells.slice(0, work.runs) },
   );
-  demandSameBuild(header, prepared.build);
+  assertSameBuild(header, prepared.build);
   // The time limit of a job is for its workers. A person who resumes it later starts a new clock.
   const leftMs = isJob(header)
-    ? (budgetOf(words) ?? Infinity)
-    : (budgetOf(words) ?? header.time_ms ?? Infinity) - record.tally.spent.elapsedMs;
-  return sessionOf(words, record, { work, prepared, leftMs }, terminal);
+    ? (budgetOf(options) ?? Infinity)
+    : (budgetOf(options) ?? header.time_ms ?? Infinity) - record.tally.spent.elapsedMs;
+  return sessionOf(options, record, { work, prepared, leftMs }, terminal);
 }
 
 async function sessionOf(
-  words: CampaignWords,
+  options: CampaignOptions,
   record: BatchRecord,
   { work, prepared, leftMs }: { readonly work: CampaignWork; readonly prepared: PreparedRun; readonly leftMs: number },
   { err: note }: Terminal,
 ): Promise<BatchSession> {
   for (const text of await leftoverNotes(prepared.on)) note(text);
-  const fixed = words.parallel === undefined ? record.header.parallel : parallelFrom(words.parallel);
+  const fixed = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
   const simulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   const realRoom = prepared.plan.rate_per_s === "max" ? roomAtMaxRate : roomOfCluster;
   const executable = process.argv[1] ?? "";
@@ -344,7 +347,7 @@ async function sessionOf(
     executable,
     runner: campaignRunner(work, { record, executable, note }),
     workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : realRoom),
-    eventsTo: words.events,
+    eventsTo: options.events,
     file: sourceOf(prepared.plan).file ?? null,
     untilMs: performance.now() + leftMs,
   };
@@ -353,24 +356,24 @@ async function sessionOf(
 /** Parses --parallel; null means auto. */
 function parallelFrom(text: string): number | null {
   if (text === "auto") return null;
-  const most = Math.max(8, cpus().length * 2);
-  if (!/^\d+$/.test(text) || Number(text) < 1 || Number(text) > most) {
-    throw new UsageError(`--parallel: "${text}" is neither auto nor between 1 and ${most}`);
+  const max = Math.max(8, cpus().length * 2);
+  if (!/^\d+$/.test(text) || Number(text) < 1 || Number(text) > max) {
+    throw new UsageError(`--parallel: "${text}" is neither auto nor between 1 and ${max}`);
   }
   return Number(text);
 }
 
-const ownWords: ReadonlySet<string> = new Set(
+const ownOptions: ReadonlySet<string> = new Set(
   "seeds workloads nemeses mutants parallel budget shard job resume events name json junit sarif plan results".split(
     " ",
   ),
 );
 
 /** The options that are passed on to each run. */
-function runOptionsOf(words: CampaignWords): Readonly<Record<string, string>> {
+function runOptionsOf(options: CampaignOptions): Readonly<Record<string, string>> {
   return Object.fromEntries(
-    Object.entries(words).flatMap(([name, value]) =>
-      ownWords.has(name) || typeof value !== "string" ? [] : [[name, value] as const],
+    Object.entries(options).flatMap(([name, value]) =>
+      ownOptions.has(name) || typeof value !== "string" ? [] : [[name, value] as const],
     ),
   );
 }

@@ -1,12 +1,12 @@
 // minos check-system: tests a description on the running system, and reports its flaws.
 import type { Command } from "commander";
 import { tryDescription } from "../check-system/try-description.js";
-import { trialOf } from "../check-system/trial.js";
+import { trialRunOf } from "../check-system/trial-run.js";
 import type { Finding } from "../check-system/findings.js";
 import { exitCodeOf, UsageError } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { flagOf, requestFrom, settingsFrom, type RunWords } from "../run-options.js";
+import { flagOf, requestFrom, settingsFrom, type RunFlags } from "../run-options.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { resultsOption } from "../options.js";
@@ -28,10 +28,10 @@ export function registerCheckSystem(program: Command, session: Session): void {
     .action(
       async (
         file: string | undefined,
-        words: RunWords & { readonly nodes?: string; readonly replication?: string },
+        options: RunFlags & { readonly nodes?: string; readonly replication?: string },
       ) => {
         const { terminal } = session;
-        const asked = requestFrom(words.nodes === undefined ? words : { replication: words.nodes, ...words });
+        const asked = requestFrom(options.nodes === undefined ? options : { replication: options.nodes, ...options });
         const tested = file ?? sourceOf(asked.flags).file;
         if (tested === undefined)
           throw new UsageError(
@@ -41,13 +41,13 @@ export function registerCheckSystem(program: Command, session: Session): void {
         const name = file?.includes(".") === true && !file.includes("/") ? `./${file}` : file;
         const flags = { ...asked.flags, ...(name === undefined ? {} : { system: name }) };
         const system = await sourceOf(flags).load();
-        const prepared = await prepareRun(trialOf(system, flags), settingsFrom(words));
+        const prepared = await prepareRun(trialRunOf(system, flags), settingsFrom(options));
         const { plan } = prepared;
         const seconds = Math.round(plan.time_limit_ms / 1000);
         terminal.err(
           `testing ${tested} on ${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
         );
-        const result = await performRun(prepared, words.results, terminal);
+        const result = await performRun(prepared, options.results, terminal);
         const { valid, findings, subject } = tryDescription(prepared, result);
         for (const finding of findings) printFinding(finding, terminal);
         terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);

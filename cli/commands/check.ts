@@ -10,12 +10,12 @@ import type { Session } from "../cli.js";
 import { printExplanation } from "../explanation-text.js";
 import { historyFiles } from "../history-files.js";
 import { interruptible } from "../interrupt.js";
-import { judgeSettings, withJudgeOptions, type JudgeWords } from "../judge-options.js";
+import { judgeSettings, withJudgeOptions, type JudgeOptions } from "../judge-options.js";
 import { labelled } from "../labelled.js";
 import type { Terminal } from "../terminal.js";
 import { printStrength, printVerdict } from "../verdict-text.js";
 
-interface CheckWords extends JudgeWords {
+interface CheckFlags extends JudgeOptions {
   readonly explain?: boolean;
 }
 
@@ -40,17 +40,17 @@ export function registerCheck(program: Command, session: Session): void {
       "also show the operations that contradict each other, how each key was judged, and the test strength",
     )
     .addHelpText("after", help)
-    .action(async (words: readonly string[], flags: CheckWords) => {
+    .action(async (paths: readonly string[], flags: CheckFlags) => {
       const { terminal } = session;
-      const checkAll = (signal: AbortSignal | null) => checkFiles(words, flags, signal, terminal);
+      const checkAll = (signal: AbortSignal | null) => checkFiles(paths, flags, signal, terminal);
       // Only --json needs a clean end, for its document. Otherwise a signal ends the process.
       session.exitCode = await (terminal.json ? interruptible(terminal, null, checkAll) : checkAll(null));
     });
 }
 
-async function checkFiles(words: readonly string[], flags: CheckWords, signal: AbortSignal | null, terminal: Terminal) {
+async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: AbortSignal | null, terminal: Terminal) {
   const settings = judgeSettings(flags);
-  const files = historyFiles(words);
+  const files = historyFiles(paths);
   const documents: Readonly<Record<string, unknown>>[] = [];
   const codes: ExitCode[] = [];
   for (const [place, file] of files.entries()) {
@@ -112,7 +112,7 @@ function printResult(
     terminal.out(`\nThe verdict and the exit code are about ${isolation.level}; --isolation asks for another level.`);
   for (const { when, options } of advice)
     terminal.out(`  If ${when}:\n    ${checkCommand(file, { ...asked, ...options })}`);
-  if (verdict.valid === false) terminal.out(labelled("look", checkCommand(file, asked, "report")));
+  if (verdict.valid === false) terminal.out(labelled("inspect", checkCommand(file, asked, "report")));
   if (!explain) return;
   printExplanation(verdict, () => document.operations, terminal);
   printStrength(verdict, terminal);

@@ -22,14 +22,14 @@ import { allowCodeOption, durationOption, numberOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 /** Options of the parent command, minos ci. */
-interface SharedWords {
+interface SharedFlags {
   readonly regressions: string;
   readonly results: string;
 }
 
-type AddWords = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "repeats">;
+type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "repeats">;
 
-interface RenewWords {
+interface RenewFlags {
   readonly searchTime: number;
 }
 
@@ -56,26 +56,26 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
       ),
     )
     .addOption(allowCodeOption())
-    .action(async (path: string, words: AddWords) => {
-      session.exitCode = await performAdd(path, { ...words, ...ci.opts<SharedWords>() }, session.terminal);
+    .action(async (path: string, flags: AddFlags) => {
+      session.exitCode = await performAdd(path, { ...flags, ...ci.opts<SharedFlags>() }, session.terminal);
     });
   ci.command("renew")
     .description("search again for the bugs of regressions that no longer detect them, and keep what is found")
     .argument("[name...]", "names of regressions (default: all that no longer detect their bug)")
     .addOption(durationOption("--search-time <duration>", "how long to search for each bug", "2m"))
-    .action(async (names: readonly string[], words: RenewWords) => {
-      session.exitCode = await performRenew(names, { ...words, ...ci.opts<SharedWords>() }, session.terminal);
+    .action(async (names: readonly string[], flags: RenewFlags) => {
+      session.exitCode = await performRenew(names, { ...flags, ...ci.opts<SharedFlags>() }, session.terminal);
     });
 }
 
-async function performAdd(path: string, words: AddWords & SharedWords, terminal: Terminal): Promise<ExitCode> {
+async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal: Terminal): Promise<ExitCode> {
   const { folder, regression, notes } = await interruptible(terminal, null, (signal) =>
     addRegression({
-      ...words,
-      root: words.regressions,
+      ...flags,
+      root: flags.regressions,
       from: path,
       executable: process.argv[1] ?? "",
-      storeRoot: words.results,
+      resultsFolder: flags.results,
       signal,
       onProgress: terminal.live ? terminal.status : terminal.err,
     }),
@@ -90,10 +90,10 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
 
 async function performRenew(
   names: readonly string[],
-  words: RenewWords & SharedWords,
+  flags: RenewFlags & SharedFlags,
   terminal: Terminal,
 ): Promise<ExitCode> {
-  const all = readRegressions(words.regressions);
+  const all = readRegressions(flags.regressions);
   const wanted = names.length === 0 ? all : names.flatMap((name) => chosenRegressions(all, name));
   const renewed: { readonly name: string; readonly regression: RegressionFile }[] = [];
   let failed = false;
@@ -106,7 +106,7 @@ async function performRenew(
       if (why === null) continue;
       terminal.err(`${name}: ${why}`);
       try {
-        const options = { huntMs: words.searchTime, signal, onProgress: terminal.status };
+        const options = { huntMs: flags.searchTime, signal, onProgress: terminal.status };
         renewed.push({ name, regression: await renewRegression(regression, options) });
         terminal.out(`${name}: renewed`);
       } catch (error) {

@@ -23,7 +23,7 @@ import {
   type Part,
   type CheckResult,
 } from "../../campaign/index.js";
-import { exitCodes, makeStoreFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
+import { exitCodes, makeResultsFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
 import { buildOf, loadBuild } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
@@ -33,7 +33,7 @@ import { runReplay } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
-interface CiWords {
+interface CiOptions {
   readonly regressions: string;
   readonly only?: string;
   readonly budget?: number;
@@ -59,8 +59,8 @@ export function registerCi(program: Command, session: Session): void {
       "the share that may end without a verdict (default: 10 for a pull request, else 0)",
     )
     .addOption(resultsOption())
-    .action(async (words: CiWords) => {
-      session.exitCode = await performCi(words, session.terminal);
+    .action(async (options: CiOptions) => {
+      session.exitCode = await performCi(options, session.terminal);
     });
   addResultOptions(ci, session.terminal);
   registerRegressionCommands(ci, session);
@@ -69,17 +69,17 @@ export function registerCi(program: Command, session: Session): void {
 /** The parts that end without a budget. The seeds of the commit would run forever. */
 const withoutBudget: readonly Part[] = ["regressions", "canary", "fixed seeds"];
 
-async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> {
-  const { budget: budgetMs = null } = words;
-  const tolerated = allowedBy(words.allowUnknown);
-  const regressions = chosenRegressions(readRegressions(words.regressions), words.only);
+async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCode> {
+  const { budget: budgetMs = null } = options;
+  const tolerated = allowedBy(options.allowUnknown);
+  const regressions = chosenRegressions(readRegressions(options.regressions), options.only);
   const parts: readonly Part[] =
-    words.only !== undefined ? ["regressions"] : budgetMs === null ? withoutBudget : [...withoutBudget, lastPart];
-  makeStoreFolder(words.results);
+    options.only !== undefined ? ["regressions"] : budgetMs === null ? withoutBudget : [...withoutBudget, lastPart];
+  makeResultsFolder(options.results);
   const notice = "ending what runs (once more to leave at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
-    const surroundings = { executable: process.argv[1] ?? "", storeRoot: words.results, signal, onProgress };
+    const surroundings = { executable: process.argv[1] ?? "", resultsFolder: options.results, signal, onProgress };
     const performed = await performChecks({
       checks: await checksOf({ regressions, parts, commit: await commitHere() }, surroundings),
       budgetMs,
@@ -89,7 +89,7 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
         terminal.err(`${check.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
     });
     const kept: CiResult[] = [];
-    for (const result of performed) kept.push(await keepViolation(result, words.results, terminal));
+    for (const result of performed) kept.push(await keepViolation(result, options.results, terminal));
     // An interrupted run has not seen everything, so it tolerates no unknown results.
     return { kept, allowed: signal.aborted ? 0 : tolerated };
   });
@@ -102,28 +102,28 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
 
 const lastPart: Part = "seeds of this commit";
 
-function allowedBy(word: string | undefined): number {
-  if (word === undefined) return allowedUnknown();
-  const percent = Number(word.replace(/%$/, ""));
-  if (word === "" || !(percent >= 0 && percent <= 100))
-    throw new UsageError(`--allow-unknown: "${word}" is not a percentage from 0 to 100`);
+function allowedBy(text: string | undefined): number {
+  if (text === undefined) return allowedUnknown();
+  const percent = Number(text.replace(/%$/, ""));
+  if (text === "" || !(percent >= 0 && percent <= 100))
+    throw new UsageError(`--allow-unknown: "${text}" is not a percentage from 0 to 100`);
   return percent / 100;
 }
 
 /** Writes a violation's replay file, and stores the run with its report. */
-async function keepViolation(result: CheckResult, store: string, terminal: Terminal): Promise<CiResult> {
+async function keepViolation(result: CheckResult, resultsFolder: string, terminal: Terminal): Promise<CiResult> {
   const { check, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
   const { good, report = null } = outcome;
   if (good === null) return { ...result, replayFile: null, reportFile: report };
-  const folder = join(store, "ci");
-  makeStoreFolder(folder);
+  const folder = join(resultsFolder, "ci");
+  makeResultsFolder(folder);
   const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
   const { plan } = good;
   writeJson(replayFile, replayOf(good));
   try {
     const system = await loadBuild(buildOf(plan), plan.on);
-    const { directory } = await runReplay(replayFile, { plan, system, storeRoot: store, observer: silentObserver });
+    const { directory } = await runReplay(replayFile, { plan, system, resultsFolder, observer: silentObserver });
     return { ...result, replayFile, reportFile: relative(process.cwd(), directory.reportFile) };
   } catch (error) {
     // The violation counts even without a report.

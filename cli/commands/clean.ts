@@ -5,7 +5,7 @@ import { exitCodes, UsageError, type ExitCode } from "../../run/index.js";
 import { privateFolders, type CleanReport, parseDuration } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
 import type { Session } from "../cli.js";
-import { refuseFileAsStore, resultsOption } from "../options.js";
+import { assertResultsFolder, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 export function registerClean(program: Command, session: Session): void {
@@ -18,16 +18,16 @@ export function registerClean(program: Command, session: Session): void {
     .option("--older <age>", "instead, remove stored runs and campaigns that are older, e.g. 7d or 12h")
     .addOption(resultsOption())
     .option("--dry-run", "with --older: only list what would be removed")
-    .action(async (words: CleanWords) => {
+    .action(async (options: CleanOptions) => {
       const { terminal } = session;
-      if (words.older !== undefined) {
-        session.exitCode = removeOld(words.older, words, terminal);
+      if (options.older !== undefined) {
+        session.exitCode = removeOld(options.older, options, terminal);
         return;
       }
-      if (words.dryRun === true) throw new UsageError("--dry-run goes with --older");
+      if (options.dryRun === true) throw new UsageError("--dry-run goes with --older");
       const reports = [
         await cleanLocal(),
-        ...[...privateFolders(), words.results].map(removeDeadDrafts),
+        ...[...privateFolders(), options.results].map(removeDeadDrafts),
         await cleanContainers(terminal.err),
       ];
       const all = (what: keyof CleanReport): readonly string[] => reports.flatMap((one) => one[what]);
@@ -41,14 +41,14 @@ export function registerClean(program: Command, session: Session): void {
     });
 }
 
-interface CleanWords {
+interface CleanOptions {
   readonly older?: string;
   readonly results: string;
   readonly dryRun?: boolean;
 }
 
-function removeOld(age: string, { results, dryRun }: CleanWords, terminal: Terminal): ExitCode {
-  refuseFileAsStore(results);
+function removeOld(age: string, { results, dryRun }: CleanOptions, terminal: Terminal): ExitCode {
+  assertResultsFolder(results);
   const { old, unfinished } = oldRuns(results, Date.now() - ageOf(age));
   const done = dryRun === true ? "would go" : "removed ";
   for (const run of old) {

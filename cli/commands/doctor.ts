@@ -1,5 +1,5 @@
-// minos doctor: reports what works on this machine, and what is refused and why. It also tests the
-// checker on a correct history and on one with a planted lie.
+// minos doctor: reports what works on this machine, and what is unsupported and why. It also tests the
+// checker on a correct history and on one with a falsified answer.
 import type { Command } from "commander";
 import { huntPlan } from "../../campaign/index.js";
 import { backendNamed, simulateAndJudge, systemNamed } from "../../plan/index.js";
@@ -37,7 +37,7 @@ export function registerDoctor(program: Command, session: Session): void {
     .command("doctor")
     .summary("say what works here, and what is missing")
     .description(
-      "report what works on this machine, what is refused and why, and whether the checker detects a falsified answer",
+      "report what works on this machine, what is unsupported and why, and whether the checker detects a falsified answer",
     )
     .action(async () => {
       const { terminal } = session;
@@ -64,8 +64,11 @@ export function registerDoctor(program: Command, session: Session): void {
     });
 }
 
-/** Lists the faults that this kind of cluster refuses for the store. Starts nothing. */
-async function refusals(where: "local" | "docker" | "simulation", system: System): Promise<readonly Finding[]> {
+/** Lists the faults that this kind of cluster does not support for the store. Starts nothing. */
+async function unsupportedFindings(
+  where: "local" | "docker" | "simulation",
+  system: System,
+): Promise<readonly Finding[]> {
   const cluster = await backendNamed(where).create({
     system,
     nodes: nodeNames(3),
@@ -76,7 +79,7 @@ async function refusals(where: "local" | "docker" | "simulation", system: System
   return Object.entries(capabilitiesOf(cluster, system)).flatMap(([name, capability]) =>
     capability.able
       ? []
-      : [{ what: `${where}: ${name}`, works: false, detail: `refused: ${capability.reason}`, optional: true }],
+      : [{ what: `${where}: ${name}`, works: false, detail: `unsupported: ${capability.reason}`, optional: true }],
   );
 }
 
@@ -94,7 +97,7 @@ async function localFindings(system: System): Promise<readonly Finding[]> {
       optional: true,
     },
     { what: "libfaketime", works: faketime !== null, detail: faketime ?? installFaketime, optional: true },
-    ...(await refusals("local", system)),
+    ...(await unsupportedFindings("local", system)),
   ];
 }
 
@@ -110,7 +113,7 @@ async function simulationFindings(system: System): Promise<readonly Finding[]> {
   const works = same && first.verdict.valid !== false;
   const problem = same ? first.verdict.summary : "one seed gave two histories";
   const detail = works ? "virtual time in this process; seed 1 twice, the same bytes" : problem;
-  return [{ what: "simulation", works, detail, optional: false }, ...(await refusals("simulation", system))];
+  return [{ what: "simulation", works, detail, optional: false }, ...(await unsupportedFindings("simulation", system))];
 }
 
 async function dockerFindings(system: System): Promise<readonly Finding[]> {
@@ -143,7 +146,7 @@ async function dockerFindings(system: System): Promise<readonly Finding[]> {
     found("socket counters", probe.socketCounters),
     found("limits", probe.limits),
     found("packet rules", packets ?? late),
-    ...(await refusals("docker", system)),
+    ...(await unsupportedFindings("docker", system)),
     found("program", compose?.program ?? late, "compose"),
     found("packet filters", compose?.filters ?? late, "compose"),
   ];
@@ -166,9 +169,9 @@ function selfTest(): readonly Finding[] {
   const verdictOf = (last: JsonValue) =>
     judge({ mode: "history", events: control(last), checker: linearizable("cas-register"), initial: null });
   const green = verdictOf(2);
-  const lie = verdictOf(1);
+  const canary = verdictOf(1);
   return [
     { what: "green control", works: green.valid === true, detail: green.summary, optional: false },
-    { what: "planted lie", works: lie.valid === false, detail: `caught: ${lie.summary}`, optional: false },
+    { what: "falsified answer", works: canary.valid === false, detail: `caught: ${canary.summary}`, optional: false },
   ];
 }

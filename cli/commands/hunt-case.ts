@@ -12,7 +12,7 @@ import {
   type TryRun,
 } from "../../campaign/index.js";
 import { allowingCode, knownBadOf, simulateAndJudge, sourceOf, type JudgedSimulation } from "../../plan/index.js";
-import { makeStoreFolder, quoted, silentObserver, writeJson } from "../../run/index.js";
+import { makeResultsFolder, quoted, silentObserver, writeJson } from "../../run/index.js";
 import { caseLines } from "../case-text.js";
 import { fromHere, runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
@@ -21,14 +21,14 @@ import type { Terminal } from "../terminal.js";
 interface Found extends Omit<ShrinkOptions, "onProgress"> {
   readonly load: HuntWork["load"];
   readonly tryRun: TryRun;
-  readonly store: string;
+  readonly resultsFolder: string;
 }
 
 const sizeOf = ({ run, verdict }: JudgedSimulation) => ({ faults: run.faults, operations: verdict.counts.operations });
 
 /** Returns the field `replay` of the document of `--json`. */
 export async function keepCase(found: Found, terminal: Terminal) {
-  const { plan, system, load, limitMs, store } = found;
+  const { plan, system, load, limitMs, resultsFolder } = found;
   const { isEditedInPlace } = sourceOf(plan);
   const whole = await simulateAndJudge(plan, system);
   if (needsGuard(plan) && whole.verdict.valid !== false) {
@@ -37,8 +37,8 @@ export async function keepCase(found: Found, terminal: Terminal) {
     return null;
   }
   const hunted = limitMs > 0 ? await smaller(whole, found, terminal) : whole;
-  const folder = join(resolve(store), "hunt");
-  makeStoreFolder(folder);
+  const folder = join(resolve(resultsFolder), "hunt");
+  makeResultsFolder(folder);
   // A user's own patch is named by its path.
   const subject = isEditedInPlace ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
   const file = join(folder, `seed-${plan.seed}${subject === null ? "" : `-${basename(subject, ".json")}`}.replay.json`);
@@ -46,16 +46,16 @@ export async function keepCase(found: Found, terminal: Terminal) {
   if (!isEditedInPlace) {
     writeJson(file, replayOf(hunted));
     terminal.out(hunted.verdict.summary);
-    terminal.out(`again    ${rerunOfReplay(file, hunted.plan)}`);
+    terminal.out(`rerun    ${rerunOfReplay(file, hunted.plan)}`);
     return kept;
   }
   const variations = await measureVariations(hunted.plan, found.tryRun, limitMs / 3);
   writeJson(file, { ...replayOf(hunted), hunt: load, variations });
   const path = fromHere(file);
-  const { report } = await runReplay(path, { plan: hunted.plan, system, storeRoot: store, observer: silentObserver });
+  const { report } = await runReplay(path, { plan: hunted.plan, system, resultsFolder, observer: silentObserver });
   for (const line of ["", ...caseLines(hunted.run), hunted.verdict.summary, ""]) terminal.out(line);
   terminal.out(`report   ${fromHere(report)}`);
-  terminal.out(`again    ${rerunOfReplay(path, plan)}`);
+  terminal.out(`rerun    ${rerunOfReplay(path, plan)}`);
   terminal.out(`keep it  ${allowingCode(`minos ci add ${quoted(path)}`, plan)}`);
   return { ...kept, report, variations };
 }

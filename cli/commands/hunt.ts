@@ -4,16 +4,16 @@ import { Option, type Command } from "commander";
 import {
   BatchFolder,
   BatchRecord,
-  demandRepeatable,
-  demandSameBuild,
+  assertRepeatable,
+  assertSameBuild,
   fittedLoad,
   folderToResume,
   huntOf,
   huntRunner,
   parseShard,
-  refuseWorker,
+  recordWorkerError,
   withGuard,
-  wordsOfLoad,
+  argsOfLoad,
   type HuntWork,
   type Summary,
   type TryRun,
@@ -30,7 +30,7 @@ import { addShortHelp } from "../short-help.js";
 import type { Terminal } from "../terminal.js";
 import { keepCase } from "./hunt-case.js";
 
-interface HuntWords {
+interface HuntFlags {
   readonly seed?: number;
   readonly runs?: number;
   readonly searchTime?: number;
@@ -121,10 +121,10 @@ export function registerHunt(program: Command, session: Session): void {
       ),
     )
     .addOption(resultsOption())
-    .action(async (words: HuntWords) => {
-      session.exitCode = await withGuard((tryRun) => performHunt(words, tryRun, session.terminal)).catch(
+    .action(async (flags: HuntFlags) => {
+      session.exitCode = await withGuard((tryRun) => performHunt(flags, tryRun, session.terminal)).catch(
         (error: unknown) => {
-          throw refuseWorker(words, { kind: "hunt", name: "" }, error);
+          throw recordWorkerError(flags, { kind: "hunt", name: "" }, error);
         },
       );
     });
@@ -136,28 +136,33 @@ export function registerHunt(program: Command, session: Session): void {
   );
 }
 
-async function performHunt(words: HuntWords, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {
-  const { record, work, hunt, leftMs } = await (words.resume === undefined
-    ? begin(words, tryRun)
-    : resume(words, words.resume));
+async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {
+  const { record, work, hunt, leftMs } = await (flags.resume === undefined
+    ? begin(flags, tryRun)
+    : resume(flags, flags.resume));
   const { settings } = work.load;
   terminal.err(`hunting from seed ${work.first_seed}${settings === undefined ? "" : `, with ${settings}`}`);
   const after = async ({ results }: Summary): Promise<object> => {
     const found = results.find(({ valid }) => valid === false);
     if (found === undefined) return { replay: null };
     const plan = hunt.planOf(work.first_seed + found.run - 1);
-    const how = { tryRun, load: work.load, store: words.results, limitMs: work.keep_going ? 0 : words.shrinkTime };
+    const how = {
+      tryRun,
+      load: work.load,
+      resultsFolder: flags.results,
+      limitMs: work.keep_going ? 0 : flags.shrinkTime,
+    };
     return { replay: await keepCase({ plan, system: hunt.system, ...how }, terminal) };
   };
   const untilMs = performance.now() + leftMs;
-  return performBatch({ record, runner: huntRunner(work, hunt), workers: words.parallel, untilMs, after }, terminal);
+  return performBatch({ record, runner: huntRunner(work, hunt), workers: flags.parallel, untilMs, after }, terminal);
 }
 
 /** What the options say about each run of a hunt. */
-export function loadOf(words: HuntWords): HuntWork["load"] {
-  assertSimulable(words);
-  const { drawsLoad, options } = sourceOf(words);
-  const { system, mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = words;
+export function loadOf(flags: HuntFlags): HuntWork["load"] {
+  assertSimulable(flags);
+  const { drawsLoad, options } = sourceOf(flags);
+  const { system, mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = flags;
   if (!drawsLoad && (nodeCount ?? concurrency ?? keyCount ?? nemesis) !== undefined)
     throw new UsageError(
       "--node-count, --concurrency, --key-count and --nemesis go with --program",
@@ -169,9 +174,9 @@ export function loadOf(words: HuntWords): HuntWork["load"] {
   return {
     system,
     timeLimitMs: duration === undefined ? undefined : parseDuration(duration, "--time-limit"),
-    ratePerS: words.rate,
-    workload: words.workload,
-    isolation: words.isolation,
+    ratePerS: flags.rate,
+    workload: flags.workload,
+    isolation: flags.isolation,
     settings: given.settings,
     ...options,
     nodes: nodeCount === undefined ? undefined : parseOption("nodes", nodeCount, "--node-count"),
@@ -181,41 +186,41 @@ export function loadOf(words: HuntWords): HuntWork["load"] {
   };
 }
 
-async function begin(words: HuntWords, tryRun: TryRun) {
-  const { seed, runs = null, job = null } = words;
-  if (words.shard !== undefined && (seed === undefined || runs === null))
+async function begin(flags: HuntFlags, tryRun: TryRun) {
+  const { seed, runs = null, job = null } = flags;
+  if (flags.shard !== undefined && (seed === undefined || runs === null))
     throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
-  if (job !== null && words.shard === undefined)
+  if (job !== null && flags.shard === undefined)
     throw new UsageError("--job goes with --shard", "see docs/campaigns.md#use-many-machines");
-  const shard = parseShard(words.shard, runs ?? 0);
-  const asked = loadOf(words);
+  const shard = parseShard(flags.shard, runs ?? 0);
+  const asked = loadOf(flags);
   const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);
-  const trial = await huntOf({ load: asked, first_seed: firstSeed });
-  await demandRepeatable(trial.planOf(firstSeed), tryRun);
-  const load = await fittedLoad(asked, trial.system, tryRun);
-  const hunt = load === asked ? trial : await huntOf({ load, first_seed: firstSeed });
+  const unfitted = await huntOf({ load: asked, first_seed: firstSeed });
+  await assertRepeatable(unfitted.planOf(firstSeed), tryRun);
+  const load = await fittedLoad(asked, unfitted.system, tryRun);
+  const hunt = load === asked ? unfitted : await huntOf({ load, first_seed: firstSeed });
   const work: HuntWork = {
     kind: "hunt",
     name: "hunt",
     runs,
     first_seed: firstSeed,
-    keep_going: words.keepGoing === true,
+    keep_going: flags.keepGoing === true,
     least: { completed: 0, faults: load.nemesis === "none" ? 0 : 1 },
     load,
-    load_words: wordsOfLoad(load, "store"),
+    load_words: argsOfLoad(load, "store"),
     build: hunt.system.buildHash,
   };
   // A shard that ends early leaves a gap, so it has no limit by default.
-  const searchMs = words.searchTime ?? (shard === null ? 60_000 : null);
-  const folder = BatchFolder.begin(words.results, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
+  const searchMs = flags.searchTime ?? (shard === null ? 60_000 : null);
+  const folder = BatchFolder.begin(flags.results, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
   return { record: new BatchRecord(folder, shard), work, hunt, leftMs: (searchMs ?? Infinity) - folder.ageMs };
 }
 
-async function resume(words: HuntWords, word: string) {
-  const { folder, work } = folderToResume(words.results, word, "hunt");
+async function resume(flags: HuntFlags, path: string) {
+  const { folder, work } = folderToResume(flags.results, path, "hunt");
   const [record, hunt] = [new BatchRecord(folder), await huntOf(work)];
-  demandSameBuild(folder.header, hunt.system.buildHash);
+  assertSameBuild(folder.header, hunt.system.buildHash);
   // The limit of a shard is for its worker. A person who resumes it wants the gap closed.
   const limitMs = folder.header.shards === null ? folder.header.time_ms : null;
-  return { record, work, hunt, leftMs: words.searchTime ?? (limitMs ?? Infinity) - record.tally.spent.elapsedMs };
+  return { record, work, hunt, leftMs: flags.searchTime ?? (limitMs ?? Infinity) - record.tally.spent.elapsedMs };
 }

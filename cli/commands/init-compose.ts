@@ -39,13 +39,13 @@ const languages = {
 
 export const languageNames = Object.keys(languages);
 
-export interface ComposeWords {
+export interface ComposeFlags {
   readonly compose?: string;
   readonly language?: keyof typeof languages;
 }
 
-/** What `init` does for a compose file; null if the words name none. Throws UsageError. */
-export function composeSetup({ compose, language: name }: ComposeWords, directory: string) {
+/** What `init` does for a compose file; null if the options name none. Throws UsageError. */
+export function composeSetup({ compose, language: name }: ComposeFlags, directory: string) {
   if (compose === undefined && name === undefined) return null;
   if (compose === undefined) throw new UsageError("--language needs --compose", "add --compose docker-compose.yml");
   if (name === undefined)
@@ -54,12 +54,12 @@ export function composeSetup({ compose, language: name }: ComposeWords, director
     throw new UsageError(`--compose: there is no file ${compose}`, "name the compose file that starts your system");
   const language: Language = languages[name];
   const file = relative(directory, resolve(compose));
-  const words = `--compose ${quoted(file)} --client ${quoted(language.client)}`;
+  const args = `--compose ${quoted(file)} --client ${quoted(language.client)}`;
   return {
     templates: join("client-scaffold", name),
     written: new Map([[join(".github", "workflows", "minos.yml"), workflowOf(file, language)]]),
     source: language.source,
-    steps: [...installSteps(directory), ...language.build, `npx minos check-system ${words}`, `npx minos run ${words}`],
+    steps: [...installSteps(directory), ...language.build, `npx minos check-system ${args}`, `npx minos run ${args}`],
   };
 }
 

@@ -4,7 +4,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import { isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { composeSetup, languageNames, type ComposeWords } from "./init-compose.js";
+import { composeSetup, languageNames, type ComposeFlags } from "./init-compose.js";
 
 export function registerInit(program: Command, session: Session): void {
   program
@@ -16,12 +16,12 @@ export function registerInit(program: Command, session: Session): void {
     .argument("[directory]", "where to write the files; existing files are never overwritten", ".")
     .option("--compose <file>", "the compose file that starts your system; it stays unchanged")
     .addOption(new Option("--language <name>", "with --compose: the language of the client").choices(languageNames))
-    .action((path: string, words: ComposeWords) => {
+    .action((path: string, flags: ComposeFlags) => {
       const { terminal } = session;
       const directory = resolve(path);
       if (existsSync(directory) && !statSync(directory).isDirectory())
         throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
-      const compose = composeSetup(words, directory);
+      const compose = composeSetup(flags, directory);
       const setup = compose ?? moduleSetup(directory);
       const files = new Map([...filesOf(setup.templates), ...setup.written]);
       const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));

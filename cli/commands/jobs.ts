@@ -18,7 +18,7 @@ import { durationOption, largestSeed, numberOption } from "../options.js";
 import { overridden, requestsOf } from "./campaign.js";
 import { loadOf } from "./hunt.js";
 
-interface JobsWords extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
+interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
   readonly deadline?: number;
   readonly memory?: number;
 }
@@ -29,7 +29,7 @@ export function registerJobs(program: Command, { terminal }: Session): void {
     .summary("spread a campaign or a hunt over many machines")
     .description("print a manifest, script or workflow that runs a campaign or a hunt on many machines")
     .addArgument(new Argument("<engine>", "what starts the workers").choices(engineNames))
-    .argument("<file>", "a campaign file, or the word hunt")
+    .argument("<file>", 'a campaign file, or "hunt"')
     .argument("[arguments...]", "after --: options for every worker; a hunt needs --seed and --runs")
     .addOption(numberOption("--workers <n>", "number of workers at a time", [1, 5000], 4))
     .addOption(numberOption("--shards <n>", "number of parts (default: up to 10 per worker; on github 3)", [1, 50_000]))
@@ -46,17 +46,17 @@ export function registerJobs(program: Command, { terminal }: Session): void {
       "--volume <name>",
       "the shared results folder; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
     )
-    .action(async (engine: EngineName, file: string, words: string[], { deadline, memory, ...own }: JobsWords) => {
-      const { refuse, ...work } = await workOf(program, file, words);
+    .action(async (engine: EngineName, file: string, args: string[], { deadline, memory, ...own }: JobsOptions) => {
+      const { assertRunnable, ...work } = await workOf(program, file, args);
       const job = jobOf({
         ...own,
         ...work,
         ...(deadline === undefined ? {} : { deadlineMs: deadline }),
         ...(memory === undefined ? {} : { memoryGb: memory }),
         engine,
-        words,
+        args,
       });
-      await refuse();
+      await assertRunnable();
       const text = textFor(engine, job);
       // `terminal.out` would rewrite the commands in the text for this machine.
       if (!terminal.json) terminal.output.write(text);
@@ -78,28 +78,28 @@ const reserved: Readonly<Record<string, string>> = {
   "--seeds": "a campaign has them in its file, and a hunt takes --seed and --runs",
 };
 
-/** Reads the words for the workers with the options of their own command. */
+/** Reads the arguments for the workers with the options of their own command. */
 async function workOf(
   program: Command,
   file: string,
-  words: string[],
-): Promise<Pick<JobRequest, "work" | "flags"> & { readonly refuse: () => Promise<void> }> {
+  args: string[],
+): Promise<Pick<JobRequest, "work" | "flags"> & { readonly assertRunnable: () => Promise<void> }> {
   const name = file === "hunt" ? "hunt" : "campaign";
   for (const [flag, hint] of Object.entries(reserved))
-    if (words.some((word) => word.split("=")[0] === flag)) throw new UsageError(`${flag} is not for workers`, hint);
+    if (args.some((arg) => arg.split("=")[0] === flag)) throw new UsageError(`${flag} is not for workers`, hint);
   const command = program.commands.find((one) => one.name() === name);
   if (command === undefined) throw new Error(`there is no command ${name}`);
-  const { operands, unknown } = command.parseOptions(words);
+  const { operands, unknown } = command.parseOptions(args);
   const [wrong] = [...unknown, ...operands];
   if (wrong !== undefined)
     throw new UsageError(`"${wrong}" is no option of a ${name}`, `minos ${name} --help-all lists them`);
   if (name === "campaign") {
     const campaign = overridden(await readCampaign(file), command.opts());
-    const refuse = async (): Promise<void> => {
+    const assertRunnable = async (): Promise<void> => {
       for (const request of requestsOf(command.opts(), campaign))
-        await refuseForAll(request, () => prepareRun(request));
+        await assertWorkersCanRun(request, () => prepareRun(request));
     };
-    return { work: { path: file, campaign }, flags: optionsFrom(command.opts()), refuse };
+    return { work: { path: file, campaign }, flags: optionsFrom(command.opts()), assertRunnable };
   }
   const { seed, runs, system, mutant, workload, isolation, set, timeLimit } = command.opts<Record<string, unknown>>();
   if (typeof seed !== "number" || typeof runs !== "number")
@@ -119,12 +119,12 @@ async function workOf(
   return {
     work: { seeds: runs },
     flags,
-    refuse: () => refuseForAll({ flags: { ...flags, on: "simulation" }, file: null }, prepare),
+    assertRunnable: () => assertWorkersCanRun({ flags: { ...flags, on: "simulation" }, file: null }, prepare),
   };
 }
 
 /** Throws the UsageError that every worker would meet. They may have files and abilities that this machine lacks. */
-async function refuseForAll(request: PlanRequest, prepare: () => Promise<unknown>): Promise<void> {
+async function assertWorkersCanRun(request: PlanRequest, prepare: () => Promise<unknown>): Promise<void> {
   const error = await prepare().then(
     () => null,
     (thrown: unknown) => thrown,

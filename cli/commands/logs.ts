@@ -21,7 +21,7 @@ import { logText } from "../log-text.js";
 import { durationOption } from "../options.js";
 import type { CommandTerminal } from "../terminal.js";
 
-interface LogWords {
+interface LogOptions {
   readonly around?: string;
   readonly window: number;
   readonly node?: string;
@@ -46,16 +46,16 @@ export function registerLogs(program: Command, session: Session): void {
     .addOption(durationOption("--window <duration>", "with --around: how much time before and after it", "5s"))
     .option("--node <names>", "only these nodes' logs, e.g. n1,n2")
     .option("--grep <pattern>", "only lines that match this regular expression; events are always shown")
-    .option("--errors", "also show clients' operations that failed or whose outcome is unknown")
+    .option("--errors", "also show clients' operations that failed or are indeterminate (info)")
     .addHelpText("after", footer)
-    .action(async (path: string, words: LogWords) => {
+    .action(async (path: string, options: LogOptions) => {
       const { terminal } = session;
       const directory = runWithHistoryAt(path);
-      await printLogs(directory, await queryOf(directory, path, words), terminal);
+      await printLogs(directory, await queryOf(directory, path, options), terminal);
     });
 }
 
-async function queryOf(directory: RunDirectory, path: string, words: LogWords): Promise<LogQuery> {
+async function queryOf(directory: RunDirectory, path: string, options: LogOptions): Promise<LogQuery> {
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
     throw new UsageError(
@@ -65,15 +65,15 @@ async function queryOf(directory: RunDirectory, path: string, words: LogWords): 
       `minos trace ${path} shows what happened inside`,
     );
   const known = storedNodes(directory).map(String);
-  const nodes = words.node?.split(",").map((name) => name.trim()) ?? known;
+  const nodes = options.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
     if (!known.includes(node))
       throw new UsageError(`--node: the run has no node ${node}`, `it has ${known.join(", ")}`);
-  const windowNs = words.window * 1e6;
+  const windowNs = options.window * 1e6;
   const { fromNs, toNs } =
-    words.around === undefined ? { fromNs: -Infinity, toNs: Infinity } : await momentOf(directory, words.around);
-  const { errors = false } = words;
-  return { nodes, fromNs: fromNs - windowNs, toNs: toNs + windowNs, grep: patternOf(words.grep), errors };
+    options.around === undefined ? { fromNs: -Infinity, toNs: Infinity } : await momentOf(directory, options.around);
+  const { errors = false } = options;
+  return { nodes, fromNs: fromNs - windowNs, toNs: toNs + windowNs, grep: patternOf(options.grep), errors };
 }
 
 function patternOf(text: string | undefined): RegExp | null {

@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import {
   BatchFolder,
   BatchRecord,
-  demandNoRefusal,
+  assertNoWorkerRejected,
   estimatedRunMs,
   headerFile,
   isJob,
@@ -26,7 +26,7 @@ import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 import { resume } from "./campaign.js";
 
-interface MergeWords {
+interface MergeOptions {
   readonly out?: string;
   readonly wait?: number;
   readonly repeatStarved?: boolean;
@@ -43,21 +43,21 @@ export function registerMerge(program: Command, session: Session): void {
     .addOption(durationOption("--wait <duration>", "wait at most so long for the job's workers"))
     .option("--repeat-starved", "make the job's starved runs once more")
     .option("--keep-open", "still accept workers afterwards; for an engine that never uses a job's name twice")
-    .action(async (parts: readonly string[], words: MergeWords) => {
-      session.exitCode = await performMerge(parts, words, session.terminal);
+    .action(async (parts: readonly string[], options: MergeOptions) => {
+      session.exitCode = await performMerge(parts, options, session.terminal);
     });
   addResultOptions(command, session.terminal);
 }
 
-async function performMerge(parts: readonly string[], words: MergeWords, terminal: Terminal): Promise<ExitCode> {
+async function performMerge(parts: readonly string[], options: MergeOptions, terminal: Terminal): Promise<ExitCode> {
   const [first = ""] = parts;
-  const isLastStep = words.wait !== undefined || words.repeatStarved === true;
+  const isLastStep = options.wait !== undefined || options.repeatStarved === true;
   if (isLastStep && parts.length > 1)
     throw new UsageError("--wait and --repeat-starved go with the one folder of a job");
-  parts.forEach(demandNoRefusal);
+  parts.forEach(assertNoWorkerRejected);
   const stopped = !isLastStep
     ? null
-    : await interruptible(terminal, "merging what there is", (signal) => finishJob(first, words, signal, terminal));
+    : await interruptible(terminal, "merging what there is", (signal) => finishJob(first, options, signal, terminal));
   if (stopped !== null) terminal.err(stopped);
   const folders = parts.map(shardedFolderAt);
   const [folder] = folders;
@@ -66,10 +66,10 @@ async function performMerge(parts: readonly string[], words: MergeWords, termina
   const isOneJob = parts.length === 1 && folders.every(({ header }) => isJob(header));
   const isComplete = isOneJob && folder?.openShards().length === 0;
   const summary = summaryOfFolders(folders, stopped);
-  printSummary(summary, words.out ?? (isOneJob ? first : "."), terminal);
+  printSummary(summary, options.out ?? (isOneJob ? first : "."), terminal);
   terminal.document(summary);
   terminal.results(resultsOfSummary(summary, null));
-  if (isComplete && words.keepOpen !== true) endJob(folder, terminal);
+  if (isComplete && options.keepOpen !== true) endJob(folder, terminal);
   return summary.exit_code;
 }
 
@@ -97,15 +97,15 @@ function shardedFolderAt(path: string): BatchFolder {
 }
 
 /** Waits for the workers, then repeats starved runs. Returns why the job is incomplete, or null. */
-async function finishJob(directory: string, words: MergeWords, signal: AbortSignal, terminal: Terminal) {
+async function finishJob(directory: string, options: MergeOptions, signal: AbortSignal, terminal: Terminal) {
   const onProgress = (closed: number, shards: number): void => terminal.err(`${closed} of ${shards} shards are done`);
-  if (words.wait !== undefined && !existsSync(headerFile(directory)))
+  if (options.wait !== undefined && !existsSync(headerFile(directory)))
     terminal.err(`waiting for the first worker in ${resolve(directory)}`);
   const stopped =
-    words.wait === undefined
+    options.wait === undefined
       ? null
-      : await waitForJob({ directory, limitMs: words.wait, patienceMs, signal, onProgress });
-  if (words.repeatStarved !== true || signal.aborted || !existsSync(headerFile(directory))) return stopped;
+      : await waitForJob({ directory, limitMs: options.wait, patienceMs, signal, onProgress });
+  if (options.repeatStarved !== true || signal.aborted || !existsSync(headerFile(directory))) return stopped;
   // The summary is worth more than these runs, and shows them as unknown.
   const whyNot = await repeatStarved(directory, signal, terminal).catch(messageOf);
   if (whyNot !== null) terminal.err(`not all starved runs were repeated: ${whyNot}`);
@@ -130,6 +130,6 @@ const slowness = 8;
 function patienceMs(folder: BatchFolder | null): number {
   const work = folder?.header.work;
   if (work?.kind !== "campaign") return restartMs;
-  const longestMs = work.cells.reduce((most, cell) => Math.max(most, estimatedRunMs(work.plans, cell, work.words)), 0);
+  const longestMs = work.cells.reduce((max, cell) => Math.max(max, estimatedRunMs(work.plans, cell, work.words)), 0);
   return restartMs + slowness * longestMs;
 }

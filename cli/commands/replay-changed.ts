@@ -1,5 +1,5 @@
 // minos replay, after the user has changed the program: says whether the violation is gone.
-import { retryCase, withGuard, wordsOfLoad, type ReplayFile } from "../../campaign/index.js";
+import { retryCase, withGuard, argsOfLoad, type ReplayFile } from "../../campaign/index.js";
 import { exitCodes, quoted, type ExitCode, type Plan, type Run } from "../../run/index.js";
 import type { Terminal } from "../terminal.js";
 
@@ -10,11 +10,11 @@ export interface Judged {
   readonly lines: readonly string[];
 }
 
-/** `first` is the changed program's run of the recorded plan. `store` makes and stores another run. */
+/** `first` is the changed program's run of the recorded plan. `runAndStore` makes and stores another run. */
 export async function judgeChanged(
   file: ReplayFile,
   first: Run,
-  store: (plan: Plan) => Promise<Run>,
+  runAndStore: (plan: Plan) => Promise<Run>,
   terminal: Terminal,
 ): Promise<Judged> {
   const { plan, verdict } = first;
@@ -30,11 +30,11 @@ export async function judgeChanged(
     const how = retried.isWithoutFaults
       ? "fails a run without faults"
       : `fails this case with another timing: --seed ${retried.plan.seed}`;
-    return failing(await store(retried.plan), how);
+    return failing(await runAndStore(retried.plan), how);
   }
   if (retried.kind === "undecided")
     return { printed: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
-  const words = file.hunt === undefined ? null : wordsOfLoad(file.hunt, "store").map((word) => quoted(word));
-  const next = words === null ? "hunt again" : `minos hunt ${words.join(" ")}`;
-  return { printed: first, exitCode: exitCodes.valid, lines: [`PASSED   ${retried.why}`, `next     ${next}`] };
+  const args = file.hunt === undefined ? null : argsOfLoad(file.hunt, "store").map((arg) => quoted(arg));
+  const next = args === null ? "hunt again" : `minos hunt ${args.join(" ")}`;
+  return { printed: first, exitCode: exitCodes.valid, lines: [`PASSED   ${retried.why}`, `advice   ${next}`] };
 }

@@ -18,10 +18,10 @@ import type { Terminal } from "../terminal.js";
 
 export async function replayOn(
   { path, plan, signature, summary, classes, system }: StoredRepro & { readonly system: System },
-  words: { readonly on: string; readonly repeats: number; readonly rate?: number | "max"; readonly results: string },
+  options: { readonly on: string; readonly repeats: number; readonly rate?: number | "max"; readonly results: string },
   terminal: Terminal,
 ): Promise<ExitCode> {
-  const { on, repeats, rate: ratePerS = null, results } = words;
+  const { on, repeats, rate: ratePerS = null, results } = options;
   const simulated = await simulateAndJudge(plan, system);
   const real = realPlan(plan, simulated.run.events, { on, ratePerS });
   await assertFaultsSupported(storedTest(real, system));

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
-  demandEnd,
+  assertTerminates,
   readRepro,
   unpackPlan,
   withSource,
@@ -27,7 +27,7 @@ import {
   isModule,
   loadBuild,
   patchFileOf,
-  refuseCode,
+  assertNoCode,
   sourceOf,
 } from "../../plan/index.js";
 import type { Session } from "../cli.js";
@@ -37,10 +37,10 @@ import { runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { judgeChanged, type Judged } from "./replay-changed.js";
 import { replayOn } from "./replay-on.js";
-import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.js";
+import { addTraceOptions, printTrace, type TraceOptions } from "../trace-options.js";
 import { printVerdict } from "../verdict-text.js";
 
-interface ReplayWords extends TraceWords {
+interface ReplayFlags extends TraceOptions {
   readonly results: string;
   readonly anyBuild?: boolean;
   readonly allowCode?: boolean;
@@ -82,12 +82,12 @@ export function registerReplay(program: Command, session: Session): void {
     .addOption(resultsOption())
     .option("--json", "print one JSON document on standard output, the same on every machine")
     .option("--trace", "also print the trace; with --json one object per line, then the document");
-  addTraceOptions(command).action(async (path: string, words: ReplayWords) => {
+  addTraceOptions(command).action(async (path: string, flags: ReplayFlags) => {
     const repro = readRepro(path);
-    const replay = await withOptions(repro, words);
-    session.exitCode = await (words.on === "simulation"
-      ? simulateReplay(replay, words, session.terminal)
-      : replayOn({ ...repro, ...replay }, words, session.terminal));
+    const replay = await withOptions(repro, flags);
+    session.exitCode = await (flags.on === "simulation"
+      ? simulateReplay(replay, flags, session.terminal)
+      : replayOn({ ...repro, ...replay }, flags, session.terminal));
   });
 }
 
@@ -100,26 +100,26 @@ interface Replay {
 }
 
 /** Applies the options to a replay file, and loads its system. Throws UsageError. */
-async function withOptions({ path, replay: read }: StoredRepro, words: ReplayWords): Promise<Replay> {
+async function withOptions({ path, replay: read }: StoredRepro, flags: ReplayFlags): Promise<Replay> {
   if (read === undefined) throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
   const { isEditedInPlace } = sourceOf(read.plan);
   // Code that the user names here takes the place of the file's, so it needs no permission.
-  const { options, commands } = sourceOf(words);
+  const { options, commands } = sourceOf(flags);
   if (commands.length > 0 && !isEditedInPlace) throw new UsageError(`--program: ${path} is no case of a program`);
-  if (isEditedInPlace && words.on !== "simulation")
+  if (isEditedInPlace && flags.on !== "simulation")
     throw new UsageError("the case of a program repeats only in virtual time", inRealTime(read.plan));
-  if (words.allowCode !== true && commands.length === 0) refuseCode(read.plan, path);
+  if (flags.allowCode !== true && commands.length === 0) assertNoCode(read.plan, path);
   const file = withSource(read, options);
-  // The stored run names the patch, so the patch stays in the store too.
-  const recorded = { ...unpackPlan(file, resolve(words.results, "hunt")), seed: words.seed ?? file.plan.seed };
-  const changed = optionsFrom({ set: words.set }).settings;
+  // The stored run names the patch, so the patch stays in the results folder too.
+  const recorded = { ...unpackPlan(file, resolve(flags.results, "hunt")), seed: flags.seed ?? file.plan.seed };
+  const changed = optionsFrom({ set: flags.set }).settings;
   const plan =
     changed === undefined ? recorded : { ...recorded, settings: [recorded.settings ?? [], changed].flat().join(",") };
-  const system = await loadBuild(buildOf(plan), words.on);
-  const refusal = system.refuses(plan.nodes, plan.replication);
-  if (refusal !== null) throw new UsageError(`${path}: ${refusal}`);
+  const system = await loadBuild(buildOf(plan), flags.on);
+  const problem = system.validateSize(plan.nodes, plan.replication);
+  if (problem !== null) throw new UsageError(`${path}: ${problem}`);
   if (isEditedInPlace) return { path, file, system, plan: { ...plan, system: system.name, build: system.buildHash } };
-  if (system.buildHash !== plan.build && words.anyBuild !== true) {
+  if (system.buildHash !== plan.build && flags.anyBuild !== true) {
     throw new UsageError(
       `${path} was made with build ${plan.build ?? "none"}, and the system's is ${system.buildHash ?? "none"}`,
       "--any-build runs it all the same; its history may then differ",
@@ -135,23 +135,23 @@ function hashOf({ directory }: Run, plan: Plan): string {
   return historyHash(events.map((event) => (event.type === "header" && isEditedInPlace ? { ...event, build } : event)));
 }
 
-async function simulateReplay(replay: Replay, words: ReplayWords, terminal: Terminal): Promise<ExitCode> {
+async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Terminal): Promise<ExitCode> {
   const { path, file, plan, system } = replay;
   const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
-  const store = (one: Plan) => runReplay(path, { plan: one, system, storeRoot: words.results, observer });
-  await demandEnd(plan);
-  const first = await store(plan);
+  const runAndStore = (one: Plan) => runReplay(path, { plan: one, system, resultsFolder: flags.results, observer });
+  await assertTerminates(plan);
+  const first = await runAndStore(plan);
   const sha256 = hashOf(first, file.plan);
   const identical = sha256 === file.history_sha256;
-  const isChanged = system.buildHash !== file.plan.build || (words.set ?? words.seed) !== undefined;
+  const isChanged = system.buildHash !== file.plan.build || (flags.set ?? flags.seed) !== undefined;
   const isRetried = sourceOf(plan).isEditedInPlace === true && !identical;
   const sameness = identical ? "identical, byte for byte" : "NOT the history that was recorded";
   const { printed, exitCode, lines }: Judged = isRetried
-    ? await judgeChanged(file, first, store, terminal)
+    ? await judgeChanged(file, first, runAndStore, terminal)
     : { printed: first, exitCode: exitCodeOf(first.verdict), lines: [sameness] };
   const { verdict, directory } = printed;
-  if (words.trace === true) printTrace(directory, words, terminal);
-  // A case is too small for the word "valid", and its weakness is no news.
+  if (flags.trace === true) printTrace(directory, flags, terminal);
+  // A case is too small for the word "valid", and its weakness is expected.
   if (!isRetried || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
   for (const line of ["", ...lines]) terminal.out(line);
   terminal.out(`report   ${directory.reportFile}`);

@@ -17,10 +17,10 @@ import { formatEdn, holdsCobraLogs } from "../../history/index.js";
 import { drawPicture, findChromium, writePng, writeReport, type ReportInput } from "../../reports/index.js";
 import { checkFile } from "../check-file.js";
 import type { Session } from "../cli.js";
-import { judgeSettings, withJudgeOptions, type JudgeWords } from "../judge-options.js";
+import { judgeSettings, withJudgeOptions, type JudgeOptions } from "../judge-options.js";
 import { outputOption } from "../options.js";
 
-interface Words extends JudgeWords {
+interface ReportOptions extends JudgeOptions {
   readonly html?: string;
   readonly svg?: string;
   readonly png?: string;
@@ -60,15 +60,15 @@ export function registerReport(program: Command, session: Session): void {
     );
   withJudgeOptions(command)
     .addHelpText("after", help)
-    .action(async (path: string, words: Words) => {
+    .action(async (path: string, options: ReportOptions) => {
       const { terminal } = session;
-      if (words.png !== undefined && findChromium() === null)
+      if (options.png !== undefined && findChromium() === null)
         throw new UsageError(
           "--png needs Chromium or Chrome: there is none on PATH and none named by MINOS_CHROMIUM",
           "--svg needs no browser",
         );
       const run = runAt(path);
-      const built = run === null ? reportFile(path, words) : { input: rebuildReport(run), page: run.reportFile };
+      const built = run === null ? reportFile(path, options) : { input: rebuildReport(run), page: run.reportFile };
       if ("error" in built) {
         terminal.err(`${path}: ${built.error}`);
         terminal.document({ file: path, error: built.error });
@@ -79,18 +79,18 @@ export function registerReport(program: Command, session: Session): void {
       const judgedAgain = "judgedAgain" in input && input.judgedAgain;
       if (judgedAgain) terminal.err(input.verdict.summary);
       terminal.out(page);
-      const pictures = [words.svg, words.png].filter((file) => file !== undefined).map((file) => resolve(file));
+      const pictures = [options.svg, options.png].filter((file) => file !== undefined).map((file) => resolve(file));
       if (pictures.length > 0) {
         const picture = drawPicture(input);
         for (const file of pictures) makeFolder(dirname(file));
-        if (words.svg !== undefined) writeText(resolve(words.svg), picture.svg);
-        if (words.png !== undefined) await writePng(resolve(words.png), picture, processFolder());
+        if (options.svg !== undefined) writeText(resolve(options.svg), picture.svg);
+        if (options.png !== undefined) await writePng(resolve(options.png), picture, processFolder());
         for (const file of pictures) terminal.out(file);
       }
-      if (words.edn !== undefined) {
-        makeFolder(dirname(resolve(words.edn)));
-        writeText(resolve(words.edn), formatEdn(input.events));
-        terminal.out(resolve(words.edn));
+      if (options.edn !== undefined) {
+        makeFolder(dirname(resolve(options.edn)));
+        writeText(resolve(options.edn), formatEdn(input.events));
+        terminal.out(resolve(options.edn));
       }
       const { valid, summary } = input.verdict;
       terminal.document({ report: page, pictures, valid, summary, judged_again: judgedAgain });
@@ -112,11 +112,11 @@ type Built =
   | { readonly input: ReportInput; readonly page: string }
   | { readonly error: string; readonly exitCode: ExitCode };
 
-function reportFile(file: string, words: Words): Built {
-  const settings = judgeSettings(words);
+function reportFile(file: string, options: ReportOptions): Built {
+  const settings = judgeSettings(options);
   const { judged, error, exitCode } = checkFile(file, settings, () => undefined);
   if (judged === null) return { error, exitCode };
-  const page = resolve(words.html ?? `${basename(file)}.html`);
+  const page = resolve(options.html ?? `${basename(file)}.html`);
   const input = documentReport(file, settings.reading, judged);
   writeReport(page, input);
   return { input, page };

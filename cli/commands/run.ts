@@ -3,8 +3,8 @@ import type { Command } from "commander";
 import { extensions, prepareRun } from "../../plan/index.js";
 import type { CommandHost } from "../../run/index.js";
 import type { Register, Session } from "../cli.js";
-import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
-import { addRunOptions, optionsFrom, requestFrom, settingsFrom, type RunWords } from "../run-options.js";
+import { addFreezeOptions, freezeForMs, type FreezeFlags } from "../freeze-options.js";
+import { addRunOptions, optionsFrom, requestFrom, settingsFrom, type RunFlags } from "../run-options.js";
 import { allowCodeOption, numberOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
@@ -27,13 +27,13 @@ export function registerRun(program: Command, session: Session): void {
     "minos run --system etcd --nemesis kill,partition",
     'minos run --compose compose.yaml --client "python client.py"',
   ]);
-  command.action(async (words: RunWords & FreezeWords) => {
+  command.action(async (options: RunFlags & FreezeFlags) => {
     const { terminal } = session;
-    const prepared = await prepareRun(requestFrom(words), settingsFrom(words));
+    const prepared = await prepareRun(requestFrom(options), settingsFrom(options));
     const { plan } = prepared;
-    const freeze = freezeForMs(words, plan);
+    const freeze = freezeForMs(options, plan);
     announce(plan, terminal);
-    session.exitCode = await runAndPrint({ ...prepared, freezeForMs: freeze }, words, terminal);
+    session.exitCode = await runAndPrint({ ...prepared, freezeForMs: freeze }, options, terminal);
   });
 }
 
@@ -41,11 +41,15 @@ export function registerRun(program: Command, session: Session): void {
 export async function commandsOfExtensions(): Promise<readonly Register[]> {
   const loaded = await Promise.all(extensions.map((extension) => extension.load()));
   return loaded.map(({ register }) => (program, session) => {
-    const run: CommandHost["run"] = async (words, workloadOptions, rerun) => {
+    const run: CommandHost["run"] = async (options, workloadOptions, rerun) => {
       const file = { options: {}, faults: null, floors: {}, workloadOptions };
-      const prepared = await prepareRun({ flags: optionsFrom(words), file });
+      const prepared = await prepareRun({ flags: optionsFrom(options), file });
       announce(prepared.plan, session.terminal);
-      session.exitCode = await runAndPrint({ ...prepared, rerun: rerun(prepared.plan.seed) }, words, session.terminal);
+      session.exitCode = await runAndPrint(
+        { ...prepared, rerun: rerun(prepared.plan.seed) },
+        options,
+        session.terminal,
+      );
       return session.exitCode;
     };
     register(program, { numberOption, run });

@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { serveStore } from "../../campaign/index.js";
+import { serveResults } from "../../campaign/index.js";
 import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { numberOption, refuseFileAsStore, resultsOption } from "../options.js";
+import { numberOption, assertResultsFolder, resultsOption } from "../options.js";
 import { interruptible } from "../interrupt.js";
 
 export function registerServe(program: Command, session: Session): void {
@@ -16,22 +16,24 @@ export function registerServe(program: Command, session: Session): void {
     .addOption(resultsOption())
     .addOption(numberOption("--port <n>", "the port to listen on; 0 takes any free port", [0, 65_535], 4480))
     .option("--json", "print the address as a JSON document on standard output")
-    .action(async (words: { readonly results: string; readonly port: number }) => {
-      if (!existsSync(words.results))
+    .action(async (options: { readonly results: string; readonly port: number }) => {
+      if (!existsSync(options.results))
         throw new UsageError(
-          `there is no results folder ${words.results}`,
+          `there is no results folder ${options.results}`,
           "minos run makes one; --results names another folder",
         );
-      refuseFileAsStore(words.results);
+      assertResultsFolder(options.results);
       const { terminal } = session;
       const { colors } = terminal;
       const onError = (error: unknown): void => terminal.err(`${colors.red("serve:")} ${String(error)}`);
-      const server = await serveStore({ store: words.results, port: words.port, onError }).catch((error: unknown) => {
-        if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
-        throw new UsageError(`port ${words.port} is taken`, "--port names another, and 0 any that is free");
-      });
-      terminal.out(`${words.results} at ${colors.bold(server.url)}  (Ctrl-C ends it)`);
-      terminal.document({ url: server.url, store: words.results });
+      const server = await serveResults({ resultsFolder: options.results, port: options.port, onError }).catch(
+        (error: unknown) => {
+          if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+          throw new UsageError(`port ${options.port} is taken`, "--port names another, and 0 any that is free");
+        },
+      );
+      terminal.out(`${options.results} at ${colors.bold(server.url)}  (Ctrl-C ends it)`);
+      terminal.document({ url: server.url, store: options.results });
       terminal.end();
       await interruptible(terminal, null, (signal) => once(signal, "abort"));
       await server.close();

@@ -5,12 +5,12 @@ import { prepareShrink, readRepro, shrinkRun } from "../../campaign/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { addClusterOptions, settingsFrom, withEarlier, type RunWords } from "../run-options.js";
+import { addClusterOptions, settingsFrom, withEarlier, type RunFlags } from "../run-options.js";
 import { allowCodeOption, durationOption, numberOption } from "../options.js";
 import { endedLine, faultsText, openingLines, shrinkDocument, shrinkLines } from "../shrink-text.js";
 import type { Terminal } from "../terminal.js";
 
-interface ShrinkWords extends Pick<RunWords, "allowCode" | "toxiproxy" | "baseImage"> {
+interface ShrinkFlags extends Pick<RunFlags, "allowCode" | "toxiproxy" | "baseImage"> {
   readonly budget: number;
   readonly maxRuns: number;
   readonly repeats: number;
@@ -32,23 +32,23 @@ export function registerShrink(program: Command, session: Session): void {
       withEarlier,
     )
     .addOption(allowCodeOption());
-  addClusterOptions(command).action(async (path: string, words: ShrinkWords) => {
-    session.exitCode = await performShrink(path, words, session.terminal);
+  addClusterOptions(command).action(async (path: string, flags: ShrinkFlags) => {
+    session.exitCode = await performShrink(path, flags, session.terminal);
   });
 }
 
-async function performShrink(path: string, words: ShrinkWords, terminal: Terminal): Promise<ExitCode> {
+async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
   const prepared = await prepareShrink(readRepro(path), {
-    allowCode: words.allowCode === true,
-    classes: words.class?.split(",").map((name) => name.trim()),
-    cluster: settingsFrom(words),
+    allowCode: flags.allowCode === true,
+    classes: flags.class?.split(",").map((name) => name.trim()),
+    cluster: settingsFrom(flags),
   });
   for (const line of openingLines(prepared)) terminal.err(line);
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
     shrinkRun(prepared, {
-      budgetMs: words.budget,
-      maxRuns: words.maxRuns,
-      repeats: words.repeats,
+      budgetMs: flags.budget,
+      maxRuns: flags.maxRuns,
+      repeats: flags.repeats,
       executable: process.argv[1],
       signal,
       onStart: (candidate) => terminal.status(`running with ${faultsText(candidate)}`),

@@ -3,10 +3,10 @@ import type { Command } from "commander";
 import { entryNamed, installClient, installDebian, installVersion } from "../../plan/index.js";
 import {
   catalogue,
-  faultRefusalsOf,
+  faultSupportOf,
   installedReleases,
   type CatalogueEntry,
-  type FaultRefusals,
+  type FaultSupport,
 } from "../../system/index.js";
 import type { Session } from "../cli.js";
 import { folded, labelled } from "../labelled.js";
@@ -48,7 +48,7 @@ async function factsOf(entry: CatalogueEntry) {
     settings,
     versions: await installedReleases(entry),
     install,
-    faults: faultRefusalsOf(name),
+    faults: faultSupportOf(name),
   };
 }
 
@@ -79,22 +79,21 @@ function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean)
   ];
 }
 
-/** The kinds of faults, grouped by where they are refused and why. */
-function faultLines(faults: FaultRefusals): readonly string[] {
+/** The kinds of faults, grouped by where they are unsupported and why. */
+function faultLines(faults: FaultSupport): readonly string[] {
   const rows = Object.entries(faults).map(([kind, { local, docker }]) => {
     const label =
-      local === null ? (docker === null ? "faults" : "on local") : docker === null ? "on docker" : "refused";
+      local === null ? (docker === null ? "faults" : "on local") : docker === null ? "on docker" : "unsupported";
     const isSplit = local !== null && docker !== null && local !== docker;
     return { kind, label, why: isSplit ? `on local, ${local}; on docker, ${docker}` : (local ?? docker) };
   });
-  return ["faults", "on local", "on docker", "refused"].flatMap((label) => {
+  return ["faults", "on local", "on docker", "unsupported"].flatMap((label) => {
     const own = rows.filter((row) => row.label === label);
     return [...new Set(own.map(({ why }) => why))].flatMap((why) => {
       const kinds = own.flatMap((row) => (row.why === why ? row.kind : [])).join(", ");
-      return folded(
-        `  ${label}`,
-        why === null ? kinds : `${kinds} (${label === "refused" ? "" : "only there: "}${why})`,
-      );
+      const text = why === null ? kinds : `${kinds} (${label === "unsupported" ? "" : "only there: "}${why})`;
+      // This label is wider than its column, so it gets a line of its own.
+      return label === "unsupported" ? [`  ${label}`, ...folded("", text)] : folded(`  ${label}`, text);
     });
   });
 }

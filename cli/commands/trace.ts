@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { runWithHistoryAt } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.js";
+import { addTraceOptions, printTrace, type TraceOptions } from "../trace-options.js";
 
 export function registerTrace(program: Command, session: Session): void {
   addTraceOptions(
@@ -14,5 +14,5 @@ export function registerTrace(program: Command, session: Session): void {
       )
       .argument("[run]", "the run's directory", "store/latest")
       .option("--json", "print one JSON object per line"),
-  ).action((path: string, words: TraceWords) => printTrace(runWithHistoryAt(path), words, session.terminal));
+  ).action((path: string, options: TraceOptions) => printTrace(runWithHistoryAt(path), options, session.terminal));
 }

@@ -2,11 +2,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { StoreIndex, triage, type TriageGroup } from "../../campaign/index.js";
+import { ResultsIndex, triage, type TriageGroup } from "../../campaign/index.js";
 import { rerunOfStored } from "../../plan/index.js";
 import { exitCodes, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { refuseFileAsStore, resultsOption } from "../options.js";
+import { assertResultsFolder, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 export function registerTriage(program: Command, session: Session): void {
@@ -15,15 +15,15 @@ export function registerTriage(program: Command, session: Session): void {
     .summary("group the stored violations")
     .description("group all stored violations by fingerprint: new, ongoing, rare or resolved")
     .addOption(resultsOption())
-    .action(async (words: { readonly results: string }) => {
-      if (!existsSync(words.results)) throw new UsageError(`there is no results folder ${words.results}`);
-      refuseFileAsStore(words.results);
+    .action(async (options: { readonly results: string }) => {
+      if (!existsSync(options.results)) throw new UsageError(`there is no results folder ${options.results}`);
+      assertResultsFolder(options.results);
       const { terminal } = session;
-      const { runs, leftOut } = await new StoreIndex(words.results).forTriage();
+      const { runs, leftOut } = await new ResultsIndex(options.results).forTriage();
       const groups = triage(runs);
       for (const group of groups) printGroup(group, terminal);
       const unread = leftOut.map(({ id, valid, summary }) => ({
-        path: join(words.results, id),
+        path: join(options.results, id),
         damage: valid === null ? null : summary,
       }));
       for (const { path, damage } of unread)
@@ -34,7 +34,7 @@ export function registerTriage(program: Command, session: Session): void {
         );
       const sum = groups.length === 0 ? "no violation" : `${groups.length} different violations`;
       const more = unread.length === 0 ? "" : `; ${unread.length} more left out`;
-      terminal.out(`${groups.length === 0 ? "" : "\n"}${runs.length} runs in ${words.results}: ${sum}${more}`);
+      terminal.out(`${groups.length === 0 ? "" : "\n"}${runs.length} runs in ${options.results}: ${sum}${more}`);
       terminal.document({ runs: runs.length, groups, left_out: unread });
       // A run that is left out may have shown a violation.
       const otherwise = unread.length > 0 ? exitCodes.unknown : exitCodes.valid;
@@ -49,13 +49,13 @@ function printGroup(
   terminal: Terminal,
 ): void {
   const { bold, red, dim } = terminal.colors;
-  const word = state === "new" || state === "ongoing" ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
-  terminal.out(`${word} ${fingerprint}  in ${subject}, ${count} times`);
+  const label = state === "new" || state === "ongoing" ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
+  terminal.out(`${label} ${fingerprint}  in ${subject}, ${count} times`);
   terminal.out(`  ${cheapest.sentence}`);
   terminal.out(
     dim(
       `  this build ${now.shown} of ${now.runs} runs, earlier ones ${before.shown} of ${before.runs}; first ${first}, last ${last}`,
     ),
   );
-  terminal.out(`  again    ${rerunOfStored(cheapest.path)}`);
+  terminal.out(`  rerun    ${rerunOfStored(cheapest.path)}`);
 }

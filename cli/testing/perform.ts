@@ -17,7 +17,7 @@ export interface Performed {
 }
 
 /** Runs a command. Calls must not overlap, because they change the working folder. */
-export async function perform(words: readonly string[], cwd = process.cwd()): Promise<Performed> {
+export async function perform(args: readonly string[], cwd = process.cwd()): Promise<Performed> {
   let [out, err] = ["", ""];
   const stream = new Writable({
     write(chunk, _, done) {
@@ -32,12 +32,12 @@ export async function perform(words: readonly string[], cwd = process.cwd()): Pr
   const before = process.cwd();
   process.chdir(cwd);
   try {
-    const terminal = createTerminal(words.includes("--json"), {
+    const terminal = createTerminal(args.includes("--json"), {
       environment: { NO_COLOR: "1" },
       output: new Output(stream),
       called: () => "minos",
     });
-    return { code: await runCli(commands, words, terminal), out, err };
+    return { code: await runCli(commands, args, terminal), out, err };
   } finally {
     process.chdir(before);
     stderr.mockRestore();
@@ -52,5 +52,5 @@ export function folderWith(files: Readonly<Record<string, string | Uint8Array>>)
     mkdirSync(dirname(join(cwd, name)), { recursive: true });
     writeFileSync(join(cwd, name), content);
   }
-  return { cwd, minos: (...words: readonly string[]): Promise<Performed> => perform(words, cwd) };
+  return { cwd, minos: (...args: readonly string[]): Promise<Performed> => perform(args, cwd) };
 }

@@ -75,7 +75,7 @@ test("the reasons why a node is not ready are counted, without the final abort",
   stop.abort();
   expect(await readiness.isReady(Promise.reject(new Error("aborted")), stop.signal)).toBe(false);
   expect(readiness.error(n2, 1, "", [])).not.toBeInstanceOf(DescriptionError);
-  expect(readiness.sentence(n2, 20_000)).toBe(
+  expect(readiness.message(n2, 20_000)).toBe(
     "n2 was not ready within 20 s: status() returned `ready: false` (once), status() threw `field start is missing` (3 times)",
   );
   expect(await readiness.isReady(Promise.resolve(good))).toBe(true);

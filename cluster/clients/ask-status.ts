@@ -69,11 +69,11 @@ export class Readiness {
   /** The error for a boot that timed out. */
   error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): SystemFailed {
     const Kind = this.#blamesDescription ? DescriptionError : SystemFailed;
-    return new Kind(this.sentence(node, withinMs), hint, logTail);
+    return new Kind(this.message(node, withinMs), hint, logTail);
   }
 
   /** `n2 was not ready within 20 s: status() threw \`field start is missing\` (212 times)`. */
-  sentence(node: NodeName, withinMs: number): string {
+  message(node: NodeName, withinMs: number): string {
     return `${node} was not ready within ${withinMs / 1000} s: ${this.#reasons.text()}`;
   }
 }

@@ -63,7 +63,7 @@ export function libraryClient(options: LibraryClientOptions): Client {
 
 const closed = "the client was closed";
 /** A signal remembers all that `AbortSignal.any` has made of it, and no listener shows that. */
-const mostUsesOfSignal = 1_000;
+const maxUsesOfSignal = 1_000;
 
 class LibraryClient implements Client {
   #isClosed = false;
@@ -126,7 +126,7 @@ class LibraryClient implements Client {
   }
 
   #takeLimit(): AbortController {
-    const kept = ++this.#operations % mostUsesOfSignal === 0 ? null : this.#limit;
+    const kept = ++this.#operations % maxUsesOfSignal === 0 ? null : this.#limit;
     this.#limit = null;
     return kept !== null && getEventListeners(kept.signal, "abort").length === 0 ? kept : new AbortController();
   }

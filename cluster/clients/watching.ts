@@ -29,8 +29,8 @@ export interface Directories {
   watch(key: JsonValue, from: number, sink: EventSink): Promise<void>;
 }
 
-const mostInAnswer = 1_000;
-const mostUnfetched = 200_000;
+const maxInAnswer = 1_000;
+const maxUnfetched = 200_000;
 
 class Inbox implements EventSink {
   readonly #closing = new AbortController();
@@ -45,7 +45,7 @@ class Inbox implements EventSink {
   }
 
   event(event: WatchEvent): void {
-    if (this.#end === null && this.#events.push(event) >= mostUnfetched)
+    if (this.#end === null && this.#events.push(event) >= maxUnfetched)
       this.end(new Error("too many unfetched events"));
   }
 
@@ -56,7 +56,7 @@ class Inbox implements EventSink {
 
   /** The events come before the end, because the last ones before a crash matter most. */
   fetch(): Events {
-    const events = this.#events.splice(0, mostInAnswer);
+    const events = this.#events.splice(0, maxInAnswer);
     if (events.length > 0 || this.#end === null) return { events };
     if (this.#end instanceof Error) throw this.#end;
     return { events, ...this.#end };

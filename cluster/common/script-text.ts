@@ -1,4 +1,4 @@
-// Loads the programs in Perl, shell and JavaScript that lie in the folders named `scripts`.
+// Loads the programs in Perl, shell and JavaScript that are in the folders named `scripts`.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packageInfo } from "./package-root.js";

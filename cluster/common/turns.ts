@@ -3,8 +3,8 @@
 import { getHeapStatistics } from "node:v8";
 
 const [begun, isOpen, memoryMb] = [0, 1, 2];
-/** A look at the heap costs more than a short turn. */
-const turnsPerLook = 32;
+/** Measuring the heap costs more than a short turn. */
+const turnsPerPoll = 32;
 
 /** A turn is all that a program does for one timer or one input, with the promises that follow. */
 export class Turns {
@@ -15,12 +15,12 @@ export class Turns {
     this.#cells = new Int32Array(buffer);
   }
 
-  /** Only one thread writes, and the reader may be a little late. So a turn spares the cost of atomic stores. */
+  /** Only one thread writes, and the reader may be a little late. So a turn avoids the cost of atomic stores. */
   begin(): void {
     const before = this.#cells[begun] ?? 0;
     this.#cells[begun] = before + 1;
     this.#cells[isOpen] = 1;
-    if (before % turnsPerLook !== 0) return;
+    if (before % turnsPerPoll !== 0) return;
     const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
     Atomics.store(this.#cells, memoryMb, (heap + buffers) / 2 ** 20);
   }

@@ -1,6 +1,6 @@
 // The backend `local`. It loads its cluster only when a run needs it.
-import { demandUnix, type Backend } from "../index.js";
-import { refuseTooFewFiles } from "./open-files.js";
+import { assertUnix, type Backend } from "../index.js";
+import { assertEnoughOpenFiles } from "./open-files.js";
 
 export interface LocalOptions {
   /** The path of a `toxiproxy-server`, or `PATH` to search for it. Default: the built-in proxy. */
@@ -15,9 +15,9 @@ export function local({ toxiproxy = null }: LocalOptions = {}): Backend {
   return {
     name: "local",
     create: async (options) => (await import("./cluster.js")).createLocalCluster({ ...options, toxiproxy }),
-    demandMachine(size) {
-      demandUnix("local");
-      refuseTooFewFiles(size);
+    assertMachineSuffices(size) {
+      assertUnix("local");
+      assertEnoughOpenFiles(size);
     },
     abandonedRuns: async () => (await import("./clean.js")).abandonedRuns(),
   };

@@ -57,7 +57,7 @@ testWithFaketime(
 
 test("without the library the fault is refused with what to install", async () => {
   await withCluster({ prepare: ["clock"], faketime: null }, async (cluster) => {
-    expect(cluster.refuses?.("clock")).toContain("apt-get install libfaketime");
+    expect(cluster.whyUnsupported?.("clock")).toContain("apt-get install libfaketime");
     await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(
       "apt-get install libfaketime",
     );
@@ -73,9 +73,9 @@ testWithFaketime("a run that did not ask for it has no clock to change", async (
 });
 
 test("faults of clocks are refused for a system that says why it cannot have them", () => {
-  const system = { ...tinySystem(), cannotTake: { clock: "it has a clock of its own" } };
+  const system = { ...tinySystem(), unsupportedFaults: { clock: "it has a clock of its own" } };
   const cluster = createLocalCluster({ system, nodes, replication: 2, runId: "none", directory: tmpdir() });
-  expect(cluster.refuses?.("clock")).toBe("it has a clock of its own");
+  expect(cluster.whyUnsupported?.("clock")).toBe("it has a clock of its own");
 });
 
 testWithFaketime("a library that makes timed waits return at once is noticed, and our settings cure that", async () => {

@@ -24,7 +24,7 @@ import {
   startProxyServer,
   type RunningProxyServer,
 } from "../toxiproxy/index.js";
-import { refusalsOf, type LocalClusterOptions } from "./options.js";
+import { unsupportedReasonsOf, type LocalClusterOptions } from "./options.js";
 import { planPorts, type PortPlan } from "./addresses.js";
 import { Callers } from "./callers.js";
 import { NodeProcess } from "./node-process.js";
@@ -53,8 +53,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   readonly #servers: RunningProxyServer[] = [];
 
   constructor(private readonly options: LocalClusterOptions) {
-    super(options, refusalsOf(options));
-    // Without a look at its processes, Minos can neither inject a fault nor notice a crash.
+    super(options, unsupportedReasonsOf(options));
+    // If it cannot observe the processes, Minos can neither inject a fault nor notice a crash.
     this.#os = reportingFailure(options.os ?? operatingSystem, (detail) =>
       this.emit({ type: "error", detail, endsRun: true }),
     );
@@ -154,7 +154,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   async #diskFor(node: NodeName): Promise<PrivateDisk | null> {
     if (this.options.prepare?.includes("power-cut") !== true) return null;
-    this.demand("power-cut");
+    this.assertCapable("power-cut");
     const disk = new PrivateDisk(this.directoryOf(node), { node, emit: (event) => this.emit(event) });
     this.loopDisks.set(node, disk);
     await disk.create();

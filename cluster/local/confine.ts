@@ -9,8 +9,8 @@ import { ClusterError, findProgram, hasCapability, scriptText, type Launch, type
 import { filesOf, sharedMemory, viewSteps } from "./view.js";
 
 export interface Confinement {
-  /** Put these words before a command. Each of their programs becomes the next, so the pid stays. */
-  readonly words: readonly string[];
+  /** Put these arguments before a command. Each of their programs becomes the next, so the pid stays. */
+  readonly args: readonly string[];
   /** The user and the group of the node. Null: those of Minos, who is not root. */
   readonly user: number | null;
   /** Replaces the variables that would lead to the folders of Minos' user. */
@@ -24,7 +24,7 @@ export interface ConfineOptions {
   readonly launch: Launch;
   /** `<run>/nodes/<n>`. It holds `data` already. */
   readonly directory: string;
-  /** Words before the command, which run it in another mount namespace. */
+  /** Arguments before the command, which run it in another mount namespace. */
   readonly enter: readonly string[];
 }
 
@@ -45,7 +45,7 @@ const pathOf = (name: string): string => findProgram(name) ?? name;
 export async function confine(options: ConfineOptions): Promise<Confinement> {
   const { how, launch, directory, enter } = options;
   const data = join(directory, "data");
-  const plain = { words: [], user: null, environment: { HOME: data, TMPDIR: data }, warning: null };
+  const plain = { args: [], user: null, environment: { HOME: data, TMPDIR: data }, warning: null };
   if (process.platform !== "linux") return plain;
   const isRoot = process.getuid?.() === 0;
   if (isRoot) await chmod(directory, (await stat(directory)).mode | 0o001);
@@ -57,11 +57,11 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
   let obstacle = "this root lacks CAP_SYS_PTRACE, as in most containers";
   for (const user of users)
     for (const isIsolated of existsSync(sharedMemory) ? [true, false] : [false]) {
-      const words = wordsOf({ user, isIsolated }, directory, files);
-      const complaint = await complaintOf([...enter, ...words, ...check]);
+      const args = argsOf({ user, isIsolated }, directory, files);
+      const complaint = await complaintOf([...enter, ...args, ...check]);
       if (complaint === null)
         return {
-          words,
+          args,
           user,
           environment: { HOME: data, TMPDIR: isIsolated ? sharedMemory : data },
           warning:
@@ -77,9 +77,9 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
 }
 
 /** The last line of a command that fails; null if it succeeds. */
-async function complaintOf([file = "", ...words]: readonly string[]): Promise<string | null> {
+async function complaintOf([file = "", ...args]: readonly string[]): Promise<string | null> {
   try {
-    await promisify(execFile)(file, words, { timeout: tryWithinMs, killSignal: "SIGKILL" });
+    await promisify(execFile)(file, args, { timeout: tryWithinMs, killSignal: "SIGKILL" });
     return null;
   } catch (error) {
     const { stdout = "", stderr = "", signal } = error as { stdout?: string; stderr?: string; signal?: string };
@@ -89,7 +89,7 @@ async function complaintOf([file = "", ...words]: readonly string[]): Promise<st
   }
 }
 
-function wordsOf({ user, isIsolated }: Way, directory: string, files: readonly string[]): readonly string[] {
+function argsOf({ user, isIsolated }: Way, directory: string, files: readonly string[]): readonly string[] {
   const script = scriptText("cluster/scripts/confine.sh");
   const steps = isIsolated ? viewSteps([directory, ...files], user === stranger) : [];
   // An ordinary user may mount only as the root of a user namespace. A second one undoes that role.

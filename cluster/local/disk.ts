@@ -9,7 +9,7 @@ export async function writeConfiguration(directory: string, files: Launch["files
   for (const { path, content, once = false } of files) {
     const target = resolve(directory, path);
     if (!target.startsWith(`${resolve(directory)}${sep}`))
-      throw new ClusterError(`the configuration file ${path} lies outside of the data directory`);
+      throw new ClusterError(`the configuration file ${path} is outside of the data directory`);
     if (once && existsSync(target)) continue;
     await mkdir(dirname(target), { recursive: true });
     // A node may have fewer rights than Minos, so Minos follows no link that it has put here.

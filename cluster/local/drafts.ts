@@ -7,13 +7,13 @@ import { messageOf, namesIn, startTimeOf, writerOfDraft, type CleanReport } from
 export function removeDeadDrafts(folder: string): CleanReport {
   const removed: string[] = [];
   const failed: string[] = [];
-  const look = (parent: string): void => {
+  const visit = (parent: string): void => {
     for (const name of namesIn(parent)) {
       const path = join(parent, name);
       const writer = writerOfDraft(name);
       try {
         if (writer === null) {
-          if (name !== "data" && lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) look(path);
+          if (name !== "data" && lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) visit(path);
         } else if (startTimeOf(writer) === null) {
           rmSync(path, { force: true });
           removed.push(`unfinished file ${path}`);
@@ -23,6 +23,6 @@ export function removeDeadDrafts(folder: string): CleanReport {
       }
     }
   };
-  look(folder);
+  visit(folder);
   return { removed, kept: [], failed };
 }

@@ -17,8 +17,8 @@ const nodeVariable = "MINOS_NODE";
 const runDigits = 10;
 const nodeBits = 12n;
 /** Four million gigabytes. */
-const leastLimitKb = 2n ** 52n;
-const nothingInKb = leastLimitKb - 1n;
+const minLimitKb = 2n ** 52n;
+const nothingInKb = minLimitKb - 1n;
 
 export const markOf = (token: string, node = 0): Mark => ({ run: token.slice(0, runDigits), node });
 
@@ -34,11 +34,11 @@ export function markedCommand(mark: Mark, command: readonly string[]): readonly 
 }
 
 export function limitOf({ run, node }: Mark): bigint {
-  return leastLimitKb + (BigInt(`0x${run}`) << nodeBits) + BigInt(node);
+  return minLimitKb + (BigInt(`0x${run}`) << nodeBits) + BigInt(node);
 }
 
 export function markOfLimit(limitBytes: bigint | null): Mark | null {
-  const value = (limitBytes ?? 0n) / 1024n - leastLimitKb;
+  const value = (limitBytes ?? 0n) / 1024n - minLimitKb;
   if (value < 0n || value > nothingInKb) return null;
   const run = (value >> nodeBits).toString(16).padStart(runDigits, "0");
   return { run, node: Number(value % 2n ** nodeBits) };

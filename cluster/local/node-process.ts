@@ -24,7 +24,7 @@ import { confine, type Confinement } from "./confine.js";
 import { readFiles, writeConfiguration, writeDamage } from "./disk.js";
 import { endsWithin, howItEnded, incarnationOf, isOutlived, type Incarnation } from "./incarnation.js";
 import { markOf } from "./marks.js";
-import { NodeProcesses, type NodeSight } from "./node-processes.js";
+import { NodeProcesses, type NodeObservation } from "./node-processes.js";
 import type { PrivateDisk } from "./private-disk.js";
 import type { ChildRecord } from "./registry.js";
 import type { RunProcesses } from "./run-processes.js";
@@ -130,7 +130,7 @@ export class NodeProcess {
   async #untilGone(): Promise<void> {
     const current = this.#current;
     if (current === null) return;
-    const isAlive = (await this.#processes.look()).state !== "exited";
+    const isAlive = (await this.#processes.observe()).state !== "exited";
     if (isAlive && current.endRequested === null) throw new ClusterError(`${this.node} runs already`);
     const graceMs = Math.max(signalGraceMs, current.endRequested === "SIGKILL" ? 0 : this.options.stopTimeoutMs);
     if (!(await endsWithin(current, graceMs)))
@@ -160,7 +160,7 @@ export class NodeProcess {
 
   /** Makes the node run: resumes it, or starts it once any requested exit has happened. */
   async restore(): Promise<void> {
-    const { state, living } = await this.#processes.look();
+    const { state, living } = await this.#processes.observe();
     const current = this.#current;
     if (current !== null && state !== "exited") {
       this.#processes.signal("SIGCONT", living);
@@ -174,8 +174,8 @@ export class NodeProcess {
    * A stop signal goes only to the topmost processes, and later to their orphans.
    */
   async end(signal: NodeJS.Signals): Promise<void> {
-    const sight = await this.#processes.search();
-    this.#requestEnd(this.#running(sight), signal, sight.living);
+    const observation = await this.#processes.search();
+    this.#requestEnd(this.#running(observation), signal, observation.living);
   }
 
   #requestEnd(current: Incarnation, signal: NodeJS.Signals, living: readonly ProcessFacts[]): void {
@@ -200,32 +200,32 @@ export class NodeProcess {
 
   /** Resolves when all processes have stopped or the time is up. Check with `observe`. */
   async pause(): Promise<void> {
-    let sight = await this.#processes.search();
-    this.#running(sight);
+    let observation = await this.#processes.search();
+    this.#running(observation);
     const giveUpMs = performance.now() + signalGraceMs;
-    while (sight.state === "running" && performance.now() <= giveUpMs) {
+    while (observation.state === "running" && performance.now() <= giveUpMs) {
       this.#processes.signal(
         "SIGSTOP",
-        sight.living.filter((one) => one.state === "running"),
+        observation.living.filter((one) => one.state === "running"),
       );
       await elapse(fastPollMs);
       // A process may have started another before it stopped.
-      sight = await this.#processes.search();
+      observation = await this.#processes.search();
     }
   }
 
   /** Resumes the youngest process first, so that a supervisor finds its children running. */
   async resume(): Promise<void> {
-    const sight = await this.#processes.look();
-    this.#running(sight);
-    this.#processes.signal("SIGCONT", sight.living.toReversed());
+    const observation = await this.#processes.observe();
+    this.#running(observation);
+    this.#processes.signal("SIGCONT", observation.living.toReversed());
   }
 
   async observe(): Promise<ProcessObservation> {
     const { node } = this;
     const nothing = { node, pid: null, incarnation: null, cpuTimeMs: null, exitCode: null, exitSignal: null };
     if (this.#current === null) return { ...nothing, state: "never-started" };
-    const { state, living, cpuTimeMs, residentBytes } = await this.#processes.look();
+    const { state, living, cpuTimeMs, residentBytes } = await this.#processes.observe();
     const { record, exit } = this.#current;
     const isGone = state === "exited";
     return {
@@ -259,17 +259,18 @@ export class NodeProcess {
     this.#destroyed = true;
     this.clock?.stop();
     // A start that is under way ends before this search. If the search fails, the cluster kills the node's group.
-    const sight = this.#current === null && !this.#starting ? null : await this.#processes.search().catch(() => null);
+    const observation =
+      this.#current === null && !this.#starting ? null : await this.#processes.search().catch(() => null);
     const current = this.#current;
-    if (current !== null && sight === null) current.endRequested = "SIGKILL";
-    if (current !== null && sight !== null && sight.state !== "exited") {
-      this.#requestEnd(current, "SIGKILL", sight.living);
+    if (current !== null && observation === null) current.endRequested = "SIGKILL";
+    if (current !== null && observation !== null && observation.state !== "exited") {
+      this.#requestEnd(current, "SIGKILL", observation.living);
       await endsWithin(current, signalGraceMs);
     }
     await this.log.stop();
   }
 
-  #running({ state }: NodeSight): Incarnation {
+  #running({ state }: NodeObservation): Incarnation {
     if (this.#current === null || state === "exited") throw new ClusterError(`${this.node} is not running`);
     return this.#current;
   }
@@ -330,7 +331,7 @@ export class NodeProcess {
   async #awaitEnd(incarnation: Incarnation): Promise<void> {
     const { companions = [] } = this.#launch ?? {};
     for (;;) {
-      const { state, living } = await this.#processes.look();
+      const { state, living } = await this.#processes.observe();
       if (state === "exited" && incarnation.exit !== null) break;
       this.#signalEnd(incarnation, living);
       if (incarnation.exit !== null && companions.length > 0) this.#processes.signal("SIGKILL", living);

@@ -7,9 +7,9 @@ import { takeCensus, withDescendants, type Mark, type MarkedProcess } from "./ma
 const refreshMs = 15_000;
 const firstRefreshMs = 5_000;
 /** The limit of scans. On a busy machine, no scan may be complete. */
-const mostLooks = 10;
+const maxScans = 10;
 
-export interface NodeSight {
+export interface NodeObservation {
   /** `paused`: all are stopped. `exited`: all are gone. */
   readonly state: ProcessFacts["state"];
   /** The oldest first. */
@@ -67,11 +67,11 @@ export class NodeProcesses {
     return [...this.#known.keys()];
   }
 
-  look(): Promise<NodeSight> {
+  observe(): Promise<NodeObservation> {
     return this.#inTurn(async () => {
       this.#hasStranger = false;
       if (this.#known.size > 0) this.#update(await this.options.os.processes(this.knownPids()));
-      const seen = this.#sight();
+      const seen = this.#observation();
       if (seen.state !== "running") return this.#isWhole ? seen : this.#search();
       this.#isWhole = false;
       if (performance.now() - this.#refreshedAtMs < refreshMs) return seen;
@@ -84,23 +84,23 @@ export class NodeProcesses {
    * Scans until nothing changes, because a process may fork and exit during a scan.
    * One scan is enough if it finds a running process.
    */
-  search(): Promise<NodeSight> {
+  search(): Promise<NodeObservation> {
     return this.#inTurn(() => this.#search());
   }
 
-  async #search(): Promise<NodeSight> {
+  async #search(): Promise<NodeObservation> {
     let before: string | null = null;
-    for (let looks = 1; ; looks += 1) {
+    for (let scans = 1; ; scans += 1) {
       const table = await this.options.os.processes();
       const { processes, hasMissed } = takeCensus(table);
       const now = this.#add(processes).map(nameOf).join();
       this.#update(table);
-      const seen = this.#sight();
+      const seen = this.#observation();
       if (seen.state === "running") return seen;
-      const isLast = looks === mostLooks || (!hasMissed && now === before);
+      const isLast = scans === maxScans || (!hasMissed && now === before);
       if (isLast && !(await this.#addListeners())) {
         this.#isWhole = !this.#hasStranger;
-        return this.#sight();
+        return this.#observation();
       }
       before = now;
     }
@@ -161,7 +161,7 @@ export class NodeProcesses {
     return found.length > 0;
   }
 
-  #sight(): NodeSight {
+  #observation(): NodeObservation {
     const living = [...this.#known.values()].toSorted(
       (one, other) => Number(one.startTime) - Number(other.startTime) || one.pid - other.pid,
     );

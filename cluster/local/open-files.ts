@@ -19,7 +19,7 @@ export function openFilesAllowed(): number | null {
 }
 
 /** Throws ClusterError, before anything is started. */
-export function refuseTooFewFiles(size: Size, allowed = openFilesAllowed()): void {
+export function assertEnoughOpenFiles(size: Size, allowed = openFilesAllowed()): void {
   const needed = openFilesNeeded(size);
   if (allowed === null || allowed >= needed) return;
   throw new ClusterError(

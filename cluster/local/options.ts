@@ -1,8 +1,8 @@
 // The options of a local cluster, and what it cannot do.
 import {
   kernelCountsOnly,
-  realRefusals,
-  type Refusals,
+  unsupportedOnRealNodes,
+  type UnsupportedReasons,
   type OperatingSystem,
   type RealClusterOptions,
 } from "../index.js";
@@ -14,11 +14,11 @@ export interface LocalClusterOptions extends RealClusterOptions, LocalOptions {
   readonly os?: OperatingSystem;
 }
 
-export function refusalsOf(options: LocalClusterOptions): Refusals {
+export function unsupportedReasonsOf(options: LocalClusterOptions): UnsupportedReasons {
   const { toxiproxy = null, noPowerCuts = whyNoPowerCuts() } = options;
   const withoutGroup = (what: string) => `a process on loopback has no control group of its own, so ${what}`;
   return {
-    ...realRefusals(options, toxiproxy === null),
+    ...unsupportedOnRealNodes(options, toxiproxy === null),
     "count-lost-bytes": toxiproxy === null ? null : kernelCountsOnly,
     "packet-loss": "processes on loopback share one network with the whole machine",
     "memory-limit": withoutGroup("its memory cannot be limited"),

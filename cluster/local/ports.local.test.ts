@@ -1,5 +1,5 @@
 // Shows that ports are drawn where the kernel does not hand them out by itself, that two leases
-// never share one, and that a port in use is skipped. The registry lies in a directory of its own
+// never share one, and that a port in use is skipped. The registry is in a directory of its own
 // here.
 import { mkdtempSync, rmSync, readdirSync } from "node:fs";
 import { createServer } from "node:net";

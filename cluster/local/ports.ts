@@ -3,7 +3,7 @@
 // and a dial to an unused one can even connect to itself.
 //
 // So ports come from outside the ephemeral range, in blocks. A claim on disk keeps out this user's
-// other runs, and a trial bind detects other programs.
+// other runs, and an attempt to bind detects other programs.
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { ClusterError, operatingSystem, type PortRange } from "../index.js";
@@ -12,7 +12,7 @@ import { claimPortBlock, releasePortBlock } from "./registry.js";
 const blockSize = 64;
 /** Fewer blocks than this outside of the ephemeral range are not worth the trouble. */
 const minBlocks = 32;
-/** Many servers have their usual port below this. */
+/** Many servers have their default port below this. */
 const lowestPort = 12_288;
 const highestPort = 65_535;
 

@@ -31,7 +31,7 @@ export function whyNoPowerCuts(): string | null {
 export class PrivateDisk extends LoopDisk {
   /** The node's data directory as other processes reach it. */
   readonly dataDirectory: string;
-  /** Put these words before a command to run it where the disk is mounted. */
+  /** Put these arguments before a command to run it where the disk is mounted. */
   readonly enter: readonly string[];
   readonly #directory: string;
   readonly #notice: (detail: string) => void;

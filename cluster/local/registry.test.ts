@@ -85,14 +85,14 @@ test("a record in a registry that others may write is not used", () => {
   expect(storedRuns()).toEqual([]);
 });
 
-test("a record is still found after a link has given the usual name free", () => {
-  const usual = privateFolder();
-  rmSync(usual, { recursive: true });
-  symlinkSync(directory, usual);
+test("a record is still found after a link has given the default name free", () => {
+  const defaultFolder = privateFolder();
+  rmSync(defaultFolder, { recursive: true });
+  symlinkSync(directory, defaultFolder);
   const path = store("strange", {});
-  expect(path).toContain(`${usual}-`);
-  rmSync(usual);
-  expect(privateFolder()).toBe(usual);
+  expect(path).toContain(`${defaultFolder}-`);
+  rmSync(defaultFolder);
+  expect(privateFolder()).toBe(defaultFolder);
   expect(storedRuns()).toMatchObject([{ path }]);
 });
 

@@ -16,7 +16,7 @@ import {
   ownerSchema,
   readText,
   draftOf,
-  writeWhole,
+  writeAtomically,
   type ProcessTable,
 } from "../index.js";
 import { markedEnvironment, markOf, takeCensus, withDescendants } from "./marks.js";
@@ -108,7 +108,7 @@ export class RunRegistration {
 
   #write(): void {
     const text = `${JSON.stringify(this.record(), null, 2)}\n`;
-    for (const path of this.#paths) writeWhole(path, text, { durable: false, mode: 0o600 });
+    for (const path of this.#paths) writeAtomically(path, text, { durable: false, mode: 0o600 });
   }
 }
 

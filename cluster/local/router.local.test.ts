@@ -125,8 +125,8 @@ test("a reset arrives as a reset", async () => {
 
 test("without a fault, the message of a caller that is gone already arrives", async () => {
   const { direct, address } = await scene();
-  spawnSync(process.execPath, dialler(address), { input: "last words" });
-  expect(await text(await direct.first())).toBe("last words");
+  spawnSync(process.execPath, dialler(address), { input: "last bytes" });
+  expect(await text(await direct.first())).toBe("last bytes");
 });
 
 test("an unknown caller gets no byte around a cut, on an old connection or a new one", async () => {

@@ -16,7 +16,7 @@ export interface SpawnOptions {
   /** The working directory. */
   readonly directory: string;
   readonly logPath: string;
-  /** Words before the command, which run it in another mount namespace. */
+  /** Arguments before the command, which run it in another mount namespace. */
   readonly enter: readonly string[];
   /** Default: the node has the rights of Minos. */
   readonly confinement?: Confinement | null;
@@ -37,7 +37,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   for (const [file] of [main, ...companions])
     if (!canRun(file, directory, environment["PATH"] ?? ""))
       throw new ClusterError(`${node}: ${file} could not be started: no such program, or it may not be run`);
-  const before = [...options.enter, ...(confinement?.words ?? [])];
+  const before = [...options.enter, ...(confinement?.args ?? [])];
   if (confinement !== null && environment["LD_PRELOAD"] !== undefined) {
     // The library is for the node. Loaded earlier, libfaketime would make files that only root may open.
     before.push("/bin/sh", "-c", 'export LD_PRELOAD="$0"; exec "$@"', environment["LD_PRELOAD"]);
@@ -46,12 +46,12 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
     if (interceptor !== undefined) before.push("/bin/sh", "-c", 'exec "$@"', "sh");
   }
   if (typeof confinement?.user === "number") interceptor?.admit(confinement.user);
-  before.push(...(interceptor?.words(join(directory, "data")) ?? []));
+  before.push(...(interceptor?.args(join(directory, "data")) ?? []));
   const log = openSync(logPath, "a");
   try {
-    const [command, words] = markedCommand(mark, [...before, ...withCompanions(main, companions)]);
+    const [command, args] = markedCommand(mark, [...before, ...withCompanions(main, companions)]);
     // Detached, so that Ctrl-C reaches only Minos, which heals and saves before it ends nodes.
-    const child = spawn(command, words, {
+    const child = spawn(command, args, {
       cwd: directory,
       detached: true,
       env: environment,

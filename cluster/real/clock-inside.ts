@@ -52,14 +52,14 @@ export function whyOutOfReach({ pid, name }: Server): { readonly why: string; re
 }
 
 /** The library's variables follow its last mapped part, within this many bytes. */
-const mostVariableBytes = 1 << 17;
+const maxVariableBytes = 1 << 17;
 
 /** The offset in ms that the process got at its last reading of a clock; null if none. Throws if it may not be read. */
 export function offsetInside(pid: number): number | null {
   const maps = readFileSync(`/proc/${pid}/maps`, "utf8").split("\n");
   const start = maps.findLast((line) => line.includes(libraryName))?.split("-")[0];
   if (start === undefined) return null;
-  const bytes = Buffer.alloc(mostVariableBytes);
+  const bytes = Buffer.alloc(maxVariableBytes);
   const memory = openSync(`/proc/${pid}/mem`, "r");
   try {
     const length = readSync(memory, bytes, 0, bytes.length, BigInt(`0x${start}`));

@@ -59,7 +59,7 @@ export function harmless(library: Buffer): Buffer {
 }
 
 /** A sound timed wait needs fewer than ten reads. */
-const mostReads = 40;
+const maxReads = 40;
 
 /** Tries the library in a process of Node.js. Returns how it would harm a node, or null. */
 export async function harmOf(environment: Readonly<Record<string, string>>): Promise<string | null> {
@@ -68,7 +68,7 @@ export async function harmOf(environment: Readonly<Record<string, string>>): Pro
     const timedWait = scriptText("cluster/scripts/timed-wait.cjs");
     const { stdout, stderr } = await promisify(execFile)(process.execPath, ["-e", timedWait], options);
     if (stderr.includes("LD_PRELOAD")) return `it cannot be loaded: ${stderr.trim()}`;
-    return Number(stdout) <= mostReads ? null : "with it, a timed wait returns at once";
+    return Number(stdout) <= maxReads ? null : "with it, a timed wait returns at once";
   } catch (error) {
     return `with it, a program fails or hangs: ${messageOf(error).trim().split("\n").at(-1)}`;
   }

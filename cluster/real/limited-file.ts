@@ -12,14 +12,14 @@ export class LimitedFile {
   constructor(
     readonly path: string,
     private readonly trouble: (reason: string) => void,
-    private readonly mostBytes = 256 * 2 ** 20,
+    private readonly maxBytes = 256 * 2 ** 20,
   ) {}
 
   /** The first call creates the file. Returns whether the bytes were written. */
   append(bytes: Buffer): boolean {
     if (this.#isClosed) return false;
     try {
-      if (this.bytes >= this.mostBytes) throw new Error(`it has reached ${this.mostBytes / 2 ** 20} MiB`);
+      if (this.bytes >= this.maxBytes) throw new Error(`it has reached ${this.maxBytes / 2 ** 20} MiB`);
       this.#file ??= openSync(this.path, "a");
       appendFileSync(this.#file, bytes);
       this.bytes += bytes.length;

@@ -20,11 +20,11 @@ const polls = new Set<() => void>();
 let timer: NodeJS.Timeout | undefined;
 
 /** All logs share one timer, because waking up costs more than looking. Returns a function that ends the polls. */
-function poll(look: () => void): () => void {
+function poll(check: () => void): () => void {
   if (polls.size === 0) timer = setInterval(() => polls.forEach((one) => one()), pollEveryMs).unref();
-  polls.add(look);
+  polls.add(check);
   return () => {
-    if (polls.delete(look) && polls.size === 0) clearInterval(timer);
+    if (polls.delete(check) && polls.size === 0) clearInterval(timer);
   };
 }
 
@@ -40,7 +40,7 @@ export class LogFollower {
   /** The read after the current one. All callers in the meantime share it. */
   #next: Promise<void> | null = null;
   /** The time just before the last poll. New bytes were written after it. */
-  #lookedAtMs = steadyUnixMs();
+  #polledAtMs = steadyUnixMs();
 
   constructor(
     readonly path: string,
@@ -86,13 +86,13 @@ export class LogFollower {
 
   /** An error counts as growth, so that the read reports it. */
   #hasGrown(): boolean {
-    const lookedAtMs = steadyUnixMs();
+    const polledAtMs = steadyUnixMs();
     try {
       if ((statSync(this.path, { throwIfNoEntry: false })?.size ?? 0) > this.#offset) return true;
     } catch {
       return true;
     }
-    this.#lookedAtMs = lookedAtMs;
+    this.#polledAtMs = polledAtMs;
     return false;
   }
 
@@ -101,10 +101,10 @@ export class LogFollower {
     let file: number | null = null;
     try {
       file = openSync(this.path, "r");
-      const lookedAtMs = steadyUnixMs();
+      const polledAtMs = steadyUnixMs();
       const end = statSync(this.path).size;
-      if (end > this.#offset) this.times?.grown(end, this.#lookedAtMs, steadyUnixMs());
-      this.#lookedAtMs = lookedAtMs;
+      if (end > this.#offset) this.times?.grown(end, this.#polledAtMs, steadyUnixMs());
+      this.#polledAtMs = polledAtMs;
       const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, Math.max(0, end - this.#offset)));
       while (this.#offset < end) {
         const bytesRead = readSync(file, buffer, 0, Math.min(buffer.length, end - this.#offset), this.#offset);

@@ -13,10 +13,10 @@ import { startTimeOf, type CleanReport } from "./ownership.js";
 import { namesIn, operatingSystem } from "./os/index.js";
 
 const userId = (): number => process.geteuid?.() ?? 0;
-const usualName = (): string => `minos-${userId()}`;
+const defaultName = (): string => `minos-${userId()}`;
 const stickyBit = 0o1000;
 
-/** The real path of the temporary folder. Throws if another user could swap what lies in it. */
+/** The real path of the temporary folder. Throws if another user could swap what is in it. */
 function sharedFolder(): string {
   // Windows has no modes, so we cannot tell who else may write there.
   if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
@@ -41,22 +41,22 @@ function isPrivate(path: string): boolean {
   return facts?.isDirectory() === true && facts.uid === userId() && (facts.mode & 0o077) === 0;
 }
 
-/** All private folders of this user. There can be several if the usual name was once taken. */
+/** All private folders of this user. There can be several if the default name was once taken. */
 export function privateFolders(): readonly string[] {
   const shared = sharedFolder();
-  const others = namesIn(shared).filter((name) => name.startsWith(`${usualName()}-`));
-  return [usualName(), ...others.toSorted()].map((name) => join(shared, name)).filter(isPrivate);
+  const others = namesIn(shared).filter((name) => name.startsWith(`${defaultName()}-`));
+  return [defaultName(), ...others.toSorted()].map((name) => join(shared, name)).filter(isPrivate);
 }
 
 /** A folder that only this user can enter. Throws ClusterError if TMPDIR can hold none. */
 export function privateFolder(): string {
-  const usual = join(sharedFolder(), usualName());
+  const defaultFolder = join(sharedFolder(), defaultName());
   try {
-    mkdirSync(usual, { mode: 0o700 });
+    mkdirSync(defaultFolder, { mode: 0o700 });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
   }
-  return isPrivate(usual) ? usual : (privateFolders()[0] ?? mkdtempSync(`${usual}-`));
+  return isPrivate(defaultFolder) ? defaultFolder : (privateFolders()[0] ?? mkdtempSync(`${defaultFolder}-`));
 }
 
 /** The name identifies the owner, so a kill at any moment leaves no folder without one. */

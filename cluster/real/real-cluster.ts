@@ -4,9 +4,9 @@ import { join, resolve } from "node:path";
 import { messageOf } from "../../history/index.js";
 import { allOrFirstError } from "../common/all-or-first-error.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
-import { demand, neededForShape, type CapabilityName, type Refusals } from "../capabilities.js";
+import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
-import { readingInside, tryClocks, type ClockOfNode } from "./clock-trial.js";
+import { readingInside, tryClocks, type ClockOfNode } from "./clock-check.js";
 import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
 import { NodeClock } from "./fake-clock.js";
@@ -21,10 +21,10 @@ import { LogFollower } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile } from "./log-times.js";
 import type { LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
-import { operationsOf, type Operations } from "../operations.js";
+import { adminActionsOf, type AdminActions } from "../admin-actions.js";
 import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
 import type { RealNode } from "./real-node.js";
-import { refuseUnfit } from "./refuse-unfit.js";
+import { assertValidOptions } from "./valid-options.js";
 import { SystemMembers } from "../clients/system-members.js";
 import type { Launch, NodeContext, NodeStatus } from "../system.js";
 import { nodeContext, type Addresses } from "./topology.js";
@@ -45,7 +45,7 @@ export interface RealClusterOptions extends ClusterOptions {
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
   readonly nodes: readonly NodeName[];
   readonly clients: Clients | undefined;
-  readonly operations: Operations;
+  readonly adminActions: AdminActions;
   readonly members: SystemMembers;
   readonly versions: RealVersions;
   readonly exits = new ExpectedExits();
@@ -65,14 +65,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   constructor(
     private readonly shared: RealClusterOptions,
-    private readonly refusals: Refusals,
+    private readonly unsupported: UnsupportedReasons,
     site: Partial<ClientSite> = {},
   ) {
     const { system, plan, signatures, nodes, runId, directory } = shared;
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
     this.nodes = nodes;
-    this.operations = operationsOf(this, shared);
+    this.adminActions = adminActionsOf(this, shared);
     this.members = new SystemMembers(system, this, this.#contexts);
     this.versions = new RealVersions(this, shared, emit);
     this.clients = system.clientsAt?.({ system, plan, signatures, runId, directory, nodes, addresses, emit, ...site });
@@ -94,10 +94,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const began = performance.now();
     this.stage = "booting";
     try {
-      refuseUnfit(this.shared);
+      assertValidOptions(this.shared);
       await this.versions.open();
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
-      if (this.shared.prepare?.includes("crash-points") === true && this.refuses("crash-points") === null)
+      if (this.shared.prepare?.includes("crash-points") === true && this.whyUnsupported("crash-points") === null)
         await this.interceptors.open(this.nodes, (node) => this.directoryOf(node));
       this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
       const details = await this.launch(signal);
@@ -153,15 +153,15 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return this.damaged.get(status.node) === "corrupt" ? withoutLog(status) : status;
   }
 
-  refuses(name: CapabilityName): string | null {
-    return this.refusals[name] ?? null;
+  whyUnsupported(name: CapabilityName): string | null {
+    return this.unsupported[name] ?? null;
   }
 
   abstract readonly processes: Processes;
   /** What the `processes` of all real clusters have. */
   protected readonly realProcesses: Processes = {
     start: async (node) => {
-      this.#demandRunning();
+      this.#assertRunning();
       await this.member(node).start();
     },
     kill: (node) => this.#kill(node),
@@ -174,11 +174,11 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   readonly links: Links = {
     cut: async (links, mode) => {
-      this.demand(`cut-${mode}`);
+      this.assertCapable(`cut-${mode}`);
       await this.mesh().cut(links, mode);
     },
     shape: async (links, shape) => {
-      this.demand(...neededForShape(shape));
+      this.assertCapable(...neededForShape(shape));
       await this.mesh().shape(links, shape);
     },
     heal: async (links) => this.#reportRecreated(await this.mesh().heal(links)),
@@ -187,7 +187,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   };
 
   async healEverything(): Promise<void> {
-    this.#demandRunning();
+    this.#assertRunning();
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.realNodes.values()].map(async (member) => {
       await this.interceptors.release(member.node);
@@ -209,9 +209,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       const files = this.#configurations.get(node) ?? [];
       return (await this.#stopped(node)).readDisk((path) => isWanted(path) && !isRewritten(path, files));
     },
-    breakSector: async () => this.demand("latent-error"),
+    breakSector: async () => this.assertCapable("latent-error"),
     overwrite: async (node, damage) => {
-      this.demand("damage-file");
+      this.assertCapable("damage-file");
       const member = await this.#stopped(node);
       // Mark the node first, because a failed write may leave damage too.
       this.markDamaged(node, "corrupt");
@@ -221,7 +221,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   readonly power: Power = {
     cut: async (node, how) => {
-      this.demand("power-cut");
+      this.assertCapable("power-cut");
       const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
       return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, how);
     },
@@ -229,7 +229,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   readonly clocks: Clocks = {
     set: async (node, trouble) => {
-      this.demand("clock");
+      this.assertCapable("clock");
       await made(this.member(node).clock, "clocks that can be changed").set(trouble);
     },
     observe: async (node) => readingInside(made(this.#clockOf(node), "clocks that can be changed")),
@@ -277,7 +277,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   /** The node's clock; null unless it was prepared. */
   protected clockFor(node: NodeName): NodeClock | null {
     const { prepare = [], faketime = findFaketime() } = this.shared;
-    if (!prepare.includes("clock") || faketime === null || this.refuses("clock") !== null) return null;
+    if (!prepare.includes("clock") || faketime === null || this.whyUnsupported("clock") !== null) return null;
     const directory = join(this.directoryOf(node), "clock");
     mkdirSync(directory, { recursive: true });
     // A container runs as another user.
@@ -303,8 +303,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     for (const listener of this.#listeners) listener(event);
   }
 
-  protected demand(...names: readonly CapabilityName[]): void {
-    demand(this, this.shared.system, ...names);
+  protected assertCapable(...names: readonly CapabilityName[]): void {
+    assertCapable(this, this.shared.system, ...names);
   }
 
   protected member(node: NodeName): Node {
@@ -370,7 +370,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       this.emit({ type: "notice", detail: `the proxy ${proxy} had to be recreated: ${reason}` });
   }
 
-  #demandRunning(): void {
+  #assertRunning(): void {
     if (this.stage !== "running") throw new ClusterError("the cluster is not running");
   }
 

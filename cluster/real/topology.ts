@@ -51,8 +51,8 @@ export function nodeContext(system: System, addresses: Addresses, settings: Sett
   };
 }
 
-/** One word for /bin/sh. */
-export const quotedForShell = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+/** Quotes one argument for /bin/sh. */
+export const quotedForShell = (arg: string): string => `'${arg.replaceAll("'", "'\\''")}'`;
 
 /**
  * One command that starts the companions and then becomes the main program.
@@ -61,8 +61,8 @@ export const quotedForShell = (word: string): string => `'${word.replaceAll("'",
 export function withCompanions(main: readonly string[], companions: readonly (readonly string[])[]): readonly string[] {
   if (companions.length === 0) return main;
   const starts = companions.map(
-    (words, index) =>
-      `(${words.map(quotedForShell).join(" ")}; echo "minos: companion ${index + 1} ended with code $?"; kill -KILL $$) &`,
+    (args, index) =>
+      `(${args.map(quotedForShell).join(" ")}; echo "minos: companion ${index + 1} ended with code $?"; kill -KILL $$) &`,
   );
   return ["/bin/sh", "-c", `${starts.join(" ")} exec "$@"`, "sh", ...main];
 }

@@ -98,7 +98,7 @@ export class ClientConnections {
   }
 
   /** Throws SystemFailed if a client has let its time-out pass. */
-  demandAnswers(): void {
+  assertNoOverdueAnswer(): void {
     for (const dueNs of this.due.values())
       if (this.queue.nowNs > dueNs + graceNs) throw broken(`${brokenContract.late} within its time-out`);
   }
@@ -117,7 +117,7 @@ interface Copied {
 }
 
 /** The limit of requests whose extra answers are tracked. */
-const mostCopied = 64;
+const maxCopied = 64;
 
 const broken = (sentence: string): SystemFailed =>
   new SystemFailed(sentence, "this says nothing about the system: correct its client (docs/simulation.md)");
@@ -246,7 +246,7 @@ export class SimulatedClient {
     const copied: Copied = { hooks, sent: 1, answers: 0 };
     this.#copied.set(id, copied);
     const [oldest] = this.#copied.keys();
-    if (this.#copied.size > mostCopied && oldest !== undefined) this.#copied.delete(oldest);
+    if (this.#copied.size > maxCopied && oldest !== undefined) this.#copied.delete(oldest);
     const again = (left: number): void => {
       if (left === 0) return;
       this.connections.queue.after(Math.max(1, Math.round(everyMs * 1e6)), () => {

@@ -2,10 +2,10 @@
 // world's actual state.
 import {
   ClusterError,
-  demand,
+  assertCapable,
   linkName,
   neededForShape,
-  refusalsOfSystem,
+  unsupportedBySystem,
   SystemFailed,
   SystemMembers,
 } from "../index.js";
@@ -25,14 +25,14 @@ import type {
   NodeStatus,
   Processes,
   ProcessObservation,
-  Refusals,
+  UnsupportedReasons,
   System,
   TeardownReport,
 } from "../index.js";
 import { describeSettings } from "./settings.js";
 import type { World } from "./world.js";
 
-const refusals: Refusals = {
+const unsupported: UnsupportedReasons = {
   "shape-slicing": "a simulated connection carries whole messages, never pieces of them",
   "shape-limit-data": "a simulated connection counts no bytes; use a partition by reset to end it",
   "shape-reset": "a simulated connection ends in one way only; use a partition by reset",
@@ -73,8 +73,8 @@ export class SimulatedCluster implements Cluster {
     signal.throwIfAborted();
     const world = this.world;
     const { nodes, replication, systemSettings } = world.options;
-    const refusal = this.system.refuses(nodes, replication, systemSettings);
-    if (refusal !== null) throw new ClusterError(refusal);
+    const problem = this.system.validateSize(nodes, replication, systemSettings);
+    if (problem !== null) throw new ClusterError(problem);
     const beganNs = world.queue.nowNs;
     for (const name of this.nodes) world.start(name);
     const late = (): NodeName | undefined => world.nodes.find(({ node }) => node?.status().ready !== true)?.name;
@@ -113,8 +113,8 @@ export class SimulatedCluster implements Cluster {
     return { ...node.node.status(), clock: { wallMs, monotonicMs } };
   }
 
-  refuses(name: CapabilityName): string | null {
-    return refusalsOfSystem(this.system)[name] ?? refusals[name] ?? null;
+  whyUnsupported(name: CapabilityName): string | null {
+    return unsupportedBySystem(this.system)[name] ?? unsupported[name] ?? null;
   }
 
   readonly processes: Processes = {
@@ -137,7 +137,7 @@ export class SimulatedCluster implements Cluster {
       for (const link of links) this.world.cut(link, mode);
     },
     shape: async (links, shape) => {
-      demand(this, this.system, ...neededForShape(shape));
+      assertCapable(this, this.system, ...neededForShape(shape));
       for (const link of links) this.world.shape(link, shape);
     },
     heal: async (links) => {

@@ -36,7 +36,7 @@ export class SimulatedDisk {
   /** The errors that the files gave to that code. */
   #errors = 0;
   /** With files: the batch that was under way at the last crash. */
-  #doubtful: Write | null = null;
+  #uncertain: Write | null = null;
   /** With files: how the last start differed from what was durable; null if it did not. */
   forgotten: string | null = null;
   #trouble: DiskFault | null = null;
@@ -110,7 +110,7 @@ export class SimulatedDisk {
     this.image = this.system.emptyDisk();
     this.wipes += 1;
     this.#files = this.#newFiles();
-    this.#doubtful = null;
+    this.#uncertain = null;
     this.#hasDamagedFile = false;
     this.#unreadableSector = false;
     this.#refusal = null;
@@ -173,7 +173,7 @@ export class SimulatedDisk {
     this.keepsCache = false;
     const share = this.random.unit();
     if (this.#files !== null) {
-      this.#doubtful = write ?? this.#doubtful;
+      this.#uncertain = write ?? this.#uncertain;
       const outcome =
         drawn < keptAtCrashChance ? "kept" : drawn < keptAtCrashChance + tornAtCrashChance ? "torn" : "lost";
       // If only the process dies, the page cache stays, and a later crash may still take it.
@@ -227,10 +227,10 @@ export class SimulatedDisk {
       },
     });
     const [found, durable] = [opened.disk, this.image].map((disk) => JSON.stringify(inspectDisk?.(disk)));
-    const doubtful = this.#doubtful;
-    if (found !== durable && doubtful !== null) this.system.applyBatch(this.image, doubtful.batch);
+    const uncertain = this.#uncertain;
+    if (found !== durable && uncertain !== null) this.system.applyBatch(this.image, uncertain.batch);
     this.forgotten = found === JSON.stringify(inspectDisk?.(this.image)) ? null : `${found} instead of ${durable}`;
-    this.#doubtful = null;
+    this.#uncertain = null;
     this.#storage = opened;
     this.image = opened.disk;
   }

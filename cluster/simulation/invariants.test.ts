@@ -17,7 +17,7 @@ const system = {
 } as DeterministicSystem;
 
 const whole: DiskInspection = { promised: [5, 0, 1], accepted: [5, 0, 1], length: 10 };
-const calm: NodeInspection = { group: 0, ballot: [5, 0, 1], leads: false, decided: 3, logHash: "a", stateHash: "s" };
+const healthy: NodeInspection = { group: 0, ballot: [5, 0, 1], leads: false, decided: 3, logHash: "a", stateHash: "s" };
 
 function nodeAt(at: number, incarnation = 1, image: DiskInspection = whole): WatchedNode {
   return { at, name: nodeName(`n${at + 1}`), incarnation, node: null, disk: { image } };
@@ -32,19 +32,19 @@ function watch(steps: (invariants: Invariants) => void): readonly (readonly [str
 test("nothing is violated while nodes do what they may", () => {
   const seen = watch((invariants) => {
     invariants.started(nodeAt(0));
-    invariants.saw(nodeAt(0), { ...calm, leads: true });
-    invariants.saw(nodeAt(1), calm);
-    invariants.saw(nodeAt(1), { ...calm, ballot: [6, 0, 2], leads: true, decided: 4, logHash: "b" });
+    invariants.saw(nodeAt(0), { ...healthy, leads: true });
+    invariants.saw(nodeAt(1), healthy);
+    invariants.saw(nodeAt(1), { ...healthy, ballot: [6, 0, 2], leads: true, decided: 4, logHash: "b" });
     invariants.sending(nodeAt(1), [{ type: "promised", ballot: [5, 0, 1], length: 0 }]);
     invariants.sending(nodeAt(1), [{ type: "accepted", ballot: [5, 0, 1], length: 10 }]);
     invariants.started(nodeAt(1, 2));
-    invariants.saw(nodeAt(1, 2), { ...calm, decided: 0 });
+    invariants.saw(nodeAt(1, 2), { ...healthy, decided: 0 });
   });
   expect(seen).toEqual([]);
 });
 
 test("two leaders of one ballot are seen, and so is one that leads it again after a restart", () => {
-  const leads = { ...calm, leads: true };
+  const leads = { ...healthy, leads: true };
   const seen = watch((invariants) => {
     invariants.saw(nodeAt(0), leads);
     invariants.saw(nodeAt(2), leads);
@@ -58,8 +58,8 @@ test("two leaders of one ballot are seen, and so is one that leads it again afte
 
 test("a ballot that shrinks is seen", () => {
   const seen = watch((invariants) => {
-    invariants.saw(nodeAt(0), calm);
-    invariants.saw(nodeAt(0), { ...calm, ballot: [4, 9, 3] });
+    invariants.saw(nodeAt(0), healthy);
+    invariants.saw(nodeAt(0), { ...healthy, ballot: [4, 9, 3] });
   });
   expect(seen).toEqual([["ballots only grow", "n1 went back from ballot 5.0.1 to 4.9.3"]]);
 });
@@ -99,8 +99,8 @@ test("an acceptance may follow a greater promise only if that promise reported i
 
 test("different logs of equal length are detected in either order", () => {
   const seen = watch((invariants) => {
-    invariants.saw(nodeAt(0), calm);
-    invariants.saw(nodeAt(1), { ...calm, logHash: "other" });
+    invariants.saw(nodeAt(0), healthy);
+    invariants.saw(nodeAt(1), { ...healthy, logHash: "other" });
   });
   expect(seen).toEqual([
     [
@@ -112,8 +112,8 @@ test("different logs of equal length are detected in either order", () => {
 
 test("different states after equal logs are seen", () => {
   const seen = watch((invariants) => {
-    invariants.saw(nodeAt(0), calm);
-    invariants.saw(nodeAt(1), { ...calm, stateHash: "other" });
+    invariants.saw(nodeAt(0), healthy);
+    invariants.saw(nodeAt(1), { ...healthy, stateHash: "other" });
   });
   expect(seen).toEqual([
     ["equal logs mean equal state", "n2 has another state after 3 commands of group 0 than a node before it"],
@@ -122,10 +122,10 @@ test("different states after equal logs are seen", () => {
 
 test("decided commands that a running node forgets are seen; a restart begins anew", () => {
   const seen = watch((invariants) => {
-    invariants.saw(nodeAt(0), calm);
-    invariants.saw(nodeAt(0), { ...calm, decided: 2, logHash: "x", stateHash: "y" });
+    invariants.saw(nodeAt(0), healthy);
+    invariants.saw(nodeAt(0), { ...healthy, decided: 2, logHash: "x", stateHash: "y" });
     invariants.started(nodeAt(0, 2));
-    invariants.saw(nodeAt(0, 2), { ...calm, decided: 1, logHash: "v", stateHash: "w" });
+    invariants.saw(nodeAt(0, 2), { ...healthy, decided: 1, logHash: "v", stateHash: "w" });
   });
   expect(seen).toEqual([["nothing decided is forgotten", "n1 had decided 3 commands and now says 2"]]);
 });
@@ -152,7 +152,7 @@ const promiseIn = (epoch: number): MessageClaim => ({ type: "promised", epoch, b
 test("a wiped disk may vote again only in a later epoch", () => {
   const afterWipe = (epoch: number) =>
     watch((invariants) => {
-      invariants.saw(nodeAt(0), { ...calm, epoch: 1 });
+      invariants.saw(nodeAt(0), { ...healthy, epoch: 1 });
       invariants.wiped(nodeAt(0));
       invariants.sending(nodeAt(0), [promiseIn(epoch)]);
     }).map(([invariant]) => invariant);
@@ -161,9 +161,9 @@ test("a wiped disk may vote again only in a later epoch", () => {
 
 test("two sets of members in one epoch are seen, and so is the vote of a removed node", () => {
   const seen = watch((invariants) => {
-    invariants.saw(nodeAt(2), { ...calm, epoch: 0, members: [1, 2, 3] });
-    invariants.saw(nodeAt(0), { ...calm, epoch: 1, members: [1, 2] });
-    invariants.saw(nodeAt(1), { ...calm, epoch: 1, members: [2, 3] });
+    invariants.saw(nodeAt(2), { ...healthy, epoch: 0, members: [1, 2, 3] });
+    invariants.saw(nodeAt(0), { ...healthy, epoch: 1, members: [1, 2] });
+    invariants.saw(nodeAt(1), { ...healthy, epoch: 1, members: [2, 3] });
     invariants.sending(nodeAt(2), [promiseIn(0), promiseIn(1)]);
   });
   expect(seen).toEqual([
@@ -188,8 +188,8 @@ test("a promise that reports less than the node has accepted under that ballot i
 test("every invariant counts its checks, so that an unchecked one is visible", () => {
   const invariants = new Invariants(3, system, () => 0);
   invariants.started(nodeAt(0));
-  invariants.saw(nodeAt(0), { ...calm, leads: true });
-  invariants.saw(nodeAt(1), { ...calm, epoch: 0, members: [1, 2] });
+  invariants.saw(nodeAt(0), { ...healthy, leads: true });
+  invariants.saw(nodeAt(1), { ...healthy, epoch: 0, members: [1, 2] });
   invariants.sending(nodeAt(0), [{ type: "promised", ballot: [5, 0, 1], length: 0 }]);
   invariants.serves(nodeAt(0), true, () => "");
   invariants.delivered(nodeAt(0), nodeAt(1).name, false);

@@ -66,7 +66,7 @@ interface GroupRecord {
 
 const none: readonly number[] = [];
 /** A limit, because a broken run would fill the memory. */
-const violationsMax = 20;
+const maxViolations = 20;
 const keptHashes = 200_000;
 
 export function compareNumbers(left: readonly number[], right: readonly number[]): number {
@@ -333,7 +333,7 @@ export class Invariants {
 
   #hold(node: WatchedNode, invariant: InvariantName, holds: boolean, sentence: () => string): void {
     this.checks[invariant] += 1;
-    if (holds || this.violations.length >= violationsMax) return;
+    if (holds || this.violations.length >= maxViolations) return;
     const violation = { invariant, sentence: sentence(), timeNs: this.nowNs(), node: node.name };
     this.violations.push(violation);
     this.onViolation(violation);

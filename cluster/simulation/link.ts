@@ -82,7 +82,7 @@ export function newLink(from: number, to: number, rules: DeterministicLinks): Li
 }
 
 /** For a system without rules of its own: the greatest (incarnation, number) counts. */
-export const usualRules: DeterministicLinks = {
+export const defaultRules: DeterministicLinks = {
   numbering: () => {
     let last = 0;
     return () => ++last;

@@ -5,7 +5,7 @@
 // Nothing is encoded, so each frame and message counts as a fixed number of bytes.
 import type { CutMode, DeterministicLinks, LinkShape } from "../index.js";
 import type { Random } from "../../history/index.js";
-import { firstPauseNs, longestPauseNs, newLink, usualRules, type Connection, type Frame, type Link } from "./link.js";
+import { firstPauseNs, longestPauseNs, newLink, defaultRules, type Connection, type Frame, type Link } from "./link.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
@@ -37,7 +37,7 @@ export class SimulatedNetwork {
     private readonly random: Random,
     private readonly settings: WorldSettings,
     private readonly hosts: NetworkHosts,
-    private readonly rules: DeterministicLinks = usualRules,
+    private readonly rules: DeterministicLinks = defaultRules,
   ) {
     this.#links = Array.from({ length: count * count }, (_, at) => {
       const from = Math.floor(at / count);

@@ -28,7 +28,7 @@ export interface NodeIdentity {
 }
 
 /** The limit of actions that wait for a paused process. */
-const waitingMax = 1_000_000;
+const maxWaiting = 1_000_000;
 
 export class SimulatedNode {
   readonly at: number;
@@ -153,7 +153,7 @@ export class SimulatedNode {
     if (this.node === null) return;
     if (this.state === "running") action();
     else {
-      if (this.#waiting.length >= waitingMax) throw new Error(`too much waits for ${this.name}`);
+      if (this.#waiting.length >= maxWaiting) throw new Error(`too much waits for ${this.name}`);
       this.#waiting.push(action);
     }
   }

@@ -8,7 +8,7 @@ export interface Planned {
 }
 
 /** More pending events than this indicate a runaway loop. */
-const plannedMax = 5_000_000;
+const maxPlanned = 5_000_000;
 
 export class EventQueue {
   readonly #heap: Planned[] = [];
@@ -38,7 +38,7 @@ export class EventQueue {
   /** Schedules an event, at the earliest now. Times are whole nanoseconds. */
   at(timeNs: number, run: () => void): Planned {
     const heap = this.#heap;
-    if (heap.length >= plannedMax) throw new Error(`more than ${plannedMax} events are planned`);
+    if (heap.length >= maxPlanned) throw new Error(`more than ${maxPlanned} events are planned`);
     const planned: Planned = { timeNs: Math.max(Math.ceil(timeNs), this.#nowNs), order: (this.#order += 1), run };
     let index = heap.length;
     heap.push(planned);
@@ -90,15 +90,15 @@ export class EventQueue {
     let index = 0;
     for (;;) {
       let child = 2 * index + 1;
-      let least = heap[child];
-      if (least === undefined) break;
+      let smallest = heap[child];
+      if (smallest === undefined) break;
       const right = heap[child + 1];
-      if (right !== undefined && isBefore(right, least)) {
+      if (right !== undefined && isBefore(right, smallest)) {
         child += 1;
-        least = right;
+        smallest = right;
       }
-      if (isBefore(last, least)) break;
-      heap[index] = least;
+      if (isBefore(last, smallest)) break;
+      heap[index] = smallest;
       index = child;
     }
     heap[index] = last;

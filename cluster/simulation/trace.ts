@@ -12,7 +12,7 @@ import type {
 import type { CrashOutcome } from "./disk.js";
 import type { SimulatedNode } from "./node.js";
 
-const eventsMax = 100_000;
+const maxEvents = 100_000;
 
 /** The state of a link that decides the fate of a message. */
 interface SendingLink {
@@ -145,9 +145,9 @@ export class Trace {
 
   #add(event: TraceEvent): void {
     this.#events.push(event);
-    if (this.#events.length <= eventsMax) return;
-    this.#dropped += eventsMax / 2;
-    this.#events = this.#events.slice(eventsMax / 2);
+    if (this.#events.length <= maxEvents) return;
+    this.#dropped += maxEvents / 2;
+    this.#events = this.#events.slice(maxEvents / 2);
   }
 }
 
@@ -157,6 +157,6 @@ function fateOf({ connection, cut }: SendingLink): SendFate {
   return cut === null ? "sent" : "discarded by a cut";
 }
 
-const jsonMax = 400;
+const maxJson = 400;
 
-const asJson = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, jsonMax);
+const asJson = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, maxJson);

@@ -62,10 +62,10 @@ export class WorldCluster extends SimulatedCluster {
     });
   }
 
-  override refuses(name: CapabilityName): string | null {
+  override whyUnsupported(name: CapabilityName): string | null {
     return name === "damage-file" && this.options.deterministic.storage === undefined
       ? `the simulated nodes of ${this.system.name} have no files (storage)`
-      : super.refuses(name);
+      : super.whyUnsupported(name);
   }
 
   /** The time on the history's clock. */

@@ -9,7 +9,7 @@ import { World } from "./world.js";
 const [n1, n2] = [nodeName("n1"), nodeName("n2")];
 const there = { from: n1, to: n2 };
 const second = 1e9;
-const calm: PinnedSettings = {
+const quiet: PinnedSettings = {
   latencyNs: 1e6,
   tailChance: 0,
   resetEveryMs: 0,
@@ -20,7 +20,7 @@ const calm: PinnedSettings = {
 };
 
 function worldOf(pinned: PinnedSettings = {}, seed = 1, system = echoSystem()) {
-  const world = new World({ seed, nodes: 2, replication: 2, system, pinned: { ...calm, ...pinned } });
+  const world = new World({ seed, nodes: 2, replication: 2, system, pinned: { ...quiet, ...pinned } });
   for (const name of world.names) world.start(name);
   world.runUntil(second);
   return { world, system };
@@ -287,7 +287,7 @@ describe("processes", () => {
 
   test("a panic ends a node and is reported as an unexpected exit", () => {
     const system = echoSystem(50);
-    const world = new World({ seed: 1, nodes: 2, replication: 2, system, pinned: calm });
+    const world = new World({ seed: 1, nodes: 2, replication: 2, system, pinned: quiet });
     const events: ClusterEvent[] = [];
     world.onEvent((event) => events.push(event));
     for (const name of world.names) world.start(name);

@@ -338,7 +338,7 @@ export class World {
       this.#pauseAsked = false;
       for (let count = 0; count < sliceLength && !this.#pauseAsked; count += 1)
         if (!this.queue.step()) throw new Error("nothing is planned, and it is not over");
-      this.#connections.demandAnswers();
+      this.#connections.assertNoOverdueAnswer();
       if (this.queue.nowNs > limitNs) throw new Error(`not over after ${limitNs / 1e9} simulated seconds`);
     }
   }

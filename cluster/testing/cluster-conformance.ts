@@ -289,7 +289,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
         const { offeredBytes, deliveredBytes } = await bench.observe(one);
         return offeredBytes - deliveredBytes;
       };
-      const least = async (one: DirectedLink) => {
+      const minWaiting = async (one: DirectedLink) => {
         let smallest = Number.POSITIVE_INFINITY;
         for (let count = 0; count < 20; count++) {
           smallest = Math.min(smallest, await underWay(one));
@@ -298,22 +298,22 @@ export function clusterConformance(name: string, create: CreateCluster, settings
         return smallest;
       };
       const [there, back] = [link(1, 0), link(0, 1)];
-      const quiet = { there: await least(there), back: await least(back) };
+      const quiet = { there: await minWaiting(there), back: await minWaiting(back) };
       // What the link is offered within the latency is under way at any time. Counters that are
       // read socket by socket may be off by a few bytes, so a half of it must be seen, and what is
       // not shaped must stay below a quarter.
       const expected = ((await bench.flow(there, 1_000)).offered * latencyMs) / 1_000;
       expect(expected).toBeGreaterThan(0);
       await partOf(cluster, "links").shape([there], { latencyMs, jitterMs: 0 });
-      await until("bytes are under way", async () => (await least(there)) - quiet.there >= expected / 2);
-      await until("none are under way back", async () => (await least(back)) - quiet.back < expected / 4);
+      await until("bytes are under way", async () => (await minWaiting(there)) - quiet.there >= expected / 2);
+      await until("none are under way back", async () => (await minWaiting(back)) - quiet.back < expected / 4);
       if (of.forwarding !== null) {
         const began = performance.now();
         await bench.operateUntilOk(node(of.forwarding.via), "get", "conformance", null);
         expect(performance.now() - began).toBeGreaterThanOrEqual(latencyMs);
       }
       await partOf(cluster, "links").heal([there]);
-      await until("nothing is under way", async () => (await least(there)) - quiet.there < expected / 4);
+      await until("nothing is under way", async () => (await minWaiting(there)) - quiet.there < expected / 4);
     });
 
     const { crash, diesAtBoot } = of;
@@ -344,9 +344,9 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       await bench.untilFlowing();
     });
 
-    test("a size that the system refuses is an error in the system's words", async () => {
+    test("a size that the system refuses is an error with the system's message", async () => {
       const refusal = "this system is too shy for so many";
-      const shy = await BenchCluster.create(create, { ...system, refuses: () => refusal }, of);
+      const shy = await BenchCluster.create(create, { ...system, validateSize: () => refusal }, of);
       await expect(shy.cluster.boot(AbortSignal.timeout(60_000))).rejects.toThrow(refusal);
       expect((await shy.cluster.teardown()).leftBehind).toEqual([]);
       await shy.removeDirectory();

@@ -34,7 +34,7 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
       bench.events.filter((one) => ["panic", "error"].includes(one.type) || (one.type === "exited" && !one.expected));
 
     /** Stores 1, and returns when the put of 2 has reached the point. */
-    async function strike(act: InterceptorOrder["act"]) {
+    async function inject(act: InterceptorOrder["act"]) {
       await interceptors().arm(node, { point: "rename *.json", skip: 1, act });
       await put(1);
       const reply = bench.operate(node, "put", "k", 2);
@@ -68,7 +68,7 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
     });
 
     test("a held call outlasts a pause, and runs after its release", async () => {
-      const { reply } = await strike("hold");
+      const { reply } = await inject("hold");
       await processes().pause(node);
       await bench.untilState(node, "paused");
       await processes().resume(node);
@@ -89,7 +89,7 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
     });
 
     test("the held call of a killed node never runs, and its order ends", async () => {
-      await strike("hang");
+      await inject("hang");
       await processes().kill(node);
       await bench.untilExitEvent(node, 0);
       await processes().start(node);
@@ -108,7 +108,7 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
     });
 
     test("a node may end after a failed call, and its next incarnation may not", async () => {
-      await strike("ENOSPC");
+      await inject("ENOSPC");
       expect(await bench.untilExitEvent(node, 0)).toMatchObject({ expected: true, code: 1 });
       expect(readFileSync(join(bench.options.directory, "nodes", node, "log.txt"), "utf8")).toContain("ENOSPC");
       await processes().kill(node);
@@ -121,7 +121,7 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
     });
 
     test("a dead interceptor ends the run, and the node is not blamed", async ({ skip }) => {
-      await strike("hold");
+      await inject("hold");
       const pids = (await processes().pids?.(node)) ?? [];
       // The kernel keeps 15 characters of a name.
       const interceptor = pids.find((pid) => readFileSync(`/proc/${pid}/comm`, "utf8") === "minos-intercept\n");

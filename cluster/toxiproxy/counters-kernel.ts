@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { CounterSource, MeshView } from "./counter-source.js";
-import { Ledger } from "./kernel/ledger.js";
+import { TrafficTracker } from "./kernel/traffic-tracker.js";
 import { sortSides } from "./kernel/sides.js";
 import { parseSs } from "./kernel/ss.js";
 import type { LinkCounters, ReadTime } from "./types.js";
@@ -19,24 +19,24 @@ export interface SsReading {
  * `runSs` runs `ss -4tineHO` in Toxiproxy's network namespace. Pairing needs samples while connections live.
  */
 export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 400): CounterSource {
-  const ledger = new Ledger();
+  const tracker = new TrafficTracker();
   return {
     sampleEveryMs,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {
       const { output, read } = await runSs();
-      ledger.enter(view, sortSides(view, parseSs(output)));
-      return ledger.counters(view).map((counters) => ({ ...counters, read }));
+      tracker.enter(view, sortSides(view, parseSs(output)));
+      return tracker.counters(view).map((counters) => ({ ...counters, read }));
     },
   };
 }
 
 const runFile = promisify(execFile);
 const ssTimeoutMs = 3000;
-const ssBytesMax = 64 << 20;
+const maxSsBytes = 64 << 20;
 
 /** `ss -4tineHO` of this machine. Rejects when `ss` is missing. */
 export async function runSsLocally(): Promise<SsReading> {
   const startedMs = performance.now();
-  const { stdout } = await runFile("ss", ["-4tineHO"], { timeout: ssTimeoutMs, maxBuffer: ssBytesMax });
+  const { stdout } = await runFile("ss", ["-4tineHO"], { timeout: ssTimeoutMs, maxBuffer: maxSsBytes });
   return { output: stdout, read: { startedMs, endedMs: performance.now() } };
 }

@@ -32,7 +32,7 @@ const statusMeaning: ReadonlyMap<number | null, string> = new Map([
 
 function explain(what: string, error: unknown): ProxyServerError {
   const message = messageOf(error);
-  // toxiproxy-node-client gives the status in words only.
+  // toxiproxy-node-client gives the status only as text.
   const found = /status code (\d+)/.exec(message)?.[1];
   const status = found === undefined ? null : Number(found);
   const meaning = statusMeaning.get(status) ?? "is the proxy server alive?";

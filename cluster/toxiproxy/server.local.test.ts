@@ -268,12 +268,12 @@ describe("the server's own process", () => {
   });
 
   test("refuses an unknown flag and a bad port with 254 and a sentence that names it", async () => {
-    for (const [flags, word] of [
+    for (const [flags, message] of [
       [["--nope"], "--nope"],
       [["--port", "70000"], "70000"],
     ] as const) {
       const failure = await promisify(execFile)(process.execPath, [bundle, ...flags]).catch((error: unknown) => error);
-      expect(failure).toMatchObject({ code: 254, stderr: expect.stringContaining(word) as string });
+      expect(failure).toMatchObject({ code: 254, stderr: expect.stringContaining(message) as string });
     }
   });
 });

@@ -113,8 +113,8 @@ class Child {
 
   tail(): string {
     // Skip the built-in server's start-up line.
-    const news = this.lines.filter((line) => !line.startsWith('{"listening":'));
-    return news.slice(-5).join("\n");
+    const notable = this.lines.filter((line) => !line.startsWith('{"listening":'));
+    return notable.slice(-5).join("\n");
   }
 }
 
@@ -128,10 +128,10 @@ export async function startProxyServer(
 ): Promise<RunningProxyServer> {
   const entry = toxiproxy === null ? await builtinEntry() : null;
   const address = ["--host", "127.0.0.1", "--port", String(port)];
-  const words = entry === null ? address : [entry.path, ...address, "--counters", "--exit-with-parent"];
+  const args = entry === null ? address : [entry.path, ...address, "--counters", "--exit-with-parent"];
   const api = `http://127.0.0.1:${port}`;
   try {
-    const child = await Child.spawn(toxiproxy ?? process.execPath, words, environment, entry !== null);
+    const child = await Child.spawn(toxiproxy ?? process.execPath, args, environment, entry !== null);
     const version = await untilItAnswers(child, port).catch(async (error: unknown) => {
       await child.stop();
       const name = toxiproxy ?? "the built-in proxy server";

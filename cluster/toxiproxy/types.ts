@@ -36,7 +36,7 @@ export interface MeshNode<Node extends string = string> {
   readonly name: Node;
   /** Where the node listens, as the proxy server must dial it. All nodes have equally many. */
   readonly peerPorts: readonly Address[];
-  /** If set, the mesh also creates the proxy `client-<node>`. No fault strikes it. */
+  /** If set, the mesh also creates the proxy `client-<node>`. No fault targets it. */
   readonly client?: Address;
   /** If set, the mesh also creates the proxy `admin-<node>`. */
   readonly admin?: Address;

@@ -28,7 +28,7 @@ export interface Upgradable {
 
 /** The part of a cluster that gives its nodes other versions. */
 export interface Versions {
-  /** Demands that each node took each step. Only a run with an upgrade has one. */
+  /** Requires that each node took each step. Only a run with an upgrade has one. */
   readonly checker: Checker | undefined;
   /** Why the node may not get this version now; null if it may. */
   whyNotNext(node: NodeName, version: string): string | null;
@@ -46,11 +46,11 @@ export const versionsPattern = /^\w[\w.+:/@-]{0,255}(?:,\w[\w.+:/@-]{0,255}){0,1
 /** The steps of a plan's `upgrade_to`. Rejects with UsageError. */
 export async function upgradeStepsOf(system: System, wanted: string | undefined): Promise<readonly UpgradeStep[]> {
   const steps: UpgradeStep[] = [];
-  for (const word of wanted?.split(",") ?? []) {
+  for (const target of wanted?.split(",") ?? []) {
     try {
       if (system.upgradeTo === undefined) throw new Error(`${system.name} describes no other versions (upgradeTo)`);
       const from = steps.at(-1)?.version ?? system.version;
-      const step = await system.upgradeTo(word, from);
+      const step = await system.upgradeTo(target, from);
       // A description in JavaScript has no types.
       const { version, launch } = Object(step) as Partial<UpgradeStep>;
       if (typeof version !== "string" || !versionsPattern.test(version) || typeof launch !== "function")
@@ -60,7 +60,7 @@ export async function upgradeStepsOf(system: System, wanted: string | undefined)
       steps.push(step);
     } catch (error) {
       const hint = error instanceof UsageError ? error.hint : null;
-      throw new UsageError(`--upgrade-to ${word}: ${messageOf(error)}`, hint ?? "see docs/upgrades.md");
+      throw new UsageError(`--upgrade-to ${target}: ${messageOf(error)}`, hint ?? "see docs/upgrades.md");
     }
   }
   return steps;

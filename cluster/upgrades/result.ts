@@ -24,12 +24,12 @@ export function resultOfUpgrade(progress: Progress): Result {
     figures: [{ name: "upgraded nodes", value: upgraded.length, detail }],
     table: { title: "Versions that the nodes ran", columns: ["node", "versions"], rows },
   };
-  const doubt = doubtOf(progress);
-  if (doubt !== null) return { ...shown, valid: "unknown", unknown: [{ code: "vacuous", ...doubt }] };
+  const reason = whyUnknown(progress);
+  if (reason !== null) return { ...shown, valid: "unknown", unknown: [{ code: "vacuous", ...reason }] };
   return { ...shown, valid: true, sentence: `Each node took each step of the upgrade (${detail}).` };
 }
 
-function doubtOf({ steps, completed, given, seen }: Progress) {
+function whyUnknown({ steps, completed, given, seen }: Progress) {
   const lastOf = (node: NodeName) => seen.get(node)?.at(-1);
   for (const [node, { version }] of given)
     if (lastOf(node) !== version)

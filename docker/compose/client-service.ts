@@ -7,8 +7,8 @@ import { connectEngine, newIdentity, removeCluster, startInside } from "../index
 import { deriveLoneClient, shortNameOf } from "./file/derive.js";
 import type { Project } from "./file/project.js";
 
-/** Plain words run without a shell, because many images have none. */
-export const wordsOf = (command: string): string[] =>
+/** A command without shell syntax runs directly, because many images have no shell. */
+export const argsOf = (command: string): string[] =>
   /^[\w./:@+-][\w./:@+,-]*(?: +[\w./:@+,=-]+)*$/.test(command.trim())
     ? command.trim().split(/ +/)
     : ["/bin/sh", "-c", command];
@@ -19,7 +19,7 @@ export const startIn =
   async (command, environment): Promise<ClientProcess> => {
     const { docker, container } = await running();
     const variables = Object.entries(environment).map((pair) => pair.join("="));
-    const options = { Cmd: wordsOf(command), Env: variables, AttachStdin: true };
+    const options = { Cmd: argsOf(command), Env: variables, AttachStdin: true };
     const { stream: input, exitCode } = await startInside(container, options, "start a client in its container");
     const [output, errors] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(input, output, errors);
@@ -46,14 +46,14 @@ export async function withLoneClient<T>(
 ): Promise<T> {
   await project.build();
   const [docker, identity] = [connectEngine(), newIdentity("describe")];
-  const model = deriveLoneClient({ project, identity, clientCommand: wordsOf(command) });
+  const model = deriveLoneClient({ project, identity, clientCommand: argsOf(command) });
   const name = shortNameOf(identity, "client");
   // Before a run begins, Ctrl-C ends the process at once.
   const removeNow = (): void => void spawnSync("docker", ["rm", "--force", "--volumes", name], { timeout: 10_000 });
   process.once("exit", removeNow);
   try {
-    const words = ["up", "--detach", "--no-build"];
-    const { isOk, errors } = await project.call(words, model);
+    const args = ["up", "--detach", "--no-build"];
+    const { isOk, errors } = await project.call(args, model);
     if (!isOk)
       throw new ClusterError(
         `the client \`${command}\` did not start in the service ${project.roles.client}: ${errors.at(-1)}`,

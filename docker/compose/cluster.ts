@@ -10,7 +10,7 @@ import type { Inspection, Packets, Processes, Resources } from "../../cluster/in
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
 import { imageLabelsOf, newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
-import { startIn, wordsOf } from "./client-service.js";
+import { startIn, argsOf } from "./client-service.js";
 import { dataMountOf, derive, filteredOf } from "./file/derive.js";
 import { firstPortOf, graceMsOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
@@ -18,7 +18,7 @@ import { behindInterceptors } from "./interceptors.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type End } from "./links/filtered-links.js";
-import { refusalsOf, refuseFiles } from "./refusals.js";
+import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
 import { hostOf, serviceLog, startProject, type Started } from "./start.js";
 import { ServiceVersions } from "./upgrade.js";
@@ -58,7 +58,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       const { docker, started } = await running.promise;
       return { docker, container: docker.getContainer(made(started.services.get(client ?? ""), "clients").Id) };
     };
-    super(options, refusalsOf(options.project, options.system), {
+    super(options, unsupportedReasonsOf(options.project, options.system), {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
       start: client === null ? undefined : startIn(clientContainer),
     });
@@ -104,7 +104,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       this.#events.open(),
     ]);
     for (const [node, disk] of disks) this.loopDisks.set(node, disk);
-    const clientCommand = client === undefined ? null : wordsOf(client);
+    const clientCommand = client === undefined ? null : argsOf(client);
     const own = derive({
       project,
       identity,
@@ -130,7 +130,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.#running.resolve({ docker, started });
     await allOrFirstError([
       this.#connectLinks(docker, started),
-      ...[...started.services].map(([name, facts]) => this.#watch(run, name, facts)),
+      ...[...started.services].map(([name, inspection]) => this.#watch(run, name, inspection)),
     ]);
     const imageOf = (node: NodeName) => `${node}: ${started.services.get(node)?.Config.Image}`;
     return {
@@ -150,7 +150,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         const { Id, NetworkSettings } = made(filters.get(name), `a filter for ${name}`);
         const networks = Object.entries(NetworkSettings.Networks);
         const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
-        if (hasIpv6 && this.refuses("cut-drop") === null)
+        if (hasIpv6 && this.whyUnsupported("cut-drop") === null)
           throw new ClusterError(
             `${name} has an IPv6 address, and the packet filters see only IPv4`,
             "write enable_ipv6: false for its networks",
@@ -164,20 +164,20 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
   }
 
-  async #watch({ docker, engine }: RunInEngine, name: string, facts: Docker.ContainerInspectInfo): Promise<void> {
+  async #watch({ docker, engine }: RunInEngine, name: string, inspection: Docker.ContainerInspectInfo): Promise<void> {
     const node = this.nodes.find((one) => one === name);
     if (node === undefined) {
       const trouble = (detail: string): void => this.emit({ type: "notice", detail: `${name}: ${detail}` });
       const log = new ContainerLog(serviceLog(resolve(this.options.directory), name), trouble);
       this.#logs.push(log);
-      return log.followStarted(docker, docker.getContainer(facts.Id), name);
+      return log.followStarted(docker, docker.getContainer(inspection.Id), name);
     }
     // The engine cannot take a limit away. So after a fault, the limit of a service without one is the machine.
-    const { Memory: memory = 0, NanoCpus: cpus = 0 } = facts.HostConfig;
+    const { Memory: memory = 0, NanoCpus: cpus = 0 } = inspection.HostConfig;
     const member = new ServiceNode({
       docker,
       node,
-      facts,
+      inspection,
       limits: { memoryMb: Math.floor((memory || totalmem()) / megabyte), cpus: cpus / 1e9 || engine.cpus },
       graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
       disk: this.loopDisks.get(node) ?? null,
@@ -235,7 +235,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   override async status(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
-    await this.member(node).demandReady(signal);
+    await this.member(node).assertReady(signal);
     const { status } = this.clients ?? {};
     if (status === undefined) return super.status(node, signal);
     // A client may know no status before its set-up, which follows when all nodes are ready.
@@ -253,10 +253,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
     limitMemory: (node, how) => this.member(node).limitMemory(how),
-    slowDisk: refuseFiles,
-    probeWrites: refuseFiles,
-    fillDisk: refuseFiles,
-    observeDisk: refuseFiles,
+    slowDisk: rejectFileAccess,
+    probeWrites: rejectFileAccess,
+    fillDisk: rejectFileAccess,
+    observeDisk: rejectFileAccess,
   };
 
   readonly inspection: Inspection = {
@@ -269,7 +269,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   override async healEverything(): Promise<void> {
     await super.healEverything();
-    if (!this.mesh().isStruckInVain) return;
+    if (!this.mesh().hasHitOnlyUnusedLinks) return;
     const line = `the nodes sent each other nothing, so no fault of a link can be confirmed: let the service between them get faults too, or use --nemesis crashes`;
     this.emit({ type: "output", line });
   }

@@ -5,15 +5,15 @@ import type Docker from "dockerode";
 import { unlessAborted } from "../../cluster/index.js";
 import { startInside } from "../index.js";
 
-const mostQuotedCharacters = 200;
+const maxQuotedCharacters = 200;
 /** A check may start a JVM, so a failed one is followed by a pause. */
 export const healthEveryMs = 200;
 
 /** The command of the health check that the file or the image gives; null if there is none. */
 export function healthCommandOf({ Config }: Docker.ContainerInspectInfo): string[] | null {
-  const [kind, ...words] = Config.Healthcheck?.Test ?? [];
-  if (kind === "CMD-SHELL") return ["/bin/sh", "-c", ...words];
-  return kind === "CMD" ? words : null;
+  const [kind, ...args] = Config.Healthcheck?.Test ?? [];
+  if (kind === "CMD-SHELL") return ["/bin/sh", "-c", ...args];
+  return kind === "CMD" ? args : null;
 }
 
 /** Returns why the check fails, or null if it passes. Rejects if the container does not run. */
@@ -26,7 +26,7 @@ export async function whyUnhealthy(
   const { stream, exitCode } = await startInside(container, { Cmd: command }, "run a health check", { signal });
   const output = new PassThrough();
   let printed = "";
-  output.on("data", (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-mostQuotedCharacters)));
+  output.on("data", (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-maxQuotedCharacters)));
   docker.modem.demuxStream(stream, output, output);
   const ended = new Promise((resolve) => stream.on("error", resolve).once("end", resolve).once("close", resolve));
   await unlessAborted(signal, ended).finally(() => stream.destroy());

@@ -6,8 +6,8 @@ import { describeWithCompose, writeProject } from "./testing/tiny-project.js";
 /** Like many images, the node has no init, starts as root, and runs its server as another user. */
 const changeUser = `
 require("node:fs").chownSync("/data", 999, 999);
-const [program, ...words] = process.argv.slice(1);
-const server = require("node:child_process").spawn(program, words, { uid: 999, gid: 999, stdio: "inherit" });
+const [program, ...args] = process.argv.slice(1);
+const server = require("node:child_process").spawn(program, args, { uid: 999, gid: 999, stdio: "inherit" });
 process.on("SIGTERM", () => server.kill());
 server.on("exit", (code) => process.exit(code));`;
 const services = { n1: { init: false, entrypoint: ["node", "-e", changeUser] } };

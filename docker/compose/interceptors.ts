@@ -27,7 +27,7 @@ export async function behindInterceptors(
     const data = dataMountOf(project.model, node);
     services[node] = {
       ...service,
-      entrypoint: interceptor.words(typeof data === "string" ? "/" : data.target, interceptorInside),
+      entrypoint: interceptor.args(typeof data === "string" ? "/" : data.target, interceptorInside),
       command: await read().catch(pullAndRead),
       volumes: [
         ...volumes,

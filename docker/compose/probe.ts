@@ -44,7 +44,7 @@ async function tryFilter(): Promise<string> {
     const container = await ask("create a filter", (abortSignal) =>
       docker.createContainer({ ...options, abortSignal }),
     );
-    const filter = await attachFilter(docker, container, nodeName("a-trial"));
+    const filter = await attachFilter(docker, container, nodeName("a-check"));
     await ask("start a filter", (abortSignal) => container.start({ abortSignal }));
     await filter.ask("peers", "192.0.2.1").finally(() => filter.close());
     return "tried in a container: the kernel queues packets for a filter";

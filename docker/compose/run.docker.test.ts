@@ -22,11 +22,11 @@ const quick = { election_timeout: "200ms" };
 async function project(more: Parameters<typeof writeProject>[3] = {}, count = 2) {
   const cwd = temporaryFolder();
   const file = await writeProject(cwd, tinySystem(), nodeNames(count), { "x-minos": quick, ...more });
-  const words = (faults: readonly object[], timeLimit: string) => [
+  const args = (faults: readonly object[], timeLimit: string) => [
     ...`run --compose compose.json --concurrency 1n --keys 1 --rate 40 --time-limit ${timeLimit}`.split(" "),
     ...patientPlan(faults.length === 0 ? { nemesis: "none" } : { faults, operation_timeout_ms: 300 }),
   ];
-  return { cwd, file, words };
+  return { cwd, file, args };
 }
 
 /** The stages of each fault in the run's history, and what the nodes did. */
@@ -53,7 +53,7 @@ await describeWithCompose("minos run --compose", () => {
       image,
       command: ["node", "-e", "require('dns').promises.lookup('first').then(() => console.log('found'))"],
     };
-    const { cwd, words } = await project({
+    const { cwd, args } = await project({
       services: {
         n1: { container_name: "first" },
         job: { ...job, depends_on: { n1: { condition: "service_started" } } },
@@ -61,7 +61,7 @@ await describeWithCompose("minos run --compose", () => {
       },
       "x-minos": { ...quick, client: "tests", exclude: ["job"] },
     });
-    const ended = await minos([...words([], "1s"), "--client", "node /client.mjs", "--set", "FORGETS=yes"], { cwd });
+    const ended = await minos([...args([], "1s"), "--client", "node /client.mjs", "--set", "FORGETS=yes"], { cwd });
     expect(ended.code, ended.err).toBe(1);
     const [, runId = "", directory = ""] = named.exec(ended.err) ?? [];
     expect(readFileSync(join(directory, "services/job.txt"), "utf8")).toBe("found\n");
@@ -73,7 +73,7 @@ await describeWithCompose("minos run --compose", () => {
   test("each kind of fault is confirmed on and off, and a correct system stays valid", async () => {
     const image = await nodeImage();
     const volumes = [{ type: "bind", source: client, target: "/client.mjs", read_only: true }];
-    const { cwd, words } = await project(
+    const { cwd, args } = await project(
       { services: { tests: { image, volumes } }, "x-minos": { ...quick, client: "tests" } },
       3,
     );
@@ -91,21 +91,21 @@ await describeWithCompose("minos run --compose", () => {
       links: ["n1>n2", "n3>n2"],
     }));
     const faults = [...aimed, ...cuts].map((fault, index) => at(index, fault));
-    const ended = await minos([...words(faults, "40s"), "--client", "node /client.mjs"], { cwd });
+    const ended = await minos([...args(faults, "40s"), "--client", "node /client.mjs"], { cwd });
     expect(ended.code, ended.out + ended.err).toBe(0);
     for (const stage of ["confirmed-on", "confirmed-off"])
       expect(eventsOf(ended).filter((event) => event["stage"] === stage)).toHaveLength(faults.length);
   }, 150_000);
 
   test.each([
-    { mayExit: [], code: 1, words: /list it in x-minos\.may_exit/ },
-    { mayExit: ["n2"], code: 0, words: /valid/ },
-  ])("a restart policy hides no crash, unless may_exit is $mayExit", async ({ mayExit, code, words: expected }) => {
-    const { cwd, words } = await project({
+    { mayExit: [], code: 1, expected: /list it in x-minos\.may_exit/ },
+    { mayExit: ["n2"], code: 0, expected: /valid/ },
+  ])("a restart policy hides no crash, unless may_exit is $mayExit", async ({ mayExit, code, expected }) => {
+    const { cwd, args } = await project({
       services: { n2: { restart: "always" } },
       "x-minos": { ...quick, may_exit: mayExit },
     });
-    const started = startMinos([...words([], "3s"), ...onHost], { cwd });
+    const started = startMinos([...args([], "3s"), ...onHost], { cwd });
     const [, , directory = ""] = await started.errMatches(named);
     await untilLoaded(directory);
     const addresses = JSON.parse(readFileSync(join(directory, "addresses.json"), "utf8")) as {
@@ -131,22 +131,22 @@ await describeWithCompose("minos run --compose", () => {
       ["on-failure", 0],
       ["no", 2],
     ] as const) {
-      const { cwd, words } = await project({ services: { n2: { entrypoint, restart } } });
-      const ended = await minos([...words([], "1s"), ...onHost], { cwd });
+      const { cwd, args } = await project({ services: { n2: { entrypoint, restart } } });
+      const ended = await minos([...args([], "1s"), ...onHost], { cwd });
       expect(ended.code, ended.out + ended.err).toBe(code);
       if (code !== 0) expect(ended.err).toContain("n2 ended while it booted (code 3)");
     }
   });
 
   test("a job that never ends fails the boot, with its name", async () => {
-    const { cwd, words } = await project({
+    const { cwd, args } = await project({
       services: {
         job: { image: await nodeImage(), command: ["node", "-e", "setInterval(() => {}, 1000)"] },
         n1: { depends_on: { job: { condition: "service_completed_successfully" } } },
       },
       "x-minos": { ...quick, boot_timeout: "5s" },
     });
-    const ended = await minos([...words([], "1s"), ...onHost], { cwd });
+    const ended = await minos([...args([], "1s"), ...onHost], { cwd });
     expect(ended.code, ended.out + ended.err).toBe(2);
     expect(ended.err).toContain("job did not end within 5 s");
     expect(await leftoversOf(named.exec(ended.err)?.[1] ?? "")).toEqual([]);
@@ -155,7 +155,7 @@ await describeWithCompose("minos run --compose", () => {
   test("the user's volume and running project are untouched after a run, an interrupt, and a kill with minos clean", async () => {
     useOwnRegistry();
     const name = `precious-${randomUUID().slice(0, 8)}`;
-    const { cwd, file, words } = await project({
+    const { cwd, file, args } = await project({
       name,
       services: {
         n1: {
@@ -188,7 +188,7 @@ await describeWithCompose("minos run --compose", () => {
     expect(before.files).toContain("minekeep");
     const faults = [at(0, { kind: "kill", target: target("n1") })];
     for (const signal of [null, "SIGINT", "SIGKILL"] as const) {
-      const started = startMinos([...words(faults, signal === null ? "3s" : "60s"), ...onHost], { cwd });
+      const started = startMinos([...args(faults, signal === null ? "3s" : "60s"), ...onHost], { cwd });
       const [, runId = "", directory = ""] = await started.errMatches(named);
       await untilLoaded(directory);
       if (signal !== null) started.child.kill(signal);

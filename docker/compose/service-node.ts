@@ -23,12 +23,12 @@ import {
 } from "../index.js";
 import type { Mount } from "./file/model.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
-import { refuseFiles } from "./refusals.js";
+import { rejectFileAccess } from "./unsupported.js";
 import { endedAtBoot } from "./start.js";
 
 export interface ServiceNodeOptions extends ContainerNodeOptions {
   /** The container, as it was when it became ready. */
-  readonly facts: Docker.ContainerInspectInfo;
+  readonly inspection: Docker.ContainerInspectInfo;
   /** How long it may take to end after its stop signal. */
   readonly graceMs: number;
   readonly disk: LoopDisk | null;
@@ -36,13 +36,13 @@ export interface ServiceNodeOptions extends ContainerNodeOptions {
   readonly data: Mount | string;
 }
 
-const usualHealthLimitMs = 30_000;
+const defaultHealthLimitMs = 30_000;
 const checkStartsWithinMs = 2_000;
 
 export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
   readonly clock = null;
   /** Its present container, as it was at first. */
-  facts = this.options.facts;
+  inspection = this.options.inspection;
   #replace: (() => Promise<Docker.ContainerInspectInfo>) | null = null;
   /** What Minos has done to it. Asking the engine for each status would cost too much. */
   #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
@@ -51,12 +51,12 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   /** A late kill, or a later start. */
   #timer: NodeJS.Timeout | undefined;
   /** Counts the starts. */
-  #life = 0;
+  #incarnation = 0;
 
   /** Follows the log of a container that its restart policy still looks after. */
   async watch(): Promise<void> {
-    const { docker, facts, node } = this.options;
-    this.use(docker.getContainer(facts.Id));
+    const { docker, inspection, node } = this.options;
+    this.use(docker.getContainer(inspection.Id));
     await this.log.followStarted(docker, this.container(), node);
   }
 
@@ -68,20 +68,20 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   /** From now on, only Minos starts the container, so that the engine cannot hide a crash. */
   async takeOver(): Promise<void> {
-    const { docker, facts, node } = this.options;
+    const { docker, inspection, node } = this.options;
     const container = this.container();
     await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
     await this.adopt();
     const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
-    if (StartedAt !== facts.State.StartedAt) await this.log.followStarted(docker, container, node, StartedAt);
+    if (StartedAt !== inspection.State.StartedAt) await this.log.followStarted(docker, container, node, StartedAt);
     if (Status !== "running") throw endedAtBoot(node, ExitCode, this.log.path, await this.log.tail());
   }
 
   protected async beforeStart(): Promise<void> {
     clearTimeout(this.#timer);
     if (this.#replace !== null) {
-      this.facts = await this.#replace();
-      this.use(this.options.docker.getContainer(this.facts.Id));
+      this.inspection = await this.#replace();
+      this.use(this.options.docker.getContainer(this.inspection.Id));
     }
     await this.options.disk?.beforeStart();
   }
@@ -94,15 +94,17 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   override async start(): Promise<void> {
     await super.start();
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#state = "starting";
   }
 
   /** Any signal but SIGKILL does what `docker stop` does: the service's own signal, and a kill after its grace period. */
   override async end(signal: string): Promise<void> {
-    const [{ facts }, { graceMs }] = [this, this.options];
+    const [{ inspection }, { graceMs }] = [this, this.options];
     const isKill = signal === "SIGKILL";
-    await super.end(isKill ? signal : ((facts.Config as { readonly StopSignal?: string }).StopSignal ?? "SIGTERM"));
+    await super.end(
+      isKill ? signal : ((inspection.Config as { readonly StopSignal?: string }).StopSignal ?? "SIGTERM"),
+    );
     if (this.#state === "stopped") return;
     this.#state = "stopped";
     clearTimeout(this.#timer);
@@ -151,7 +153,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   /** Rejects with the reason unless it runs, and has passed its health check since its last start. */
-  async demandReady(signal: AbortSignal): Promise<void> {
+  async assertReady(signal: AbortSignal): Promise<void> {
     if (this.#state === "healthy") return;
     if (this.#state !== "starting") throw new ClusterError(`${this.node} is ${this.#state}`);
     // A slow check outlasts one question, so the next one awaits the same check.
@@ -161,9 +163,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   async #checkHealth(): Promise<string | null> {
-    const [{ facts }, { docker }] = [this, this.options];
-    const [command, life] = [healthCommandOf(facts), this.#life];
-    const limitMs = (facts.Config.Healthcheck?.Timeout ?? 0) / 1e6 || usualHealthLimitMs;
+    const [{ inspection }, { docker }] = [this, this.options];
+    const [command, incarnation] = [healthCommandOf(inspection), this.#incarnation];
+    const limitMs = (inspection.Config.Healthcheck?.Timeout ?? 0) / 1e6 || defaultHealthLimitMs;
     const why =
       command === null
         ? null
@@ -171,7 +173,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
             whyUnhealthy(docker, this.container(), command, limited),
           ).catch((error: unknown) => `its health check failed: ${messageOf(error)}`);
     if (why !== null) await elapse(healthEveryMs);
-    else if (life === this.#life && this.#state === "starting") this.#state = "healthy";
+    else if (incarnation === this.#incarnation && this.#state === "starting") this.#state = "healthy";
     return why;
   }
 
@@ -181,7 +183,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   /** Copies the content of its volumes, each to a folder with its path. */
   async copyVolumes(directory: string): Promise<void> {
-    for (const { Destination: path } of this.facts.Mounts.filter(({ RW }) => RW)) {
+    for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
       const what = `copy ${path} of ${this.node}`;
       const archive = await ask(what, () => this.container().getArchive({ path }));
       await ask(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
@@ -201,5 +203,5 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   readonly readDisk: RealNode["readDisk"] = async (isWanted) => this.#files().read(isWanted);
   readonly writeDamage: RealNode["writeDamage"] = async (damage) => this.#files().writeDamage(damage);
-  readonly wipe = refuseFiles;
+  readonly wipe = rejectFileAccess;
 }

@@ -4,8 +4,8 @@ import { hostOf } from "./start.js";
 
 const joined = (addresses: Readonly<Record<string, string>>) => {
   const networks = Object.entries(addresses).map(([name, IPAddress]) => [name, { IPAddress }] as const);
-  const facts = { Id: "id", HostConfig: {}, NetworkSettings: { Networks: Object.fromEntries(networks) } };
-  return facts as Docker.ContainerInspectInfo;
+  const inspection = { Id: "id", HostConfig: {}, NetworkSettings: { Networks: Object.fromEntries(networks) } };
+  return inspection as Docker.ContainerInspectInfo;
 };
 
 test("a client in a container gets a server's address in the network that they share", () => {

@@ -39,9 +39,11 @@ export async function startProject(given: Start): Promise<Started> {
   try {
     await startInOrder(start);
     const found = await containersOf(start);
-    const ready = await Promise.all(found.map(async (one) => ({ ...one, facts: await until(start, one, "ready") })));
+    const ready = await Promise.all(
+      found.map(async (one) => ({ ...one, inspection: await until(start, one, "ready") })),
+    );
     const of = (isFilter: boolean) =>
-      new Map(ready.flatMap((one) => (one.isFilter === isFilter ? [[one.name, one.facts] as const] : [])));
+      new Map(ready.flatMap((one) => (one.isFilter === isFilter ? [[one.name, one.inspection] as const] : [])));
     return { services: of(false), filters: of(true) };
   } finally {
     // One failure ends the other waits.
@@ -75,8 +77,8 @@ async function startInOrder(start: Start): Promise<void> {
 
 async function up(start: Start, services: readonly string[]): Promise<void> {
   const { project, derived, directory, signal, tell } = start;
-  const words = ["up", "--detach", "--no-build", "--no-recreate", "--no-deps", ...services];
-  const { isOk, errors } = await project.call(words, derived, { signal, tell });
+  const args = ["up", "--detach", "--no-build", "--no-recreate", "--no-deps", ...services];
+  const { isOk, errors } = await project.call(args, derived, { signal, tell });
   appendFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
   signal.throwIfAborted();
   if (!isOk) throw await explain(start, errors);
@@ -85,9 +87,9 @@ async function up(start: Start, services: readonly string[]): Promise<void> {
 /** Where the clients reach a service: in a network that they share with it, if they run in the service `client`. */
 export function hostOf(name: string, { services, filters }: Started, client: string | null): string {
   const networksOf = (service: string) => {
-    const facts = filters.get(service) ?? services.get(service);
-    const lender = /^container:(.*)/.exec(facts?.HostConfig.NetworkMode ?? "")?.[1];
-    const owner = [...filters.values(), ...services.values()].find(({ Id }) => Id === lender) ?? facts;
+    const inspection = filters.get(service) ?? services.get(service);
+    const lender = /^container:(.*)/.exec(inspection?.HostConfig.NetworkMode ?? "")?.[1];
+    const owner = [...filters.values(), ...services.values()].find(({ Id }) => Id === lender) ?? inspection;
     return owner?.NetworkSettings.Networks ?? {};
   };
   const own = Object.entries(networksOf(name)).filter(([, { IPAddress }]) => IPAddress !== "");
@@ -116,15 +118,15 @@ function until(start: Start, found: Found, goal: "ready" | "done"): Promise<Dock
   return withLimit(signal, bootTimeoutMs, async (limited) => {
     let why = goal === "ready" ? "it does not run" : "other services wait for that";
     for (;;) {
-      const facts = await inspect(container, name);
-      const { Status, ExitCode } = facts.State;
-      if (Status === "exited" && ExitCode === 0 && !mustRun) return facts;
+      const inspection = await inspect(container, name);
+      const { Status, ExitCode } = inspection.State;
+      if (Status === "exited" && ExitCode === 0 && !mustRun) return inspection;
       if (Status === "exited") throw await failureOf(start, found, ExitCode);
       if (Status === "restarting") why = `it ends again and again (code ${ExitCode})`;
       else if (Status === "running" && goal === "ready") {
-        const command = healthCommandOf(facts);
+        const command = healthCommandOf(inspection);
         const answer = command && (await whyUnhealthy(docker, container, command, limited).catch(() => why));
-        if (answer === null) return facts;
+        if (answer === null) return inspection;
         why = answer;
       }
       signal.throwIfAborted();

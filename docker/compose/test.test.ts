@@ -4,18 +4,18 @@ import { prepare } from "../../run/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { builtInWorkloads } from "../../workloads/index.js";
-import { usualTimeLimitMs } from "./test.js";
+import { defaultTimeLimitMs } from "./test.js";
 
 test.each([1_000, 2_000, 5_000])(
-  "with elections of %i ms, each seed cuts a link within the usual time",
+  "with elections of %i ms, each seed cuts a link within the default time limit",
   async (electionTimeoutMs) => {
     const system = { ...tinySystem(), timing: { electionTimeoutMs, bootTimeoutMs: 10_000 } };
-    const load = { timeLimitMs: usualTimeLimitMs(electionTimeoutMs), operationTimeoutMs: 1_000 };
+    const load = { timeLimitMs: defaultTimeLimitMs(electionTimeoutMs), operationTimeoutMs: 1_000 };
     // As with packet filters.
-    const cannotTake = { "shape-limit-data": "no proxy" };
+    const unsupportedFaults = { "shape-limit-data": "no proxy" };
     for (let seed = 1; seed <= cases(200, 10); seed++) {
       const test = {
-        system: { ...system, cannotTake },
+        system: { ...system, unsupportedFaults },
         on: local(),
         workload: builtInWorkloads.register,
         nodes: 3,

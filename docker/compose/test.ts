@@ -79,7 +79,7 @@ function describe(project: Project, command: string, environment: Settings): Pro
 }
 
 /** Three disturbances of the preset `standard` fit, and so at least one partition. */
-export const usualTimeLimitMs = (electionTimeoutMs: number): number =>
+export const defaultTimeLimitMs = (electionTimeoutMs: number): number =>
   Math.max(30_000, 5_000 * Math.ceil((14 * electionTimeoutMs) / 5_000 + 1));
 
 /** The file decides the nodes, and `x-minos` the times. */
@@ -95,7 +95,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     // The file decides the settings, so only it can say that they are durable.
     claimsDurability: claimsDurability ?? false,
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),
-    // The file decides where the data lies.
+    // The file decides where the data is.
     dataFiles: project.roles.dataFiles,
     // Only `launch` could apply them.
     thresholds: {},
@@ -108,7 +108,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
       ...(leaseMs === undefined ? {} : { leaseMs }),
     },
     defaults: {
-      time_limit_ms: usualTimeLimitMs(electionTimeoutMs),
+      time_limit_ms: defaultTimeLimitMs(electionTimeoutMs),
       ...system.defaults,
       nodes: nodes.length,
       replication: nodes.length,
@@ -118,9 +118,9 @@ function onServices(system: System, project: Project, settings: Settings): Syste
       ...(system.faults ?? []),
       ...(client === null || system.clientsAt === undefined ? [] : [clientPartition(client)]),
     ],
-    refuses: (count, replication) =>
+    validateSize: (count, replication) =>
       count === nodes.length && (replication === count || system.clientsAt === undefined)
-        ? system.refuses(count, replication)
+        ? system.validateSize(count, replication)
         : `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --targets`,
   };
   delete made.deterministic;

@@ -66,7 +66,7 @@ export class ServiceVersions extends RealVersions {
     if (this.steps.length === 0) return;
     const { member } = made(this.#site, "images");
     const bare = this.cluster.nodes.find(
-      (node) => !member(node).facts.Mounts.some(({ RW, Type }) => RW && Type !== "tmpfs"),
+      (node) => !member(node).inspection.Mounts.some(({ RW, Type }) => RW && Type !== "tmpfs"),
     );
     if (bare !== undefined)
       throw new UsageError(
@@ -83,8 +83,8 @@ export class ServiceVersions extends RealVersions {
       image,
     );
     await member(node).startIn(async () => {
-      const words = ["up", "--no-start", "--no-build", "--no-deps", "--force-recreate", node];
-      const { isOk, errors } = await project.call(words, model);
+      const args = ["up", "--no-start", "--no-build", "--no-deps", "--force-recreate", node];
+      const { isOk, errors } = await project.call(args, model);
       if (!isOk) throw new ClusterError(`Docker Compose could not replace ${node}: ${errors.at(-1)}`);
       return inspect(docker.getContainer(made(model.services[node]?.container_name, `a name for ${node}`)), node);
     });

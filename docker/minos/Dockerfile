@@ -1,4 +1,4 @@
-# Minos with its store, the planted bugs and the built-in proxy. In a clone, after `npm ci`:
+# Minos with its store, the mutants and the built-in proxy. In a clone, after `npm ci`:
 #   docker build -f docker/minos/Dockerfile -t minos .
 # `npm run image` builds the same without a registry, from this machine's Node.js.
 ARG BASE=node:22-bookworm-slim

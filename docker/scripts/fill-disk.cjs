@@ -1,4 +1,4 @@
-// Takes "fill", "empty" or "look", and a directory. Prints the space of its file system afterwards.
+// Takes "fill", "empty" or "measure", and a directory. Prints the space of its file system afterwards.
 const fs = require("node:fs");
 const [what, directory] = process.argv.slice(1);
 const filler = directory + "/.minos-filler";

@@ -4,7 +4,7 @@
 # It is Perl, because Node.js cannot open a netlink socket. It uses no module, so Debian's
 # `perl-base` is enough. Sources: linux/netfilter/nfnetlink_queue.h, and RFC 9293 for resets.
 #
-# A request is a line `ID WORD...`, and its answer a line `ID WORD...`:
+# A request is a line `ID FIELD...`, and its answer a line `ID FIELD...`:
 #   peers IP,IP IP ...      numbers the peers from 0; each has its addresses
 #   set PEER MODE ACKS DELAY_MS JITTER_MS LOSS_PERCENT
 #                           MODE is pass, reset, drop or stall. ACKS is 1 if empty segments pass a cut
@@ -17,7 +17,7 @@ my ($FIN, $SYN, $RST, $ACK, $DONTWAIT, $NONBLOCK) = (1, 2, 4, 16, 0x40, 04000);
 # The IP identification of our own resets. They pass every filter.
 my $OURS = 0x4d69;
 # The kernel searches its queue from the oldest packet, so a long one slows all links.
-my $MOST_HELD = 8192;
+my $MAX_HELD = 8192;
 my (@peers, %peer_at, %flows, %dials, $held, $input);
 my $most_flows = 1000;
 $0 = "minos-filter";
@@ -127,7 +127,7 @@ sub judge {
     delete $flows{$key} if $flags & ($FIN | $RST);
     return deliver($peer, @packet);
   }
-  return lose($peer, @packet) if $held >= $MOST_HELD;
+  return lose($peer, @packet) if $held >= $MAX_HELD;
   $held++;
   push @{$peer->{held}}, [now() + $peer->{delay_s} + $peer->{jitter_s} * (rand(2) - 1), @packet];
 }
@@ -167,13 +167,13 @@ my %requests = (
 );
 
 sub take {
-  my ($id, $request, @words) = split " ", $_[0];
+  my ($id, $request, @args) = split " ", $_[0];
   if ($request eq "dial") {
     socket my $socket, 2, 1 | $NONBLOCK, 0 or die "socket: $!\n";
-    connect $socket, at(ip($words[0]), $port);
+    connect $socket, at(ip($args[0]), $port);
     $dials{$id} = [$socket, now() + 1];
   } elsif ($requests{$request}) {
-    my @answer = $requests{$request}->(@words);
+    my @answer = $requests{$request}->(@args);
     print join(" ", $id, $request eq "count" ? @answer : ()), "\n";
   }
 }

@@ -59,7 +59,7 @@ export async function bootTiny(options: BootOptions = {}): Promise<Booted> {
 
 export interface FoundContainer {
   readonly container: Docker.Container;
-  readonly facts: Docker.ContainerInspectInfo;
+  readonly inspection: Docker.ContainerInspectInfo;
 }
 
 /**
@@ -73,7 +73,7 @@ export async function containersOf(runId: string): Promise<ReadonlyMap<string, F
     list.map(async ({ Id, Labels }) => {
       const container = docker.getContainer(Id);
       const what = Labels[label.node] ?? Labels[label.role] ?? "";
-      return [what, { container, facts: await ask("inspect", () => container.inspect()) }] as const;
+      return [what, { container, inspection: await ask("inspect", () => container.inspect()) }] as const;
     }),
   );
   return new Map(found);

@@ -11,23 +11,23 @@ import { findProgram } from "../../cluster/index.js";
 const sudo = process.getuid?.() === 0 ? [] : ["sudo", "-n"];
 
 /** Runs a program, and returns its output. Rejects if it fails. */
-export async function outputOf(...[program = "", ...words]: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(program, words, { timeout: 240_000 })).stdout.trim();
+export async function outputOf(...[program = "", ...args]: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(program, args, { timeout: 240_000 })).stdout.trim();
 }
 
 /** A sentence that says why no swarm can start here, or null. */
 export function whatSwarmLacks(): string | null {
   const missing = ["dockerd", "unshare", "nsenter", "ip"].filter((name) => findProgram(name) === null);
   if (missing.length > 0) return `there is no ${missing.join(", ")}`;
-  const [program, ...words] = [...sudo, "unshare", "--net", "true"];
-  return spawnSync(program, words).status === 0 ? null : "network namespaces need root";
+  const [program, ...args] = [...sudo, "unshare", "--net", "true"];
+  return spawnSync(program, args).status === 0 ? null : "network namespaces need root";
 }
 
 export interface Engine {
   /** A value for DOCKER_HOST. */
   readonly host: string;
   readonly pid: string;
-  docker(...words: readonly string[]): Promise<string>;
+  docker(...args: readonly string[]): Promise<string>;
   /** Kills the engine and all its containers at once, as when a machine dies. */
   kill(): Promise<void>;
 }
@@ -46,9 +46,9 @@ find /sys/fs/cgroup/"$4" /sys/fs/cgroup/*/"$4" -depth -type d -delete`;
 async function startEngine(folder: string, name: string): Promise<Engine> {
   const [host, log] = [`unix://${join(folder, `${name}.sock`)}`, join(folder, `${name}.log`)];
   const group = `${basename(folder)}-${name}`;
-  const [program, ...words] = [...sudo, "sh", "-c", outside, "sh", inside, name, host, group, log];
+  const [program, ...args] = [...sudo, "sh", "-c", outside, "sh", inside, name, host, group, log];
   // Detached, so that Ctrl-C leaves the script time to remove the control groups.
-  const child = spawn(program, words, { stdio: ["pipe", "pipe", "inherit"], detached: true });
+  const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
   const ended = once(child, "exit");
   const kill = async (): Promise<void> => {
     child.stdin.destroy();

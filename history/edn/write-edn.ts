@@ -36,7 +36,7 @@ function firstWrites(events: readonly HistoryEvent[], keyed: boolean): string[] 
   const { initial } = header;
   if (initial === null && !events.some(seesAbsent)) return [];
   const calls = events.filter((event) => event.type === "invoke");
-  const process = calls.reduce((most, call) => Math.max(most, call.process), 0) + 1;
+  const process = calls.reduce((max, call) => Math.max(max, call.process), 0) + 1;
   const keys = new Map(calls.map(({ key }) => [JSON.stringify(key), key]));
   return [...keys.values()].flatMap((key, place) =>
     ["invoke", "ok"].map((type, half) => {

@@ -29,8 +29,8 @@ export class AscendingClock {
   lateCount = 0;
   /** False if some time has a fraction or is a date. Then only the order of the times counts. */
   hasUnit = true;
-  #mostLateNs = 0;
-  #leastNs = Infinity;
+  #maxLateNs = 0;
+  #minNs = Infinity;
   #recordedNs = NaN;
   #greatestNs = -Infinity;
 
@@ -41,19 +41,19 @@ export class AscendingClock {
   advance(recordedNs: TimeNs): boolean {
     if (!this.keepsTies || recordedNs !== this.#recordedNs) this.nowNs = Math.max(recordedNs, this.nowNs + 1);
     this.#recordedNs = recordedNs;
-    if (recordedNs < this.#leastNs) this.#leastNs = recordedNs;
+    if (recordedNs < this.#minNs) this.#minNs = recordedNs;
     if (recordedNs >= this.#greatestNs) {
       this.#greatestNs = recordedNs;
       return false;
     }
     this.lateCount++;
-    this.#mostLateNs = Math.max(this.#mostLateNs, this.#greatestNs - recordedNs);
+    this.#maxLateNs = Math.max(this.#maxLateNs, this.#greatestNs - recordedNs);
     return true;
   }
 
   /** False once a time is further behind than a race explains. */
   get isReliable(): boolean {
-    return this.hasUnit && this.#mostLateNs <= raceNs;
+    return this.hasUnit && this.#maxLateNs <= raceNs;
   }
 
   /**
@@ -61,7 +61,7 @@ export class AscendingClock {
    * matters if the unit is not nanoseconds. Lines without overlap may be grouped by operation.
    */
   isRace(hasOverlap: boolean): boolean {
-    return hasOverlap && this.isReliable && this.#mostLateNs <= (this.#greatestNs - this.#leastNs) / 1000;
+    return hasOverlap && this.isReliable && this.#maxLateNs <= (this.#greatestNs - this.#minNs) / 1000;
   }
 }
 
@@ -80,7 +80,7 @@ export function clockOf(entries: readonly Entry[]): Clock {
     else if (process !== null && clock.advance(recordedNs ?? 0)) firstLate ??= place;
     times.push(clock.nowNs);
   }
-  const hasTimes = isWhole && clock.isReliable && clock.nowNs <= mostNs + entries.length;
+  const hasTimes = isWhole && clock.isReliable && clock.nowNs <= maxNs + entries.length;
   if (hasTimes) fitNemesis(entries, recorded, times);
   const assigned = hasTimes ? ({ clock: "times", times } as const) : lineTimes(entries);
   if (firstLate === null) return { ...assigned, warnings: [], contradiction: null };
@@ -89,7 +89,7 @@ export function clockOf(entries: readonly Entry[]): Clock {
   return { ...assigned, warnings: [`${where}; the order of lines holds`], contradiction: null };
 }
 
-const mostNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
+const maxNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
 /** The times as numbers. They count from the least of a client if they are negative or too large. */
 function recordedTimes(entries: readonly Entry[]): readonly (TimeNs | null)[] {
@@ -139,15 +139,15 @@ export function inOrderOfTime(entries: readonly Entry[]): readonly Entry[] | nul
  * Returns null if their range is too large even then.
  */
 export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) | null {
-  const limit = BigInt(mostNs);
-  let least = times[0] ?? 0n;
-  let greatest = least;
+  const limit = BigInt(maxNs);
+  let min = times[0] ?? 0n;
+  let max = min;
   for (const time of times) {
-    if (time < least) least = time;
-    if (time > greatest) greatest = time;
+    if (time < min) min = time;
+    if (time > max) max = time;
   }
-  const from = least < 0n || greatest > limit ? least : 0n;
-  return greatest - from > limit ? null : (time) => Number(time - from);
+  const from = min < 0n || max > limit ? min : 0n;
+  return max - from > limit ? null : (time) => Number(time - from);
 }
 
 function lineTimes(entries: readonly Entry[]): Pick<Clock, "clock" | "times"> {

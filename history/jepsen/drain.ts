@@ -21,7 +21,7 @@ export function drainsIn({ parts }: Calls, initial: JsonValue = null): ReadonlyM
   for (const { call, completion } of calls) {
     if (call.function !== "drain" || completion?.type === "fail") continue;
     const value = completion?.value ?? null;
-    // A drain that broke off may list what it had got by then.
+    // A drain that was aborted may list what it had got by then.
     const items = itemsIn(value, "vector", "list", "set");
     const whose = { drain: drains.size, client: call.process ?? 0 };
     const answers = (items ?? [])

@@ -5,7 +5,7 @@ import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../event.js";
 import { understand, type Meaning, type Understanding } from "../meaning/understand.js";
 import type { JsonValue, TimeNs } from "../operation.js";
 import { MalformedHistory } from "../malformed.js";
-import { repeats } from "../transactions/doubts.js";
+import { repeats } from "../transactions/ambiguities.js";
 import { transactionFunction, type MicroOperation } from "../transactions/micro-operation.js";
 import type { Call, Calls, Part } from "./calls.js";
 import { Counted } from "./counted.js";

@@ -68,7 +68,7 @@ export class Pairing {
 
 /** Gives out process numbers above all of `processes`. */
 export function numbersAbove(processes: readonly number[]): Numbered["nextProcess"] {
-  const greatest = processes.reduce((most, process) => Math.max(most, process), 0);
+  const greatest = processes.reduce((max, process) => Math.max(max, process), 0);
   const step = 10 ** Math.max(3, String(greatest).length);
   const used = new Map<number, number>();
   return (process) => {

@@ -1,5 +1,5 @@
 // Reads Jepsen's histories and similar files: history.edn, history.txt, jepsen.log and JSON.
-import type { Doubt, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
+import type { Ambiguity, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { readItems } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
@@ -45,8 +45,8 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
   const { keyed, ...keys } = keysApart(options.order === "times" ? sorted(recorded) : recorded, options.keyed);
   const entries = keys.entries.map(isCounter(options.model ?? "") ? asAdd : withElements);
   const { clock, times, warnings, contradiction } = clockOf(entries);
-  const doubt =
-    contradiction === null || options.order !== undefined ? null : doubtOf(read, format, options, contradiction);
+  const ambiguity =
+    contradiction === null || options.order !== undefined ? null : ambiguityOf(read, format, options, contradiction);
   const calls = callsOf(entries);
   const hasAppends = entries.some(({ process, function: name }) => process !== null && name === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
@@ -74,7 +74,7 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
     events,
     operations,
     placeOf,
-    ...(doubt === null ? {} : { doubt }),
+    ...(ambiguity === null ? {} : { ambiguity }),
     torn,
     warnings: [...read.warnings, ...keys.warnings, ...warnings, ...calls.warnings, ...(silent ? [casSaysNothing] : [])],
   };
@@ -90,7 +90,7 @@ function sorted(entries: readonly Entry[]): readonly Entry[] {
 const noOrder = "the times give no order of events, because some are missing, or those of one process run backwards";
 
 /** Throws MalformedHistory if only the lines can be judged. */
-function doubtOf(read: Entries, format: JepsenFormat, options: ReadOptions, place: TextPlace): Doubt {
+function ambiguityOf(read: Entries, format: JepsenFormat, options: ReadOptions, place: TextPlace): Ambiguity {
   if (inOrderOfTime(read.entries) === null)
     throw new MalformedHistory(
       `:time runs backwards, and ${noOrder}: say --order lines if the lines are in the order of events`,

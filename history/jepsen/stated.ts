@@ -5,19 +5,29 @@ import { MalformedHistory } from "../malformed.js";
 import { askAbout, KeySuspects, type Extra } from "../meaning/fields.js";
 import { isSet, knownFunction, writing } from "../meaning/functions.js";
 import type { Stated } from "../meaning/understand.js";
-import { reasonIn } from "../meaning/words.js";
+import { reasonIn } from "../meaning/reasons.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import type { Call } from "./calls.js";
 import { itemsIn, leavesUnknown, pairOf, short, type Entry } from "./entry.js";
 
-const usual: ReadonlySet<string> = new Set(["type", "process", "f", "value", "key", "error", "time", "index", "node"]);
+const standardFields: ReadonlySet<string> = new Set([
+  "type",
+  "process",
+  "f",
+  "value",
+  "key",
+  "error",
+  "time",
+  "index",
+  "node",
+]);
 const none: readonly Extra[] = [];
 
 function extrasOf(entry: Entry | null): readonly Extra[] {
   let extras = none;
   if (entry === null || entry.fields.size === 0) return extras;
   for (const name of entry.fields.keys()) {
-    const form = usual.has(name) ? undefined : entry.fields.get(name);
+    const form = standardFields.has(name) ? undefined : entry.fields.get(name);
     if (form !== undefined) extras = [...extras, [name, ednToJson(form)]];
   }
   return extras;

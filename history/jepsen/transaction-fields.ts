@@ -5,14 +5,14 @@ import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { askAbout, deniesSuccess, roleOf } from "../meaning/fields.js";
 import { namesOutcome } from "../meaning/records.js";
-import { flagOf, reasonOf } from "../meaning/words.js";
-import { tellsMore } from "../transactions/doubts.js";
+import { flagOf, reasonOf } from "../meaning/reasons.js";
+import { tellsMore } from "../transactions/ambiguities.js";
 import { short, type Entry } from "./entry.js";
 import { nameIn } from "./maps.js";
 import { noProcess } from "./pairing.js";
 import { stepsOfEntry } from "./steps.js";
 
-const usual: ReadonlySet<string> = new Set(["type", "process", "f", "value", "key", "time", "index"]);
+const standardFields: ReadonlySet<string> = new Set(["type", "process", "f", "value", "key", "time", "index"]);
 
 /** Whether the field gives another outcome than the event's :type. */
 export function contradicts(type: Entry["type"], name: string, form: Edn): boolean {
@@ -38,7 +38,7 @@ export function requirePlainFields(entry: Entry, hasCall: boolean): void {
   const column =
     error === null || fields.has("error") ? [] : [["error", { at: 0, kind: "string", value: error }] as const];
   for (const [name, form] of [...fields, ...column]) {
-    if (usual.has(name)) continue;
+    if (standardFields.has(name)) continue;
     if (contradicts(type, name, form))
       throw refusal(
         `this transaction ends with ${type}, but its field "${name}" says ${short(form)}: correct its :type, or ${askAbout(name)}`,

@@ -1,7 +1,7 @@
 // What the name of a field suggests. A reader uses or refuses a field that bears on the meaning,
 // and passes over all others.
 import type { JsonValue } from "../operation.js";
-import { flagOf, reasonOf } from "./words.js";
+import { flagOf, reasonOf } from "./reasons.js";
 
 /** Names in lower case, without punctuation. */
 const namesOf = {
@@ -68,7 +68,7 @@ export function deniesSuccess([name, value]: Extra): boolean {
 
 /**
  * The field that may hold a value which is not at its place. If that value is `missing`, any field
- * may. If it is null, only the name of a value raises doubt.
+ * may. If it is null, only the name of a value makes it ambiguous.
  */
 export function carrierIn(extras: readonly Extra[], isMissing: boolean): string | null {
   const suspects = extras.filter(([, value]) => isMissing || value !== null).map(([name]) => name);

@@ -6,7 +6,7 @@ import { fieldOf } from "../field-of.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
 import { carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { takesValue } from "./functions.js";
-import { reasonIn } from "./words.js";
+import { reasonIn } from "./reasons.js";
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -9,7 +9,7 @@ import type { JsonValue, Outcome } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { isCounter, nothingIn, takesValue, writing } from "./functions.js";
-import { flagOf, reasonIn, wordOf, type Reason } from "./words.js";
+import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
 
 /** An operation as its file states it. A value that the file lacks is undefined. */
 export interface Stated {
@@ -60,13 +60,13 @@ const same = (one: JsonValue, other: JsonValue): boolean =>
 
 /** `true`, `:ok` or "OK" in place of a value. */
 export function isReceipt(answer: JsonValue): boolean {
-  const word = wordOf(answer);
-  return answer === true || (word !== null && /^:?[a-z]+$/i.test(word) && reasonIn(word) === "success");
+  const text = stringOf(answer);
+  return answer === true || (text !== null && /^:?[a-z]+$/i.test(text) && reasonIn(text) === "success");
 }
 
 /** Whether a write of unknown outcome has an error in place of its value: `{:code 7}`, `[:timeout 5]`, `false`. */
 function isErrorFor(input: JsonValue, answer: JsonValue): boolean {
-  if (Array.isArray(answer)) return !Array.isArray(input) && wordOf((answer as readonly JsonValue[])[0]) !== null;
+  if (Array.isArray(answer)) return !Array.isArray(input) && stringOf((answer as readonly JsonValue[])[0]) !== null;
   return typeof answer !== typeof input && typeof answer !== "number";
 }
 
@@ -76,7 +76,7 @@ class Reader {
   /** A write of unknown outcome whose value is nil. */
   #unanswered: Stated | null = null;
   #observesTotals: boolean | null = null;
-  #writtenWords: ReadonlySet<string | null> | null = null;
+  #writtenTexts: ReadonlySet<string | null> | null = null;
   readonly #nothing: JsonValue;
 
   constructor(
@@ -111,7 +111,7 @@ class Reader {
     if (name === "cas") return this.#failedCas(stated);
     if (name !== "get" && name !== "dequeue") return { input, outcome: "fail", output: null };
     const reason =
-      error ?? answered.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (wordOf(value) ?? [])))[0];
+      error ?? answered.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (stringOf(value) ?? [])))[0];
     const found = reason === undefined ? null : reasonIn(reason);
     // If the keys start with a value, a test may read before it has created them.
     const isNothing = name === "dequeue" ? found === "empty" : found === "absent" && !this.#startsWithValue();
@@ -126,7 +126,7 @@ class Reader {
   #failedCas({ input = null, error, answered }: Stated): Meaning {
     const observed = valueOf(answered, "observed");
     const seen = observed === undefined ? {} : { observed };
-    const status = wordOf(valueOf(answered, "minos/status"))?.slice(1);
+    const status = stringOf(valueOf(answered, "minos/status"))?.slice(1);
     if (status === "mismatch" || status === "not-found") return { input, outcome: "ok", output: { status, ...seen } };
     if (observed !== undefined) return { input, outcome: "ok", output: { status: "mismatch", observed } };
     const isCompared = error === null || reasonIn(error) === "mismatch";
@@ -139,10 +139,10 @@ class Reader {
     const input = name === "get" ? null : (stated.input ?? null);
     if (outcome !== "ok") return { input, outcome, output: null };
     if (name === "contains" && stated.input === undefined) throw lacksValue(stated);
-    const word = this.#wordIn(answer);
-    if (word === "unknown" || word === "refused")
+    const text = this.#reasonInAnswer(answer);
+    if (text === "unknown" || text === "refused")
       throw refusal(stated, `this read ends with ok, but answers ${shown(answer)}: record it as fail or info`);
-    const isNil = (answer ?? null) === null || word === (name === "dequeue" ? "empty" : "absent");
+    const isNil = (answer ?? null) === null || text === (name === "dequeue" ? "empty" : "absent");
     const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
     if (!saysNil) this.#requireSuccess(stated);
     const carrier = isNil ? carrierIn(answered, answer === undefined) : null;
@@ -159,17 +159,19 @@ class Reader {
   }
 
   /** What an answer such as `:empty` or "timeout" says, unless it is a value of this history. */
-  #wordIn(answer: JsonValue | undefined): Reason {
-    const word = this.how.model === "kv-append" ? null : wordOf(answer);
-    const reason = word !== null && /^:?[a-z][a-z _-]{3,30}$/i.test(word) ? reasonIn(word) : "other";
+  #reasonInAnswer(answer: JsonValue | undefined): Reason {
+    const text = this.how.model === "kv-append" ? null : stringOf(answer);
+    const reason = text !== null && /^:?[a-z][a-z _-]{3,30}$/i.test(text) ? reasonIn(text) : "other";
     if (reason === "other") return reason;
-    this.#writtenWords ??= new Set([
-      wordOf(this.how.initial),
+    this.#writtenTexts ??= new Set([
+      stringOf(this.how.initial),
       ...this.all.flatMap(({ function: name, input, answer: chosen }) =>
-        writing.has(name) ? [wordOf(fieldOf(input, "new") ?? input ?? chosen), wordOf(fieldOf(input, "expected"))] : [],
+        writing.has(name)
+          ? [stringOf(fieldOf(input, "new") ?? input ?? chosen), stringOf(fieldOf(input, "expected"))]
+          : [],
       ),
     ]);
-    return this.#writtenWords.has(word) ? "other" : reason;
+    return this.#writtenTexts.has(text) ? "other" : reason;
   }
 
   #requireSuccess(stated: Stated): void {
@@ -238,7 +240,7 @@ class Reader {
     if (answer === false && !["add", "remove", "delete"].includes(name))
       return { input, outcome: "fail", output: null };
     // A lock may answer its owner or a fencing token, which its model does not judge.
-    if (isLock && !(wordOf(answer)?.startsWith(":") ?? false)) return done;
+    if (isLock && !(stringOf(answer)?.startsWith(":") ?? false)) return done;
     throw this.#unclear(stated);
   }
 

@@ -4,7 +4,7 @@ import type { TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { askAbout, plainName, roleOf } from "../meaning/fields.js";
-import { flagOf, reasonOf, saysFailed, type Reason } from "../meaning/words.js";
+import { flagOf, reasonOf, saysFailed, type Reason } from "../meaning/reasons.js";
 import type { JsonValue } from "../operation.js";
 import { jsonOf, take, type Field, type Fields, type Names, type Recorded } from "./record.js";
 

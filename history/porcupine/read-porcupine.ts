@@ -4,7 +4,7 @@
 //   {"ClientId":0,"Kind":false,"Value":{"Op":1,"Key":"x","Value":"a"},"Id":0}
 // Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's
 // examples, ignores the case of names, and asks about everything else.
-import type { Doubt, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
+import type { Ambiguity, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { readForms } from "../edn/forms.js";
 import type { HistoryEvent } from "../event.js";
 import { fromFirst } from "../jepsen/clock.js";
@@ -85,19 +85,19 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
   const versions = versionsIn(all, strict);
   const failed = all.find(({ asked, answered }) => answered.failedIn !== null && asked.function !== "get");
   if (emptyRead === null && failed === undefined && versions.length === 0) return documentOf(strict);
-  // One reading demands the least, and the other the most. If they agree, so do all between them.
+  // One reading requires the least, and the other the most. If they agree, so do all between them.
   const other = () => orMalformed(() => documentOf([...strict, ...versions]));
-  const doubts = [
-    ...(failed === undefined ? [] : [doubtOfFailure(failed)]),
-    ...(emptyRead === null && versions.length === 0 ? [] : [doubtOf(emptyRead, versions.length > 0)]),
+  const ambiguities = [
+    ...(failed === undefined ? [] : [ambiguityOfFailure(failed)]),
+    ...(emptyRead === null && versions.length === 0 ? [] : [ambiguityOf(emptyRead, versions.length > 0)]),
   ];
-  const problem = doubts.map((one) => one.problem).join("; and ");
-  const doubt = { problem, choices: doubts.flatMap(({ choices }) => choices), other };
+  const problem = ambiguities.map((one) => one.problem).join("; and ");
+  const ambiguity = { problem, choices: ambiguities.flatMap(({ choices }) => choices), other };
   const isStrict = emptyRead === null && failed === undefined;
-  return { ...documentOf(isStrict ? strict : understood(options.emptyRead ?? "failed", "info")), doubt };
+  return { ...documentOf(isStrict ? strict : understood(options.emptyRead ?? "failed", "info")), ambiguity };
 }
 
-function doubtOfFailure({ record, answered }: Parsed): Omit<Doubt, "other"> {
+function ambiguityOfFailure({ record, answered }: Parsed): Omit<Ambiguity, "other"> {
   const name = answered.failedIn ?? "";
   return {
     problem: `line ${record.place.line}: "${name}" says that an operation failed, and the verdict depends on what that means: say --field ${name}=success if it did not happen, or --field ${name}=error if it may have`,
@@ -108,7 +108,7 @@ function doubtOfFailure({ record, answered }: Parsed): Omit<Doubt, "other"> {
   };
 }
 
-function doubtOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Doubt, "other"> {
+function ambiguityOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Ambiguity, "other"> {
   const versions = 'a put may need its "Version" to match, and by that rule the history is not valid';
   const ignoring = { when: "versions do not matter", options: { fields: { Version: "ignored" } } } as const;
   if (emptyRead === null)

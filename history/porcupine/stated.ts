@@ -5,7 +5,7 @@ import { MalformedHistory } from "../malformed.js";
 import { askAbout, KeySuspects, roleOf, type Extra } from "../meaning/fields.js";
 import { takesValue } from "../meaning/functions.js";
 import { isReceipt, type Stated } from "../meaning/understand.js";
-import { reasonOf } from "../meaning/words.js";
+import { reasonOf } from "../meaning/reasons.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 import { againstGuess, type Asked } from "./input.js";

@@ -18,7 +18,7 @@ export interface KeyPart {
 
 const noKind: Kind = { function: "", node: null, phase: undefined };
 const open = outcomes.indexOf("info");
-const mostAttempts = 2 ** 28;
+const maxAttempts = 2 ** 28;
 
 /** As a sequence, it holds the operations in order of call. Each `index` is `Operation.index`. */
 export class History implements Sequence<Operation> {
@@ -235,7 +235,7 @@ export class History implements Sequence<Operation> {
       rows.setInt(index, field.error, values.pack(event.error ?? null));
       rows.setInt(index, field.systemIndex, values.pack(event.systemIndex ?? null));
     }
-    const attempts = event.attempts === undefined ? 0 : Math.min(event.attempts, mostAttempts) + 1;
+    const attempts = event.attempts === undefined ? 0 : Math.min(event.attempts, maxAttempts) + 1;
     rows.setTime(index, time.end, event.time);
     rows.setInt(index, field.returnEvent, this.#order.length);
     rows.setInt(index, field.ending, (attempts << 2) | outcomes.indexOf(event.type));

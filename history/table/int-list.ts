@@ -1,7 +1,7 @@
 const pageBits = 12;
 const pageLength = 1 << pageBits;
 
-/** A growing list of 32-bit integers. It lies in pages, so growing copies nothing and leaves no garbage. */
+/** A growing list of 32-bit integers. It is stored in pages, so growing copies nothing and leaves no garbage. */
 export class IntList {
   readonly #pages: Int32Array[] = [];
   length = 0;

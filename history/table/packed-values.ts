@@ -10,8 +10,8 @@ export type Packed = number;
 export const packedNull: Packed = ~0;
 
 /** Later texts are kept once for each use, because they are probably unique. */
-const mostSharedLeaves = 2 ** 16;
-const mostPlaces = 2 ** 30;
+const maxSharedLeaves = 2 ** 16;
+const maxPlaces = 2 ** 30;
 
 export class PackedValues {
   readonly #leaves: JsonValue[] = [null];
@@ -27,7 +27,7 @@ export class PackedValues {
     const known = this.#shared.get(value);
     if (known !== undefined) return known;
     const packed = this.#leaf(value);
-    if (this.#shared.size < mostSharedLeaves) this.#shared.set(value, packed);
+    if (this.#shared.size < maxSharedLeaves) this.#shared.set(value, packed);
     return packed;
   }
 
@@ -52,7 +52,7 @@ export class PackedValues {
         if (item !== undefined) items.push(name, item);
       }
     const cells = this.#cells;
-    if (cells.length + items.length >= mostPlaces) throw new RangeError("the values of a history exceed 4 GiB");
+    if (cells.length + items.length >= maxPlaces) throw new RangeError("the values of a history exceed 4 GiB");
     const place = cells.reserve(1 + items.length);
     cells.set(place, 2 * items.length + (isList ? 0 : 1));
     for (let at = 0; at < items.length; at++) cells.set(place + 1 + at, this.pack(items[at] ?? null));

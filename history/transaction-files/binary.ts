@@ -14,7 +14,7 @@ export function isDbcop(head: Buffer): boolean {
 /** Five parameters and three strings, then sessions of transactions of steps. */
 export function readDbcop(bytes: Buffer, sessions: Sessions): void {
   const file = new Cursor(bytes, sessions, "little", "");
-  sessions.placeWords = byteWords(null);
+  sessions.describePlace = byteDescriber(null);
   file.skip(40);
   for (let text = 0; text < 3; text++) file.skip(file.length());
   let partial = 0;
@@ -61,7 +61,7 @@ const cobraUnwritten = [0xbebeebee, 0xdeadbeef];
 /** One log for each session, by its name. The id of a write stands for its value. */
 export function readCobra(logs: readonly (readonly [name: string, bytes: Buffer])[], sessions: Sessions): void {
   const { atoms } = sessions;
-  sessions.placeWords = byteWords(logs.map(([name]) => name));
+  sessions.describePlace = byteDescriber(logs.map(([name]) => name));
   const unwritten = cobraUnwritten.map((id) => atoms.of(id));
   const hashes = new Map<Atom, Atom>();
   const valueOf = (id: Atom, hash: Atom): Atom => {
@@ -91,7 +91,7 @@ export function readCobra(logs: readonly (readonly [name: string, bytes: Buffer]
 }
 
 /** `files` has the name of each session's file. */
-function byteWords(files: readonly string[] | null): Sessions["placeWords"] {
+function byteDescriber(files: readonly string[] | null): Sessions["describePlace"] {
   return (byte, session) => `${files === null ? "" : `${files[session]}, `}byte ${byte}`;
 }
 

@@ -6,13 +6,13 @@ import type { Outcome } from "../operation.js";
 import type { TransactionHistoryBuilder } from "../transactions/builder.js";
 import type { Version } from "../transactions/micro-operation.js";
 import { grown } from "../transactions/column.js";
-import { requireWriters } from "../transactions/doubts.js";
+import { requireWriters } from "../transactions/ambiguities.js";
 import type { TransactionHistory } from "../transactions/transaction-history.js";
 import { Steps, type JepsenEvent } from "./jepsen-event.js";
 import { Places } from "./places.js";
 
 /** Later times and negative ones count from the first event, to be exact and at least 0. */
-const mostSeconds = 4_000_000;
+const maxSeconds = 4_000_000;
 
 /** Methods throw MalformedHistory, without a place. */
 export class JepsenPairing {
@@ -140,8 +140,8 @@ export class JepsenPairing {
       this.#lacksTime = true;
       return;
     }
-    this.#originSeconds ??= seconds + nanoseconds < 0 ? seconds - 1 : seconds > mostSeconds ? seconds : 0;
-    if (seconds - this.#originSeconds > 2 * mostSeconds) this.#lacksTime = true;
+    this.#originSeconds ??= seconds + nanoseconds < 0 ? seconds - 1 : seconds > maxSeconds ? seconds : 0;
+    if (seconds - this.#originSeconds > 2 * maxSeconds) this.#lacksTime = true;
     const recordedNs = (seconds - this.#originSeconds) * 1e9 + nanoseconds;
     if (recordedNs < (this.#latestNs[id] ?? -Infinity)) this.#hasLateClient = true;
     this.#latestNs[id] = recordedNs;

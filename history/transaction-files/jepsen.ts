@@ -20,7 +20,7 @@ import { bytesOf, placeIn, type Source } from "./source.js";
 const windowBytes = 1 << 20;
 /** The window moves on when fewer bytes are left, so that it rarely cuts an event. */
 const marginBytes = 1 << 16;
-const mostEventBytes = 1 << 25;
+const maxEventBytes = 1 << 25;
 
 /** Elle's examples omit these fields. */
 const defaults = new Map<string, Edn>([
@@ -82,7 +82,7 @@ export class JepsenReader {
     this.#offset = this.#from + at;
     if (this.#offset === this.#to) return;
     const line = (this.#event.line = this.#scanner.line);
-    // The scanner knows the fields only by their usual names.
+    // The scanner knows the fields only by their default names.
     const end = this.#closer === "" || (this.meanings?.size ?? 0) > 0 ? -1 : this.#scanner.event(at, this.#event);
     if (end < 0) {
       this.#scanner.line = line;
@@ -150,7 +150,7 @@ export class JepsenReader {
   /** Parses ever longer parts until one holds a whole form. Null if the file has no more. */
   #textOfForm(prefixLength = 0): string | null {
     let lastProblem = "";
-    for (let length = 512; length <= mostEventBytes; length *= 4) {
+    for (let length = 512; length <= maxEventBytes; length *= 4) {
       const isRest = this.#offset + length >= this.source.size;
       const text = decodeHistory(bytesOf(this.source, this.#offset, length));
       try {
@@ -165,7 +165,7 @@ export class JepsenReader {
         lastProblem = error.message;
       }
     }
-    throw new MalformedHistory(`this event does not end within ${mostEventBytes >> 20} MiB`);
+    throw new MalformedHistory(`this event does not end within ${maxEventBytes >> 20} MiB`);
   }
 
   /** A crash cuts only the last event. A lost bracket must not hide all events after it. */

@@ -8,8 +8,8 @@ import * as ascii from "./ascii.js";
 import type { JepsenEvent } from "./jepsen-event.js";
 
 /** A file may have any number of different fields. */
-const mostRemembered = 1000;
-const mostNames = 16;
+const maxRemembered = 1000;
+const maxNames = 16;
 const holdsSteps = /^\[[\s,]*\[[\s,]*[":]+(?:r|w|append)[\s",]/;
 
 const isDigit = (byte = 0): boolean => byte >= ascii.zero && byte <= ascii.nine;
@@ -88,7 +88,7 @@ export class OtherFields {
     for (const known of this.#names) if (this.#has(known.name, from, to)) return known;
     const name = this.bytes.toString("latin1", from, to);
     const known = { name, role: roleOf(name), isTime: isOtherTime(name), value: "", mattersIn: [] };
-    if (this.#names.length < mostNames) this.#names.push(known);
+    if (this.#names.length < maxNames) this.#names.push(known);
     return known;
   }
 
@@ -101,7 +101,7 @@ export class OtherFields {
     if (types === undefined) {
       const [form] = parseEdn(value, this.syntax).forms;
       types = entryTypes.filter((type) => form === undefined || contradicts(type, name, form));
-      if (this.#matters.size < mostRemembered) this.#matters.set(text, types);
+      if (this.#matters.size < maxRemembered) this.#matters.set(text, types);
     }
     return types;
   }

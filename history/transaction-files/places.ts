@@ -1,7 +1,7 @@
 // Where each transaction stands in its file. Sentences name a transaction by that.
 import { grown } from "../transactions/column.js";
 
-/** Two numbers for each transaction, which become words only when a sentence needs them. */
+/** Two numbers for each transaction, which become text only when a message needs them. */
 export class Places {
   #cells = new Float64Array(16);
 

@@ -7,9 +7,9 @@ import { grown } from "../transactions/column.js";
 import type { Atom, Atoms } from "../transactions/interning.js";
 import { Places } from "./places.js";
 
-type PlaceWords = (place: number, session: number) => string;
+type DescribePlace = (place: number, session: number) => string;
 
-const lineWords: PlaceWords = (line) => `line ${line}`;
+const describeLine: DescribePlace = (line) => `line ${line}`;
 
 export class Sessions {
   readonly atoms: Atoms;
@@ -17,8 +17,8 @@ export class Sessions {
   /** By transaction. */
   readonly outcomes: Outcome[] = [];
   readonly warnings: string[] = [];
-  /** The words for the place of a transaction. */
-  placeWords: PlaceWords = lineWords;
+  /** Describes the place of a transaction. */
+  describePlace: DescribePlace = describeLine;
   readonly #builder: TransactionHistoryBuilder;
   readonly #session: number[] = [];
   readonly #place: number[] = [];
@@ -75,7 +75,7 @@ export class Sessions {
     }
     const why = `first ${setUps === 1 ? "transaction" : "transactions"} with only writes of the initial value`;
     return {
-      history: this.#builder.finish("none", placeNames(this.#places, this.placeWords)),
+      history: this.#builder.finish("none", placeNames(this.#places, this.describePlace)),
       leftOut: setUps === 0 ? [] : [{ count: setUps, why, line: null }],
       warnings: this.warnings,
     };
@@ -103,6 +103,6 @@ export class Sessions {
 }
 
 /** A closure in `Sessions` would keep its tables alive. */
-function placeNames(places: Places, words: PlaceWords): (transaction: number) => string {
-  return (transaction) => words(...places.at(transaction));
+function placeNames(places: Places, describe: DescribePlace): (transaction: number) => string {
+  return (transaction) => describe(...places.at(transaction));
 }

@@ -4,7 +4,7 @@ import type { CompleteEvent, InvokeEvent } from "../event.js";
 import { MalformedHistory } from "../malformed.js";
 import { outcomes, type Operation } from "../operation.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "./builder.js";
-import { repeats, requireWriters } from "./doubts.js";
+import { repeats, requireWriters } from "./ambiguities.js";
 import {
   isMicroOperation,
   microOperationsIn,

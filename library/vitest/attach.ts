@@ -19,7 +19,7 @@ declare module "vitest" {
 
 /** Three lines for the end of a message. */
 export function attachmentLines({ seed, report, again }: RunAttachment): readonly string[] {
-  return [`seed     ${seed}`, `report   ${report ?? "none was written"}`, `again    ${again}`];
+  return [`seed     ${seed}`, `report   ${report ?? "none was written"}`, `rerun    ${again}`];
 }
 
 interface AttachableTask {

@@ -51,8 +51,8 @@ async function performCell(cell: Cell, plan: PlanFields, results: string, contex
   context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const planFile = join(folder, "plan.json");
   writeFileSync(planFile, JSON.stringify(plan));
-  const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--results", results];
-  for await (const [, run] of batch([{ words }], { workers: 1, signal: context.signal })) {
+  const args = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--results", results];
+  for await (const [, run] of batch([{ args }], { workers: 1, signal: context.signal })) {
     const attachment = attachmentOf(run);
     if (attachment !== null) context.task.meta.minos = attachment;
     const why = whyNotValid(run);

@@ -30,7 +30,7 @@ export interface ClusterFixture {
   readonly seed: number;
   /** A random generator that `seed` makes repeatable. */
   readonly random: Random;
-  /** The nodes that faults strike. */
+  /** The nodes that faults target. */
   readonly nodes: readonly NodeName[];
   /** Those that take clients: the nodes, unless the system names others. */
   readonly servers: readonly NodeName[];
@@ -54,9 +54,9 @@ export interface BootInput {
   readonly signal: AbortSignal;
 }
 
-const clientsMax = 1_000;
+const maxClients = 1_000;
 const confirmWithinMs = 10_000;
-const lookEveryMs = 20;
+const pollEveryMs = 20;
 
 /** Rejects with UsageError or ClusterError; then nothing is left behind. */
 export async function bootFixture({ plan: fields, results, seed, signal }: BootInput) {
@@ -66,7 +66,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
   const { provenance, system, workload, on } = prepared;
   if (on.isVirtual === true)
     throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
-  const plan: Plan = { ...prepared.plan, concurrency: clientsMax };
+  const plan: Plan = { ...prepared.plan, concurrency: maxClients };
   const directory = createRunDirectory(results, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
   const cluster = await on.create({
@@ -101,15 +101,15 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     nodes: cluster.nodes,
     servers,
     control: cluster,
-    client(word) {
-      if (!servers.some((server) => server === word) && system.servers !== undefined)
-        throw new Error(`"${word}" gets no clients; these do: ${servers.join(", ")}`);
-      const node = nodeOf({ nodes: servers }, word);
-      if (clients.length >= clientsMax) throw new Error(`more than ${clientsMax} clients in one test`);
+    client(asked) {
+      if (!servers.some((server) => server === asked) && system.servers !== undefined)
+        throw new Error(`"${asked}" gets no clients; these do: ${servers.join(", ")}`);
+      const node = nodeOf({ nodes: servers }, asked);
+      if (clients.length >= maxClients) throw new Error(`more than ${maxClients} clients in one test`);
       const client = new TestClient({
         node: clientsRoute ? null : node,
         thread: clients.length,
-        threads: clientsMax,
+        threads: maxClients,
         recorder,
         timeoutMs: plan.operation_timeout_ms,
         connect: () => connectTo(cluster, system, node, stop.signal),
@@ -117,8 +117,8 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
       clients.push(client);
       return client;
     },
-    kill: async (word) => kill(cluster, nodeOf(cluster, word)),
-    start: async (word) => start(cluster, nodeOf(cluster, word), system.timing.bootTimeoutMs),
+    kill: async (asked) => kill(cluster, nodeOf(cluster, asked)),
+    start: async (asked) => start(cluster, nodeOf(cluster, asked), system.timing.bootTimeoutMs),
     history: () => [...recorder.history.events],
   };
 
@@ -177,9 +177,9 @@ function troubleOf(event: ClusterEvent): readonly string[] {
   }
 }
 
-function nodeOf({ nodes }: Pick<Cluster, "nodes">, word: string): NodeName {
-  const node = nodes.find((name) => name === word);
-  if (node === undefined) throw new Error(`no node is called "${word}"; there are ${nodes.join(", ")}`);
+function nodeOf({ nodes }: Pick<Cluster, "nodes">, asked: string): NodeName {
+  const node = nodes.find((name) => name === asked);
+  if (node === undefined) throw new Error(`no node is called "${asked}"; there are ${nodes.join(", ")}`);
   return node;
 }
 
@@ -198,14 +198,14 @@ async function start(cluster: Cluster, node: NodeName, bootTimeoutMs: number): P
   const readiness = new Readiness();
   const withinMs = Math.max(confirmWithinMs, bootTimeoutMs);
   const ask = () => readiness.isReady(cluster.status(node, AbortSignal.timeout(1_000)));
-  if (!(await holdsWithin(withinMs, ask))) throw new Error(readiness.sentence(node, withinMs));
+  if (!(await holdsWithin(withinMs, ask))) throw new Error(readiness.message(node, withinMs));
 }
 
 async function holdsWithin(ms: number, holds: () => Promise<boolean>): Promise<boolean> {
   const beganMs = performance.now();
   while (!(await holds())) {
     if (performance.now() - beganMs > ms) return false;
-    await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+    await new Promise((resolve) => setTimeout(resolve, pollEveryMs));
   }
   return true;
 }

@@ -43,10 +43,10 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
   });
 }
 
-function seedOf(word: string | undefined): number | null {
-  if (word === undefined || word === "") return null;
-  const seed = Number(word);
+function seedOf(text: string | undefined): number | null {
+  if (text === undefined || text === "") return null;
+  const seed = Number(text);
   if (!Number.isSafeInteger(seed) || seed < 0 || seed >= 2 ** 32)
-    throw new Error(`${seedVariable}: expected a whole number below 2^32, got "${word}"`);
+    throw new Error(`${seedVariable}: expected a whole number below 2^32, got "${text}"`);
   return seed;
 }

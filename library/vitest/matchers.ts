@@ -41,8 +41,8 @@ const shownViolations = 3;
 function matched(what: string, result: Judged, isNot: boolean): Matched {
   const { valid } = result;
   const pass = valid === "unknown" ? isNot : valid;
-  const words = valid === "unknown" ? "the result is unknown" : isNot ? "it is" : "it is not";
-  const headline = `expected the history ${isNot ? "not " : ""}to ${what}: ${words}`;
+  const finding = valid === "unknown" ? "the result is unknown" : isNot ? "it is" : "it is not";
+  const headline = `expected the history ${isNot ? "not " : ""}to ${what}: ${finding}`;
   return { pass, message: () => [headline, "", ...detailLines(result)].join("\n") };
 }
 

@@ -1,6 +1,6 @@
 // A sequential client for tests that records each call and return.
 import { invokeClient, neverCalled, type Client, type ClientReply } from "../../cluster/index.js";
-import type { JsonValue, Recorder, Ticket } from "../../history/index.js";
+import type { JsonValue, Recorder, ReceiveTime } from "../../history/index.js";
 
 export interface TestClientInput {
   /** Null if the client routes. */
@@ -56,7 +56,7 @@ export class TestClient {
     const { recorder, thread, threads, node } = this.#input;
     const process = this.#process;
     let isCalled = false;
-    let ticket: Ticket | null = null;
+    let receiveTime: ReceiveTime | null = null;
     const called = (): void => {
       isCalled = true;
       recorder.call({ process, thread, node, function: name, key, input });
@@ -64,7 +64,7 @@ export class TestClient {
     const reply = await invokeClient(
       async () => (this.#client ??= await this.#input.connect()),
       { function: name, key, input, timeoutMs },
-      { called, returned: () => (ticket ??= recorder.ticket()) },
+      { called, returned: () => (receiveTime ??= recorder.receiveTime()) },
     );
     if (!isCalled) {
       if (reply.outcome === "ok") throw new Error(neverCalled);
@@ -73,7 +73,7 @@ export class TestClient {
     }
     const error = reply.error === null ? {} : { error: reply.error };
     const end = { type: reply.outcome, process, function: name, key, output: reply.output, attempts: reply.attempts };
-    recorder.complete({ ...end, ...error }, ticket);
+    recorder.complete({ ...end, ...error }, receiveTime);
     if (reply.outcome === "info") {
       this.#process += threads;
       this.close();

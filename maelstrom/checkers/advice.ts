@@ -32,8 +32,8 @@ function valuesOf(operation: Operation, key: JsonValue) {
 /** Whether `read` missed `write` only because its node lags. A lost write looks the same at first. */
 function isOldCopy(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   if (read.node === write.node || endNsOf(write) >= read.callNs) return false;
-  const isCalm = faultBetween(run.faults, -Infinity, endNsOf(read)) === undefined;
-  return isCalm ? isFoundAfter(run, read, write, key) : isCutOff(run, read, write);
+  const isFaultFree = faultBetween(run.faults, -Infinity, endNsOf(read)) === undefined;
+  return isFaultFree ? isFoundAfter(run, read, write, key) : isCutOff(run, read, write);
 }
 
 /** Whether a request after `read` finds the value of `write`, before another operation may write it again. */

@@ -31,19 +31,19 @@ export const explained = (checker: Checker): Checker => ({
       resultsOf(checker, run).map((result) => ({
         ...result,
         violations: result.violations.map((violation, at) =>
-          at < explainedAtMost ? withWords(violation, judged(checker, run, violation, result.level)) : violation,
+          at < maxExplained ? withTypicalCause(violation, judged(checker, run, violation, result.level)) : violation,
         ),
       })),
     ),
 });
 
 /** Each may need another check of its key. */
-const explainedAtMost = 10;
+const maxExplained = 10;
 
-function withWords(violation: Violation, run: Judged): Violation {
+function withTypicalCause(violation: Violation, run: Judged): Violation {
   const cause = typicalCause(violation, run);
-  const words = [violation.sentence, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
-  return { ...violation, sentence: words.filter(Boolean).join(" ") };
+  const parts = [violation.sentence, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
+  return { ...violation, sentence: parts.filter(Boolean).join(" ") };
 }
 
 const judged = (checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): Judged => ({

@@ -1,7 +1,7 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation } from "../../history/index.js";
 import {
-  doubt,
+  unknownReason,
   grouped,
   isCalledIn,
   endOf,
@@ -19,7 +19,7 @@ import {
 export type ProgramRun = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
 
 /** One mistake repeats all through a run, and a few examples show it. */
-export const shownAtMost = 5;
+export const maxShown = 5;
 
 export const answered = (operations: readonly Operation[], name: string): readonly Operation[] =>
   operations.filter((one) => one.function === name && one.outcome === "ok");
@@ -58,28 +58,28 @@ export function pauseBefore({ events }: Pick<ProgramRun, "events">, operation: O
 export const firstOfEachNode = (operations: readonly Operation[]): readonly Operation[] =>
   [...grouped(operations, nodeOf).values()].flatMap((own) => own.slice(0, 1));
 
-/** The answered reads at the end of a run, and a doubt if some node has none. */
+/** The answered reads at the end of a run, and an unknown reason if some node has none. */
 export function finalReadsOf(run: ProgramRun) {
   const { events, operations, nodes } = run;
   const reads = answered(operations, "get").filter((read) => isCalledIn(events, read, "final-read"));
   const all = nodes ?? [...new Set(operations.map(nodeOf))];
   const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
-  const doubts: readonly UnknownReason[] =
+  const unknownReasons: readonly UnknownReason[] =
     unread.length === 0
       ? []
       : [
           {
-            ...doubt("final-reads-missing", `no final read was answered by ${unread.join(", ")}`),
+            ...unknownReason("final-reads-missing", `no final read was answered by ${unread.join(", ")}`),
             advice: "let each node answer the final reads; minos trace shows what it got and sent",
           },
         ];
-  return { reads, doubts };
+  return { reads, unknownReasons };
 }
 
 /** The median of some durations, with the greatest beside it. Empty without any. */
 export function latencyOf(name: string, durationsNs: readonly number[]): readonly Figure[] {
   const sorted = durationsNs.toSorted((one, other) => one - other);
   const ms = (ns = 0): number => (ns < 1e7 ? Math.round(ns / 1e5) / 10 : Math.round(ns / 1e6));
-  const [median, most] = [ms(sorted[Math.floor(sorted.length / 2)]), ms(sorted.at(-1))];
-  return sorted.length === 0 ? [] : [{ name: `median ${name}`, value: median, unit: "ms", detail: `max ${most} ms` }];
+  const [median, max] = [ms(sorted[Math.floor(sorted.length / 2)]), ms(sorted.at(-1))];
+  return sorted.length === 0 ? [] : [{ name: `median ${name}`, value: median, unit: "ms", detail: `max ${max} ms` }];
 }

@@ -20,7 +20,7 @@ import {
   firstOfEachNode,
   mistake,
   nodeOf,
-  shownAtMost,
+  maxShown,
   latencyOf,
   type ProgramRun,
 } from "./common.js";
@@ -61,28 +61,33 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
       const add = elements.get(nameOf(value))?.add;
       return add === undefined || add.outcome === "fail" || add.callNs > readNs;
     });
-    if (stranger !== undefined && strangers.length < shownAtMost)
+    if (stranger !== undefined && strangers.length < maxShown)
       strangers.push(strangerIn(read, stranger, elements.get(nameOf(stranger))?.add));
   }
-  const owed = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
-  const { reads, doubts } = finalReadsOf(run);
+  const required = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
+  const { reads, unknownReasons } = finalReadsOf(run);
   const lacks = ({ output }: Operation): boolean => {
     const shown = new Set(listOf(output).map(nameOf));
-    return owed.some(({ add }) => !shown.has(nameOf(add.input)));
+    return required.some(({ add }) => !shown.has(nameOf(add.input)));
   };
-  const losses = firstOfEachNode(reads.filter(lacks)).flatMap((read) => lossIn(read, owed, run) ?? []);
+  const losses = firstOfEachNode(reads.filter(lacks)).flatMap((read) => lossIn(read, required, run) ?? []);
   // If a node drops what it had, the losses of the others only follow from that.
   const causes = losses.filter(({ fingerprint }) => /\/(?:forgotten|not kept)$/.test(fingerprint));
-  const lost = (causes.length > 0 ? causes : losses).slice(0, shownAtMost);
-  const latencies = owed.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
-  const isWhole = lost.length === 0 && doubts.length === 0;
+  const lost = (causes.length > 0 ? causes : losses).slice(0, maxShown);
+  const latencies = required.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
+  const isWhole = lost.length === 0 && unknownReasons.length === 0;
   const figures = isWhole ? latencyOf("stable latency", latencies) : [];
-  const sentence = `In the end, every node holds all ${owed.length} values.`;
+  const sentence = `In the end, every node holds all ${required.length} values.`;
   const isWrong = strangers.length > 0 || losses.some(({ fingerprint }) => fingerprint.endsWith("/forgotten"));
-  return { ...resultOf(checker, [...strangers, ...lost], {}, doubts), sentence, figures, ...boundUnless(isWrong) };
+  return {
+    ...resultOf(checker, [...strangers, ...lost], {}, unknownReasons),
+    sentence,
+    figures,
+    ...boundUnless(isWrong),
+  };
 }
 
-/** A starved machine excuses what is late. It never excuses an answer that no delay explains. */
+/** A starved machine explains what is late. An answer that no delay explains remains a violation. */
 const boundUnless = (isWrong: boolean) => (isWrong ? {} : ({ isBoundByTime: true } as const));
 
 /** In the order of their additions. */
@@ -108,9 +113,9 @@ function strangerIn(read: Operation, value: JsonValue, add: Operation | undefine
   return mistake([checker, "stranger"], "value from nowhere", [read], `${shown}, but no client had sent that.${hint}`);
 }
 
-function lossIn(read: Operation, owed: readonly Element[], run: ProgramRun): Violation | null {
+function lossIn(read: Operation, required: readonly Element[], run: ProgramRun): Violation | null {
   const shown = new Set(listOf(read.output).map(nameOf));
-  const missing = owed.filter(({ add }) => !shown.has(nameOf(add.input)));
+  const missing = required.filter(({ add }) => !shown.has(nameOf(add.input)));
   const own = answered(run.operations, "get").filter(({ node }) => node === read.node);
   const lacked = new Map(missing.map((element) => [nameOf(element.add.input), element]));
   const lackedIn = ({ output }: Operation) => listOf(output).find((value) => lacked.has(nameOf(value)));
@@ -125,14 +130,14 @@ function lossIn(read: Operation, owed: readonly Element[], run: ProgramRun): Vio
     add.outcome === "ok"
       ? `${nodeOf(add)} acknowledged at ${endOf(add)}`
       : `${nodeOf(known)} ${known.function === "get" ? "showed" : "acknowledged"} at ${endOf(known)}`;
-  const others = missing.length === 1 ? "" : ` It lacks ${missing.length} of ${owed.length} ${noun}s.`;
-  const [shape, why] = whyLost(read, first, { owed, missing, noun, before }, run);
+  const others = missing.length === 1 ? "" : ` It lacks ${missing.length} of ${required.length} ${noun}s.`;
+  const [shape, why] = whyLost(read, first, { required, missing, noun, before }, run);
   const sentence = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}, which ${proof}.${others} ${why}`;
   return mistake([checker, shape], "lost write", [add, read], sentence);
 }
 
 interface Loss {
-  readonly owed: readonly Element[];
+  readonly required: readonly Element[];
   readonly missing: readonly Element[];
   readonly noun: string;
   /** An earlier read through the same node that shows the element. */
@@ -143,7 +148,7 @@ interface Loss {
 function whyLost(
   read: Operation,
   first: Element,
-  { owed, missing, noun, before }: Loss,
+  { required, missing, noun, before }: Loss,
   { faults, operations }: ProgramRun,
 ): readonly [shape: string, sentence: string] {
   const node = nodeOf(read);
@@ -170,7 +175,7 @@ function whyLost(
       `It was spreading during the ${fault.kind} that began at ${seconds(fault.requested ?? 0)}. What a fault drops must be sent again until it arrives.`,
     ];
   const lacks = new Set(missing);
-  const foreign = owed.filter(({ add }) => add.node !== read.node);
+  const foreign = required.filter(({ add }) => add.node !== read.node);
   if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))
     return ["alone", `It has no ${noun} from any other node: the nodes do not pass them on, or none arrives.`];
   return [
@@ -189,7 +194,7 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const total = sumOf(acknowledged);
   const open = adds.filter(({ outcome }) => outcome === "info");
   const unsure = open.length;
-  const { reads, doubts } = finalReadsOf(run);
+  const { reads, unknownReasons } = finalReadsOf(run);
   const lastAddNs = adds.reduce((last, { callNs, returnNs }) => Math.max(last, returnNs ?? callNs), -Infinity);
   const sums = subsetSums(open.map(({ input }) => Number(input)));
   const isPossible = (read: Operation): boolean =>
@@ -214,25 +219,22 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const sentence = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
   // A node that lags shows the sum of some additions. They are many, so they get fewer ranges.
   const amounts = [...acknowledged, ...open].map(({ input }) => Number(input));
-  const partial = wrong.length === 0 ? null : subsetSums(amounts, rangesAtMost / 100);
+  const partial = wrong.length === 0 ? null : subsetSums(amounts, maxRanges / 100);
   const isWrong = partial !== null && reads.some(({ output }) => !isAmong(partial, Number(output)));
-  return { ...resultOf(checker, violations, {}, doubts), sentence, ...boundUnless(isWrong) };
+  return { ...resultOf(checker, violations, {}, unknownReasons), sentence, ...boundUnless(isWrong) };
 }
 
 const isAmong = (ranges: ReturnType<typeof subsetSums>, sum: number): boolean =>
-  ranges.some(([least, most]) => least <= sum && sum <= most);
+  ranges.some(([min, max]) => min <= sum && sum <= max);
 
 /** Amounts such as the powers of three have more sums than fit in memory. Then only the bounds count. */
-const rangesAtMost = 100_000;
+const maxRanges = 100_000;
 
 /** The sums of all subsets, as ascending closed ranges. */
-function subsetSums(
-  amounts: readonly number[],
-  limit = rangesAtMost,
-): readonly (readonly [least: number, most: number])[] {
+function subsetSums(amounts: readonly number[], limit = maxRanges): readonly (readonly [min: number, max: number])[] {
   let ranges: [number, number][] = [[0, 0]];
   for (const amount of amounts) {
-    const moved = ranges.map(([least, most]): [number, number] => [least + amount, most + amount]);
+    const moved = ranges.map(([min, max]): [number, number] => [min + amount, max + amount]);
     const both = [...ranges, ...moved].sort(([one], [other]) => one - other);
     const gap = both.length > limit ? Infinity : 1;
     ranges = [];

@@ -1,21 +1,21 @@
 // The checkers of Maelstrom's workloads as models of `minos check`. A file may hold anything, so
 // each says which operations it can judge.
-import { answers, isSome, refusing, takes } from "../../checker/index.js";
+import { answers, isSome, validating, takes } from "../../checker/index.js";
 import type { FileModel } from "../../run/index.js";
 import { programCheckers } from "./checkers.js";
 
 const element = takes(isSome, "an element");
 
 export const programModels: readonly FileModel[] = [
-  { checker: programCheckers.echo, refuses: refusing({ echo: takes(isSome, "a text") }) },
+  { checker: programCheckers.echo, validate: validating({ echo: takes(isSome, "a text") }) },
   {
     checker: programCheckers.eventualSet,
-    refuses: refusing({ add: element, broadcast: element, get: answers(Array.isArray, "the list of elements") }),
+    validate: validating({ add: element, broadcast: element, get: answers(Array.isArray, "the list of elements") }),
     needsFinalReads: true,
   },
   {
     checker: programCheckers.eventualCounter,
-    refuses: refusing({
+    validate: validating({
       add: takes(Number.isSafeInteger, "an integer"),
       get: answers(Number.isSafeInteger, "an integer"),
     }),

@@ -154,7 +154,7 @@ describe("replies", () => {
     expect(shapeOf(checkReplies({ ...run, model: "echo" }, 0))).toBe("share");
   });
 
-  test("no partition excuses a missing echo, and one without a fault is shown first", () => {
+  test("no partition justifies a missing echo, and one without a fault is shown first", () => {
     const faults = [{ kind: "partition", targets: [], requested: 0, confirmedOff: 6e9 } as unknown as FaultSpan];
     const run = runOf([silent, fine]);
     const operations = run.operations.map((one) => (one.outcome === "ok" ? { ...one, callNs: 7e9 } : one));

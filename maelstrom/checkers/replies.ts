@@ -8,7 +8,7 @@ import {
   type Operation,
 } from "../../history/index.js";
 import {
-  doubt,
+  unknownReason,
   grouped,
   listOf,
   numberIn,
@@ -105,13 +105,13 @@ function readsForeignWrite({ outcome, output }: Operation): boolean {
  */
 export function checkReplies(
   run: ProgramRun & Pick<Recorded, "endedByViolation"> & { readonly model: string },
-  askedShare: number,
+  requiredShare: number,
 ): CheckerResult {
   const { operations, faults, model, endedByViolation = false } = run;
   // Maelstrom fails a run in which one echo does not come back.
-  const share = model === "echo" ? 1 : askedShare;
+  const share = model === "echo" ? 1 : requiredShare;
   const violations: Violation[] = [];
-  const doubts: UnknownReason[] = [];
+  const unknownReasons: UnknownReason[] = [];
   const warnings: string[] = [];
   const byFunction = grouped(operations, ({ function: name }) => name);
   const isSilent = ({ error }: Operation): boolean => error === noReply;
@@ -120,28 +120,32 @@ export function checkReplies(
     const fault = faultDuringSetup(run, node, violation.timeNs);
     if (fault === undefined) violations.push(violation);
     else
-      doubts.push({
-        ...doubt("fault-not-ended", `${violation.sentence} A ${fault.kind} may have been in its way.`, "vacuous"),
+      unknownReasons.push({
+        ...unknownReason(
+          "fault-not-ended",
+          `${violation.sentence} A ${fault.kind} may have been in its way.`,
+          "vacuous",
+        ),
         advice: "let a node answer init without the other nodes, or ask them again until they answer",
       });
   }
   for (const [name, same] of byFunction) {
     const missing = mistakes.flatMap(({ shape, operation, violation }) =>
       shape === "no-reply" && operation?.function === name
-        ? [{ violation, isCalm: faultBetween(faults, operation.callNs, violation.timeNs) === undefined }]
+        ? [{ violation, isFaultFree: faultBetween(faults, operation.callNs, violation.timeNs) === undefined }]
         : [],
     );
-    const example = missing.find(({ isCalm }) => isCalm) ?? missing[0];
+    const example = missing.find(({ isFaultFree }) => isFaultFree) ?? missing[0];
     if (example === undefined) continue;
-    const { violation, isCalm } = example;
-    const isOwed = model === "echo" || (same.every(isSilent) && !needAgreement.includes(model));
-    if (isCalm && isOwed) violations.push(violation);
+    const { violation, isFaultFree } = example;
+    const isRequired = model === "echo" || (same.every(isSilent) && !needAgreement.includes(model));
+    if (isFaultFree && isRequired) violations.push(violation);
     else if (same.every(isSilent))
-      doubts.push({
-        ...doubt("operations-time-out", violation.sentence, "nothing-to-judge"),
+      unknownReasons.push({
+        ...unknownReason("operations-time-out", violation.sentence, "nothing-to-judge"),
         advice: `let the nodes answer each ${name}; minos trace shows where one gets stuck`,
       });
-    else if (isCalm)
+    else if (isFaultFree)
       warnings.push(
         `${same.filter(isSilent).length} of ${same.length} requests of one type got no reply. ${violation.sentence}`,
       );
@@ -149,25 +153,28 @@ export function checkReplies(
   for (const [name, same] of byFunction) {
     const refused = same.find((one) => !isSilent(one));
     if (endedByViolation || refused === undefined || same.some(({ outcome }) => outcome === "ok")) continue;
-    doubts.push(
-      doubt("function-fails", `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`),
+    unknownReasons.push(
+      unknownReason(
+        "function-fails",
+        `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`,
+      ),
     );
   }
   if (!endedByViolation && byFunction.get(transactionFunction)?.some(readsForeignWrite) === false)
-    doubts.push({
-      ...doubt("no-observation", "no transaction read what another one wrote", "vacuous"),
+    unknownReasons.push({
+      ...unknownReason("no-observation", "no transaction read what another one wrote", "vacuous"),
       advice: "let a transaction see what earlier ones wrote; if it does, use fewer keys or raise --rate",
     });
-  const owed = operations.filter((one) => one.outcome === "ok" || !metStoppedNode(run, one));
-  const others = owed.filter(({ outcome }) => outcome !== "ok");
+  const required = operations.filter((one) => one.outcome === "ok" || !metStoppedNode(run, one));
+  const others = required.filter(({ outcome }) => outcome !== "ok");
   const [first] = others;
-  if (first !== undefined && !endedByViolation && owed.length - others.length < share * owed.length) {
+  if (first !== undefined && !endedByViolation && required.length - others.length < share * required.length) {
     const fault = faultBetween(faults, first.callNs, first.returnNs ?? first.callNs);
     const during = fault === undefined ? "" : `, during a ${fault.kind}`;
-    const sentence = `${others.length} of ${owed.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must${withCommonestError(others)}. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
+    const sentence = `${others.length} of ${required.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must${withCommonestError(others)}. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
     violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
   }
-  return { ...resultOf("replies", violations, undefined, doubts), warnings };
+  return { ...resultOf("replies", violations, undefined, unknownReasons), warnings };
 }
 
 /** A slow program may stay below `--rate`, but its verdict must not seem to cover that rate. */

@@ -1,4 +1,4 @@
-// Starvation excuses a program that is late, and never one that is wrong.
+// Starvation explains why a program is late, but never why it is wrong.
 import { expect, test } from "vitest";
 import { judge } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";

@@ -26,7 +26,7 @@ import { acknowledged } from "./calls.js";
 import type { Caller } from "./callers.js";
 import type { Clock } from "./clock.js";
 import type { Command } from "./command.js";
-import { lineBytesAtMost, type NodeHooks, type ProgramNode } from "./node.js";
+import { maxLineBytes, type NodeHooks, type ProgramNode } from "./node.js";
 import { shortened, type ProtocolMistake } from "./protocol.js";
 import { Router } from "./router.js";
 import type { ProgramSettings } from "./settings.js";
@@ -64,7 +64,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   /** The client that sets each node up now. */
   readonly #settingUp = new Map<NodeName, Caller>();
   readonly #paused = new Set<NodeName>();
-  /** By type of request: when a missing reply was last reported. A fault may excuse the first ones. */
+  /** By type of request: when a missing reply was last reported. A fault may explain the first ones. */
   readonly #unansweredNs = new Map<string | null, number>();
   /** Events that end the run. They wait until the load begins, because only then is there a history. */
   #held: ClusterEvent[] | null = [];
@@ -120,7 +120,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     return { bootMs: (this.clock.nowNs() - beganNs) / 1e6, details: { command: this.program.command.join(" ") } };
   }
 
-  refuses(name: CapabilityName): string | null {
+  whyUnsupported(name: CapabilityName): string | null {
     return abilities.includes(name) ? null : "a program has only messages and a process";
   }
 
@@ -252,7 +252,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   }
 
   #stop(node: NodeName, signal: "SIGKILL" | "SIGTERM"): void {
-    // A node that is stopped during its set-up owes no answer.
+    // A node that is stopped during its set-up need not answer.
     this.#settingUp.get(node)?.hangUp();
     this.#settingUp.delete(node);
     this.#paused.delete(node);
@@ -275,7 +275,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
         if (!this.#isOver) this.router.route(node, line);
       },
       onEndlessLine: (begun) => {
-        const sentence = `${node} wrote more than ${lineBytesAtMost / 2 ** 20} MiB without a line break: ${shortened(begun)} Expected: one message on each line.`;
+        const sentence = `${node} wrote more than ${maxLineBytes / 2 ** 20} MiB without a line break: ${shortened(begun)} Expected: one message on each line.`;
         this.#complain({ node, mistake: "not-json", sentence, thread: null, request: null });
       },
       onError: settings["log-stderr"] || this.router.journal.isKept ? onError : () => undefined,

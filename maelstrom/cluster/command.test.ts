@@ -22,10 +22,10 @@ test("a script runs by its first line if it can, and else by its extension", () 
   expect([own, plain, marked].map(commandOf)).toEqual([[own], ["python3", plain], [process.execPath, marked]]);
 });
 
-test("words survive quoting, and a file among them becomes absolute", () => {
+test("arguments survive quoting, and a file among them becomes absolute", () => {
   const script = file("d.sh", "", 0o644);
-  const words = ["sh", relative(".", script), `it's "so"`, ""];
-  expect(commandOf(commandText(words))).toEqual(["sh", script, `it's "so"`, ""]);
+  const args = ["sh", relative(".", script), `it's "so"`, ""];
+  expect(commandOf(commandText(args))).toEqual(["sh", script, `it's "so"`, ""]);
 });
 
 test("a missing program and one that may not run are refused", () => {
@@ -45,7 +45,7 @@ test("Windows starts a file by its ending, and finds a batch file beside a shell
   expect(found).toEqual([[batch], [batch], [program], ["e"]]);
 });
 
-test("Windows refuses a file that it cannot start, and a word that cmd.exe would change", () => {
+test("Windows refuses a file that it cannot start, and an argument that cmd.exe would change", () => {
   expect(() => windowsCommandOf(file("f.sh", "", 0o755), [])).toThrow("name its interpreter");
   expect(() => windowsCommandOf("missing.js", [])).toThrow("there is no program missing.js");
   expect(() => windowsCommandOf(file("g.cmd", "", 0o644), ["%PATH%"])).toThrow("cmd.exe would change %PATH%");
@@ -63,7 +63,7 @@ test("a script whose first line names no program is refused before the run", () 
   expect(() => commandOf(file("f.py", "#! /no/python -u\n", 0o755))).toThrow("names /no/python");
 });
 
-test("a folder becomes absolute only if it is written as a path, and a long word stays", () => {
+test("a folder becomes absolute only if it is written as a path, and a long argument stays", () => {
   const long = "a".repeat(300);
   expect(commandOf(`sh . stdio ${long}`)).toEqual(["sh", process.cwd(), "stdio", long]);
 });

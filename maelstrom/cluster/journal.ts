@@ -3,9 +3,9 @@ import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../../clu
 import { shortened, type Body } from "./protocol.js";
 
 /** For messages between nodes, and again for those of clients. Later ones are only counted. */
-const eventsAtMost = 120_000;
+const maxEvents = 120_000;
 /** The logs of the nodes have the later lines too. */
-const logLinesAtMost = 60_000;
+const maxLogLines = 60_000;
 
 type Untimed<Event> = Event extends unknown ? Omit<Event, "time_ns"> : never;
 
@@ -32,7 +32,7 @@ interface Entry {
 
 export class Journal {
   readonly #events: Entry[] = [];
-  readonly #room = { nodes: eventsAtMost, clients: eventsAtMost };
+  readonly #room = { nodes: maxEvents, clients: maxEvents };
   readonly #unnoted: Sent = { arrived: () => void (this.#leftOut += 1), dropped: () => undefined };
   #leftOut = 0;
   #logLines = 0;
@@ -88,7 +88,7 @@ export class Journal {
 
   /** Notes a line of a node's standard error. */
   logged(node: string, line: string): void {
-    if (++this.#logLines <= logLinesAtMost) this.note({ what: "log", node, text: shortened(line) });
+    if (++this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(line) });
     else this.#leftOut += 1;
   }
 

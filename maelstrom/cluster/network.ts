@@ -1,5 +1,5 @@
 // The network between the nodes. A message first travels for its latency. Then it passes its link,
-// where faults strike. So a cut drops what was under way when it began.
+// where faults take effect. So a cut drops what was under way when it began.
 import {
   linkName,
   type CutMode,
@@ -39,7 +39,7 @@ interface Path {
 }
 
 /**
- * A correct program may never use a link, as one that only asks a service. So each look at the links
+ * A correct program may never use a link, as one that only asks a service. So each probe of the links
  * sends a probe through them, which no node sees. It shows that a fault is in force.
  */
 const probe: Parcel = { bytes: 1, arrive: () => undefined, drop: () => undefined };

@@ -100,12 +100,12 @@ export class NodeProgram implements ProgramNode {
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
     await this.#life?.ended;
     const launch = launchOf(command);
-    const [file, ...words] = launch.command;
-    const [marked, markedWords] =
-      processes === null ? [file, words] : markedCommand(markOf(processes.token, place), launch.command);
+    const [file, ...args] = launch.command;
+    const [marked, markedArgs] =
+      processes === null ? [file, args] : markedCommand(markOf(processes.token, place), launch.command);
     // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
     const how = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
-    const child = spawn(marked, markedWords, {
+    const child = spawn(marked, markedArgs, {
       ...how,
       windowsVerbatimArguments: launch.isVerbatim,
       env: { ...process.env, ...processes?.environment(place) },

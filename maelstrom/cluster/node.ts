@@ -28,13 +28,13 @@ export interface NodeHooks {
   emit(event: ClusterEvent): void;
   /** A line of standard output, without its end. */
   onLine(line: string): void;
-  /** The output has grown beyond `lineBytesAtMost` without the end of a line. */
+  /** The output has grown beyond `maxLineBytes` without the end of a line. */
   onEndlessLine(begun: string): void;
   /** A piece of standard error. */
   onError(text: string): void;
 }
 
-export const lineBytesAtMost = 32 * 2 ** 20;
+export const maxLineBytes = 32 * 2 ** 20;
 
 /** Splits the standard output of one life of a node into lines. */
 export class OutputLines {
@@ -51,7 +51,7 @@ export class OutputLines {
       this.hooks.onLine(line);
     }
     this.unfinished += text.slice(from);
-    if (this.unfinished.length <= lineBytesAtMost) return;
+    if (this.unfinished.length <= maxLineBytes) return;
     this.hooks.onEndlessLine(this.unfinished);
     this.unfinished = "";
   }

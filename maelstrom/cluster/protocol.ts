@@ -51,7 +51,7 @@ export function parseMessage(line: string): Message | "not-json" | "not-a-messag
 }
 
 /** The services walk a value by recursion, and the reader of histories has a limit of 200. */
-export const levelsAtMost = { service: 1_000, client: 100 };
+export const maxLevels = { service: 1_000, client: 100 };
 export const isDeeperThan = (levels: number, value: unknown): boolean =>
   typeof value === "object" &&
   value !== null &&

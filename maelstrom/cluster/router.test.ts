@@ -1,4 +1,4 @@
-// The router carries lines unchanged, faults strike them, and each mistake gets its sentence.
+// The router carries lines unchanged, faults affect them, and each mistake gets its sentence.
 import { expect, test, vi } from "vitest";
 import { nodeName } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
@@ -146,10 +146,10 @@ test.each([
   [['{"type":"read_ok","in_reply_to":1,"messages":[],"msg_id":null}'], "wrong-reply", '"msg_id" must be an integer'],
   [['{"type":"read_ok","in_reply_to":1,"messages":[7.0]}'], "wrong-reply", "write 7.0 as an integer"],
   [['{"type":"read_ok","in_reply_to":1.0,"messages":[]}'], "wrong-reply", "write 1.0 as an integer"],
-])("the replies %j are a mistake of the kind %s", async (bodies, mistake, words) => {
+])("the replies %j are a mistake of the kind %s", async (bodies, mistake, message) => {
   const { ask, mistakes } = routerWith();
   expect((await ask("broadcast", "get", ...bodies)).outcome).toBe("info");
-  expect(mistakes).toMatchObject([{ mistake, sentence: expect.stringContaining(words) }]);
+  expect(mistakes).toMatchObject([{ mistake, sentence: expect.stringContaining(message) }]);
   expect(mistakes[0]?.sentence).toContain(
     'Expected: {"src":"n0","dest":"c0","body":{"type":"read_ok","in_reply_to":1,"messages":',
   );

@@ -11,7 +11,7 @@ import {
   exactBody,
   exactText,
   isDeeperThan,
-  levelsAtMost,
+  maxLevels,
   parseMessage,
   shortened,
   surplusIn,
@@ -38,8 +38,8 @@ export interface RouterOptions {
   show(line: string): void;
 }
 
-const threadsAtMost = 1_000;
-const waitingBytesAtMost = 64 * 2 ** 20;
+const maxThreads = 1_000;
+const maxWaitingBytes = 64 * 2 ** 20;
 const firstLineMs = 5_000;
 const envelope = ["src", "dest", "body"];
 const example = (node: string): string => `{"src":"${node}","dest":"c1","body":{"type":"…"}}`;
@@ -84,7 +84,7 @@ export class Router {
   /** The first client of thread 3 is `c3`, so that a node's log and the report agree. */
   newCaller(thread = 0): Caller {
     const { inboxes, clock, complain } = this.options;
-    const name = this.#callers.has(`c${thread}`) ? `c${threadsAtMost + this.#callers.size}` : `c${thread}`;
+    const name = this.#callers.has(`c${thread}`) ? `c${maxThreads + this.#callers.size}` : `c${thread}`;
     const caller = new Caller(name, {
       clock,
       journal: this.journal,
@@ -130,11 +130,11 @@ export class Router {
     if (this.#early.size > 0) this.#release(from);
     this.#lastLineNs.set(from, this.options.clock.nowNs());
     // Only the journal reads the body of a message for another node.
-    const usual = this.journal.isKept ? null : skimMessage(line);
-    if (usual?.src === from && usual.dest !== from && this.options.inboxes.has(usual.dest as NodeName)) {
+    const skimmed = this.journal.isKept ? null : skimMessage(line);
+    if (skimmed?.src === from && skimmed.dest !== from && this.options.inboxes.has(skimmed.dest as NodeName)) {
       this.#show("send", line);
       if (this.restarting.size > 0) this.restarting.delete(from);
-      this.#passOn(from, line, usual);
+      this.#passOn(from, line, skimmed);
     } else this.#checkAndRoute(from, line);
   }
 
@@ -167,7 +167,7 @@ export class Router {
       );
     }
     const isForNode = this.options.inboxes.has(message.dest as NodeName);
-    const levels = levelsAtMost[this.#services.has(message.dest) ? "service" : "client"];
+    const levels = maxLevels[this.#services.has(message.dest) ? "service" : "client"];
     if (!isForNode && line.length > 2 * levels && isDeeperThan(levels, message))
       return complain(
         "not-a-message",
@@ -219,7 +219,7 @@ export class Router {
     };
     this.counts.sent += 1;
     this.network.send(from, dest, { bytes: line.length + 1, arrive, drop });
-    if (this.network.bytesUnderWay > waitingBytesAtMost) this.#flooded("the network");
+    if (this.network.bytesUnderWay > maxWaitingBytes) this.#flooded("the network");
   }
 
   #serve(service: Service, line: string, message: Message): void {
@@ -243,19 +243,20 @@ export class Router {
   #write(node: string, line: string): void {
     const inbox = this.options.inboxes.get(node as NodeName);
     if (inbox === undefined) return;
-    if (inbox.unreadBytes > waitingBytesAtMost) return this.#flooded(node);
+    if (inbox.unreadBytes > maxWaitingBytes) return this.#flooded(node);
     this.#show("recv", line);
     inbox.write(line);
   }
 
   #flooded(where: string): void {
     this.options.onFlood(
-      `${waitingBytesAtMost / 2 ** 20} MiB of messages wait in ${where}, after ${this.counts.sent} messages between nodes; do the nodes pass on what they already know?`,
+      `${maxWaitingBytes / 2 ** 20} MiB of messages wait in ${where}, after ${this.counts.sent} messages between nodes; do the nodes pass on what they already know?`,
     );
   }
 
-  #show(word: "send" | "recv", line: string): void {
+  #show(direction: "send" | "recv", line: string): void {
     const { settings } = this.options;
-    if (word === "send" ? settings["log-net-send"] : settings["log-net-recv"]) this.options.show(`${word} ${line}`);
+    if (direction === "send" ? settings["log-net-send"] : settings["log-net-recv"])
+      this.options.show(`${direction} ${line}`);
   }
 }

@@ -2,18 +2,18 @@
 import * as v from "valibot";
 import { topologies } from "./topologies.js";
 
-const number = (most: number, usual: string) => {
-  const expected = `expected a number from 0 to ${most}`;
+const number = (max: number, defaultValue: string) => {
+  const expected = `expected a number from 0 to ${max}`;
   return v.optional(
-    v.pipe(v.string(), v.regex(/^\d*\.?\d+$/, expected), v.transform(Number), v.maxValue(most, expected)),
-    usual,
+    v.pipe(v.string(), v.regex(/^\d*\.?\d+$/, expected), v.transform(Number), v.maxValue(max, expected)),
+    defaultValue,
   );
 };
-const choice = <Word extends string>(words: readonly Word[], usual: NoInfer<Word>) =>
-  v.optional(v.picklist(words, `expected one of ${words.join(", ")}`), usual);
+const choice = <Choice extends string>(choices: readonly Choice[], defaultValue: NoInfer<Choice>) =>
+  v.optional(v.picklist(choices, `expected one of ${choices.join(", ")}`), defaultValue);
 const flag = v.pipe(
   choice(["true", "false"], "false"),
-  v.transform((word) => word === "true"),
+  v.transform((text) => text === "true"),
 );
 
 export const latencyDistributions = ["constant", "uniform", "exponential"] as const;
@@ -49,12 +49,12 @@ export function parseProgramSettings(text = ""): ProgramSettings {
   throw new Error(`${v.getDotPath(read.issues[0]) ?? text}: ${read.issues[0].message}`);
 }
 
-/** On a slow network, the usual limits grow to the time of this many messages in a row. */
-const hopsAtMost = 10;
+/** On a slow network, the default limits grow to the time of this many messages in a row. */
+const maxHops = 10;
 
 /** How long clients wait, and how long the nodes get to converge. `timeoutMs` is the workload's. */
 export function limitsOf(settings: ProgramSettings, timeoutMs: number) {
-  const slowestMs = hopsAtMost * settings["latency-ms"];
+  const slowestMs = maxHops * settings["latency-ms"];
   return {
     operation_timeout_ms: Math.min(Math.max(timeoutMs, slowestMs), 60_000),
     recovery_bound_ms: Math.max(10_000, slowestMs),

@@ -5,7 +5,7 @@ import { cases } from "../../test/testing/cases.js";
 import type { Message } from "./protocol.js";
 import { skimMessage } from "./skim.js";
 
-const usual =
+const typical =
   '{"src":"n0","dest":"n1","body":{"type":"a b","at":-10.5,"log":[{"x":[0,true],"type":"c"},{},[]],"y":null}}';
 const pieces = [
   ...'{}[],:"\\01-.e \t'.split(""),
@@ -17,8 +17,8 @@ const pieces = [
   ',"z":1',
 ];
 
-test("a usual line gives its names and its type", () => {
-  expect(skimMessage(usual)).toEqual({ src: "n0", dest: "n1", body: { type: "a b" } });
+test("a typical line gives its names and its type", () => {
+  expect(skimMessage(typical)).toEqual({ src: "n0", dest: "n1", body: { type: "a b" } });
 });
 
 test("a damaged line that passes is JSON, with the same envelope and type", () => {
@@ -27,7 +27,7 @@ test("a damaged line that passes is JSON, with the same envelope and type", () =
     const at = random.integer(0, line.length);
     return line.slice(0, at) + random.pick(pieces) + line.slice(at + random.integer(0, 2));
   };
-  const lines = Array.from({ length: cases(100_000) }, () => damaged(random.chance(0.7) ? usual : damaged(usual)));
+  const lines = Array.from({ length: cases(100_000) }, () => damaged(random.chance(0.7) ? typical : damaged(typical)));
   const passed = [...new Set(lines)].filter((line) => skimMessage(line) !== null);
   const parsed = passed.map((line) => JSON.parse(line) as Message);
   expect(passed.length).toBeGreaterThan(100);

@@ -1,5 +1,5 @@
 // Of a message between nodes, a hunt needs only its names, its type, and that it is JSON. A pattern
-// shows that for the usual lines several times as fast as `JSON.parse`, because it builds no values.
+// shows that for typical lines several times as fast as `JSON.parse`, because it builds no values.
 import type { Message } from "./protocol.js";
 
 const { raw } = String;
@@ -17,12 +17,12 @@ function valueOf(levels: number): string {
 }
 
 const body = raw`\{"type":"(${letters})"(?:,(?!"type")"${letters}":${valueOf(4)})*\}`;
-const usualLine = new RegExp(raw`^\{"src":"(\w+)","dest":"(\w+)","body":${body}\}$`);
+const defaultLine = new RegExp(raw`^\{"src":"(\w+)","dest":"(\w+)","body":${body}\}$`);
 /** The stack of a match grows with the line. */
-const lengthAtMost = 100_000;
+const maxLength = 100_000;
 
 /** The message of a line, with only the `type` in its body. Null says nothing: the line must then be parsed. */
 export function skimMessage(line: string): Message | null {
-  const found = line.length > lengthAtMost ? null : usualLine.exec(line);
+  const found = line.length > maxLength ? null : defaultLine.exec(line);
   return found === null ? null : { src: found[1] ?? "", dest: found[2] ?? "", body: { type: found[3] } };
 }

@@ -1,7 +1,7 @@
 // Programs as processes, on the real clock.
 import { join, resolve } from "node:path";
 import type { CapabilityName, ClusterOptions, Processes } from "../../cluster/index.js";
-import { writeWhole } from "../../history/index.js";
+import { writeAtomically } from "../../history/index.js";
 import { RunProcesses } from "../../cluster/local/index.js";
 import { RealClock } from "./clock.js";
 import { ProgramCluster, type Program } from "./cluster.js";
@@ -20,9 +20,11 @@ export class StdioCluster extends ProgramCluster<NodeProgram, RealClock> {
 
   readonly processes: Processes = { ...this.signals, pids: async (node) => this.programOf(node).pids };
 
-  override refuses(name: CapabilityName): string | null {
+  override whyUnsupported(name: CapabilityName): string | null {
     if (name === "power-cut") return "only simulated files can lose what was not synced; use --on simulation";
-    return isWindows && (name === "pause" || name === "terminate") ? "Windows has no such signal" : super.refuses(name);
+    return isWindows && (name === "pause" || name === "terminate")
+      ? "Windows has no such signal"
+      : super.whyUnsupported(name);
   }
 
   async teardown() {
@@ -35,7 +37,7 @@ export class StdioCluster extends ProgramCluster<NodeProgram, RealClock> {
     const unended = programs.flatMap(([node], at) => (ended[at] === true ? [] : [`the process of ${node}`]));
     const leftBehind = (await this.#registration?.end()) ?? unended;
     if (programs.length > 0)
-      writeWhole(join(this.options.directory, "trace.jsonl"), this.router.journal.text(), { durable: false });
+      writeAtomically(join(this.options.directory, "trace.jsonl"), this.router.journal.text(), { durable: false });
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
 

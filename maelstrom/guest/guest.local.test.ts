@@ -15,8 +15,8 @@ const input = "oné\ntwo\n";
 
 async function expectAlike(code: Code): Promise<string> {
   const file = writeProgram(code);
-  const words = file.endsWith(".ts") ? commandOf(file).slice(1) : [file];
-  const child = spawn(process.execPath, words, { cwd: mkdtempSync(`${file}-`), stdio: ["pipe", "pipe", "ignore"] });
+  const args = file.endsWith(".ts") ? commandOf(file).slice(1) : [file];
+  const child = spawn(process.execPath, args, { cwd: mkdtempSync(`${file}-`), stdio: ["pipe", "pipe", "ignore"] });
   onTestFinished(() => void child.kill());
   child.stdin.on("error", () => undefined).write(input);
   const [output] = await Promise.all([text(child.stdout), once(child, "exit")]);

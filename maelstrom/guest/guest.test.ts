@@ -152,7 +152,7 @@ describe("what is not simulated", () => {
   test("a command must only start Node.js", () => {
     const file = writeProgram({ main: "#!/usr/bin/env -S npx tsx\n" });
     for (const runner of [[], ["node"], ["npx", "-y", "ts-node"], ["node", "--import", "tsx", "--no-warnings"]])
-      expect(guestProgramOf([...runner, file, "x"])).toMatchObject({ file, words: ["x"] });
+      expect(guestProgramOf([...runner, file, "x"])).toMatchObject({ file, args: ["x"] });
     expect(() => guestProgramOf(["python3", file])).toThrow("it is started with python3");
     expect(() => guestProgramOf(["node", "--expose-gc", file])).toThrow("it is started with --expose-gc");
     expect(() => guestProgramOf([writeProgram({ run: "#!/bin/sh\n" })])).toThrow("it is started with sh");

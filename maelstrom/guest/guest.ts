@@ -39,8 +39,8 @@ export interface Guest {
   kill(): void;
 }
 
-const spareRealmsAtMost = 32;
-const spareRealms: Realm[] = [];
+const maxPooledRealms = 32;
+const pooledRealms: Realm[] = [];
 
 /** Inside of a promise, a guest's promises would run after its turn. */
 function checkDraining(): void {
@@ -52,11 +52,11 @@ function checkDraining(): void {
 
 function createLife(options: GuestOptions): Life {
   const { program, disk, random, clock, onEnd } = options;
-  const realm = spareRealms.pop() ?? createRealm();
+  const realm = pooledRealms.pop() ?? createRealm();
   const loop = new EventLoop(clock, random.fork("loop"), {
     turn: (run) => takeTurn(life, run),
     onIdle: () => life.process.exitIfIdle(),
-    onOver: () => void (spareRealms.length < spareRealmsAtMost && realm.reset() && spareRealms.push(realm)),
+    onOver: () => void (pooledRealms.length < maxPooledRealms && realm.reset() && pooledRealms.push(realm)),
     onEnd,
   });
   const builtins = new Map<string, object>();

@@ -1,6 +1,6 @@
 // A cluster of programs as the host of overlapping faults, on either clock. A program names no leader, so the
 // node that sends most stands for it.
-import { doubt, listOf, resultOf, type Checker } from "../../checker/index.js";
+import { unknownReason, listOf, resultOf, type Checker } from "../../checker/index.js";
 import {
   diskFaults,
   linkName,
@@ -39,17 +39,17 @@ const isLoss = ({ kind }: Pick<Fault, "kind">): boolean => kind === "packet-loss
 
 /** Longer than a node may take for `init`, so that the cluster reports a missing answer first. */
 const patienceMs = 60_000;
-const lookEveryMsAtMost = 25;
+const maxPollEveryMs = 25;
 const never = new AbortController().signal;
 
-const sparedWarning =
+const noKillsWarning =
   "The program writes no file, or only a log, so no node was killed. To kill nodes all the same, use --nemesis rough,kill.";
 const killedWarning = (file: string): string =>
   `Minos killed nodes because they seem to keep state in ${file}. If they do not, use --nemesis partition,latency,packet-loss,pause.`;
 
 export class ProgramHost implements FaultHost {
   readonly #injectedKinds = new Set<unknown>();
-  #hasSpared = false;
+  #hasSkippedKills = false;
   /** The file that has allowed unasked kills. */
   #stateFile: string | undefined;
   /** When the last message that a fault has delayed must have arrived. */
@@ -63,23 +63,23 @@ export class ProgramHost implements FaultHost {
   readonly checker: Checker = {
     name: "rough-faults",
     check: ({ endedByViolation }) => {
-      const owed = endedByViolation === true ? [] : listOf(this.run.schedule.options[roughOptions.owedKinds]);
-      const doubts = owed
+      const required = endedByViolation === true ? [] : listOf(this.run.schedule.options[roughOptions.requiredKinds]);
+      const unknownReasons = required
         .filter((kind) => !this.#injectedKinds.has(kind))
         .map((kind) => ({
-          ...doubt(
+          ...unknownReason(
             "fault-not-begun",
-            `--nemesis asks for ${JSON.stringify(kind)}, but no such fault struck`,
+            `--nemesis asks for ${JSON.stringify(kind)}, but no such fault was injected`,
             "vacuous",
           ),
           advice: "raise --time-limit",
         }));
-      const warnings = this.#hasSpared ? [sparedWarning] : [];
+      const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];
       const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
-      // In virtual time the node has looked for the file, so only the name of a log leaves a doubt.
+      // In virtual time the node has looked for the file, so only the name of a log is uncertain.
       if (file !== undefined && (this.run.cluster.runtime === undefined || isNamedLikeLog(file)))
         warnings.push(killedWarning(file));
-      return { ...resultOf("rough-faults", [], undefined, doubts), warnings };
+      return { ...resultOf("rough-faults", [], undefined, unknownReasons), warnings };
     },
   };
 
@@ -100,10 +100,10 @@ export class ProgramHost implements FaultHost {
   }
 
   insteadOf(spec: Fault): Fault {
-    return spec.kind === "kill" && "target" in spec && this.#spares() ? { ...spec, kind: "pause" } : spec;
+    return spec.kind === "kill" && "target" in spec && this.#skipsKills() ? { ...spec, kind: "pause" } : spec;
   }
 
-  #spares(): boolean {
+  #skipsKills(): boolean {
     if (this.run.schedule.options[roughOptions.killsNeedFiles] !== true) return false;
     this.#stateFile ??= this.inside.stateFile();
     return this.#stateFile === undefined;
@@ -177,13 +177,13 @@ export class ProgramHost implements FaultHost {
   /** Waits until the nodes are in this state. A running one must also be ready. */
   async #until(nodes: readonly NodeName[], wanted: State): Promise<Observation> {
     const { cluster, nowMs, delay } = this.run;
-    const look = async (node: NodeName) => {
+    const probe = async (node: NodeName) => {
       const { state, incarnation } = await cluster.processes.observe(node);
       return [node, { state, incarnation, ready: (await cluster.status(node, never)).ready }] as const;
     };
     const giveUpMs = nowMs() + patienceMs;
-    for (let waitMs = 1; ; waitMs = Math.min(2 * waitMs, lookEveryMsAtMost)) {
-      const seen = await Promise.all(nodes.map(look));
+    for (let waitMs = 1; ; waitMs = Math.min(2 * waitMs, maxPollEveryMs)) {
+      const seen = await Promise.all(nodes.map(probe));
       const confirmed = seen.every(([, { state, ready }]) => state === wanted && (ready || wanted !== "running"));
       if (confirmed || this.inside.isOver() || nowMs() >= giveUpMs)
         return { confirmed, evidence: Object.fromEntries(seen) };
@@ -193,7 +193,8 @@ export class ProgramHost implements FaultHost {
 
   async problemsAfterHeal(): Promise<readonly string[]> {
     const { cluster, nowMs, delay } = this.run;
-    this.#hasSpared = this.#spares() && !this.#injectedKinds.has("kill") && !this.#injectedKinds.has("power-cut");
+    this.#hasSkippedKills =
+      this.#skipsKills() && !this.#injectedKinds.has("kill") && !this.#injectedKinds.has("power-cut");
     // A late message must not use up the time that the nodes get to converge.
     if (this.#lateUntilMs > nowMs()) await delay(this.#lateUntilMs - nowMs(), never);
     const { confirmed, evidence } = await this.#until(cluster.nodes, "running");

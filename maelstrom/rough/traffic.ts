@@ -13,7 +13,7 @@ export interface Sent {
 }
 
 /** A program may put a counter into its types. */
-const typesAtMost = 100;
+const maxTypes = 100;
 /** So many of the latest messages for each node show who sends most: a few rounds of heartbeats. */
 const latestPerNode = 8;
 
@@ -31,7 +31,7 @@ export class Traffic {
     const name = typeof type === "string" ? type : "a message without a type";
     let known = this.#types.get(name);
     if (known === undefined) {
-      if (this.#types.size >= typesAtMost) return;
+      if (this.#types.size >= maxTypes) return;
       known = { place: this.#types.size + 1, lastNs: new Map() };
       this.#types.set(name, known);
     }

@@ -1,6 +1,6 @@
 // Unchanged JavaScript programs in this process, on a virtual clock. It reads no real clock, so the
 // same plan and program give the same history, byte for byte.
-import { all, doubt, type Checker } from "../../checker/index.js";
+import { all, unknownReason, type Checker } from "../../checker/index.js";
 import {
   ClusterError,
   made,
@@ -30,7 +30,7 @@ const refusalMs = 0.1;
 /** Without a trace, a log only explains a crash. */
 const logBytes = { traced: 8 * 2 ** 20, untraced: 4_096 };
 /** Events and messages. Computing takes no virtual time, so nothing else slows a storm of them down. */
-const stepsPerSecondAtMost = 500_000;
+const maxStepsPerSecond = 500_000;
 /** Minos hangs if a run outlasts its plan by this much. */
 const graceMs = 3_600_000;
 
@@ -57,22 +57,22 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
 
   override get checker(): Checker {
     if (this.#notSimulated === null) return super.checker;
-    const unknown = [{ ...doubt("not-simulated", this.#notSimulated), advice: this.#advice }];
+    const unknown = [{ ...unknownReason("not-simulated", this.#notSimulated), advice: this.#advice }];
     return all(super.checker, { name: "virtual-time", check: () => ({ valid: "unknown", unknown }) });
   }
 
   get #advice(): string {
     const { workload, command } = this.program;
-    const words = `-w ${workload.name} --program ${quoted(this.options.plan?.program ?? commandText(command))}`;
-    return `test it in real time: minos maelstrom ${words}${this.nodes.length > 1 ? " --nemesis rough --time-limit 20" : " --node-count 1"}`;
+    const args = `-w ${workload.name} --program ${quoted(this.options.plan?.program ?? commandText(command))}`;
+    return `test it in real time: minos maelstrom ${args}${this.nodes.length > 1 ? " --nemesis rough --time-limit 20" : " --node-count 1"}`;
   }
 
   override boot(signal: AbortSignal) {
     return this.#drive(super.boot(signal));
   }
 
-  override refuses(name: CapabilityName): string | null {
-    return name === "power-cut" ? null : super.refuses(name);
+  override whyUnsupported(name: CapabilityName): string | null {
+    return name === "power-cut" ? null : super.whyUnsupported(name);
   }
 
   readonly power: Power = {
@@ -179,9 +179,9 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
       const steps = queue.done + this.router.counts.sent;
       if (queue.nowNs > limitNs) throw new Error(`the run is not over after ${limitNs / 1e9} simulated seconds`);
       if (queue.nowNs >= this.#second.endsNs) this.#second = { endsNs: queue.nowNs + 1e9, stepsBefore: steps };
-      else if (steps - this.#second.stepsBefore > stepsPerSecondAtMost && this.#notSimulated === null)
+      else if (steps - this.#second.stepsBefore > maxStepsPerSecond && this.#notSimulated === null)
         this.#giveUp(
-          `the nodes need real time: they hardly wait, and made ${stepsPerSecondAtMost} messages and other events in one simulated second`,
+          `the nodes need real time: they hardly wait, and made ${maxStepsPerSecond} messages and other events in one simulated second`,
         );
     });
   }

@@ -1,7 +1,7 @@
 // A pipe between Minos and a program. It takes a little time, or no two requests would ever overlap.
 import type { EventQueue } from "../../cluster/simulation/index.js";
 
-const delayNs = { least: 50_000, spread: 200_000 };
+const delayNs = { min: 50_000, spread: 200_000 };
 
 /** As with a real pipe, the reader gets all that was written before it woke up, in its order. */
 export class Pipe {
@@ -18,7 +18,7 @@ export class Pipe {
   }
 
   write(text: string): void {
-    if (this.#waiting === "") this.queue.after(delayNs.least + delayNs.spread * this.noise(), this.flush);
+    if (this.#waiting === "") this.queue.after(delayNs.min + delayNs.spread * this.noise(), this.flush);
     this.#waiting += text;
   }
 

@@ -14,7 +14,7 @@ const step = (name: string, input: JsonValue, key: JsonValue = null): ClientRequ
 function highestIn(output: JsonValue): Offsets {
   const lists = Object.entries((output ?? {}) as Readonly<Record<string, readonly (readonly [number, JsonValue])[]>>);
   const highest = (pairs: (typeof lists)[number][1]): number =>
-    pairs.reduce((most, [offset]) => Math.max(most, offset), 0);
+    pairs.reduce((max, [offset]) => Math.max(max, offset), 0);
   return Object.fromEntries(lists.flatMap(([key, pairs]) => (pairs.length === 0 ? [] : [[key, highest(pairs)]])));
 }
 
@@ -125,7 +125,7 @@ export const kafka = programWorkload(
     checker: offsetLog,
     calls: calls.kafka,
     options: [retireAfter],
-    followsAnswers: true,
+    dependsOnAnswers: true,
     converges: true,
     overlaps: true,
   },

@@ -17,7 +17,7 @@ export const freezeAfter = wholeNumber(
   [0, retireAfter.writes],
   "number of writes after which a key is only read, and a new key takes its writes; 0: never",
 );
-const frozenAtMost = 24;
+const maxFrozen = 24;
 const frozenReadShare = 0.7;
 
 interface Register {
@@ -49,8 +49,7 @@ function registers(random: Random, count: number, writesUntilFrozen: number): Ta
       const freezes =
         writesUntilFrozen > 0 && register.writes >= writesUntilFrozen && outcome === "ok" && name === "put";
       if (isSpent || freezes) inUse[inUse.indexOf(register)] = fresh(register.repeats);
-      if (freezes)
-        frozen[frozen.length < frozenAtMost ? frozen.length : random.integer(0, frozenAtMost - 1)] = register;
+      if (freezes) frozen[frozen.length < maxFrozen ? frozen.length : random.integer(0, maxFrozen - 1)] = register;
       return null;
     },
   });

@@ -43,14 +43,14 @@ export interface ProgramWorkload extends Workload {
 interface About
   extends
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
-    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "followsAnswers">> {
+    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">> {
   readonly options?: readonly OwnOption[];
   /** Requests start in pairs, because a fast program would never see two at once. */
   readonly overlaps?: boolean;
 }
 
-/** The checkers of these models demand their own evidence, so a few answers are enough. */
-export const leastCompleted = ({ ratePerS, timeLimitMs }: Pick<WorkloadOptions, "ratePerS" | "timeLimitMs">): number =>
+/** The checkers of these models require their own evidence, so a few answers are enough. */
+export const minCompleted = ({ ratePerS, timeLimitMs }: Pick<WorkloadOptions, "ratePerS" | "timeLimitMs">): number =>
   Math.max(2, Math.min(20, Math.floor((ratePerS * timeLimitMs) / 10_000)));
 
 export function programWorkload(
@@ -65,7 +65,7 @@ export function programWorkload(
   }: About,
   begin: (beginning: Beginning) => ProgramLoad,
 ): ProgramWorkload {
-  const floors = (asked: WorkloadOptions) => ({ completedOperations: leastCompleted(asked), operationsPerNode: 0 });
+  const floors = (asked: WorkloadOptions) => ({ completedOperations: minCompleted(asked), operationsPerNode: 0 });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
   const head = { ...about, functions: Object.keys(calls), checker: explained(about.checker), floors };
   const workload = generatedWorkload(head, table, (beginning) => {

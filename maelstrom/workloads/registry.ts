@@ -67,11 +67,11 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
     },
   );
 
-const counterFrom = (least: number, name: string, description: string) =>
+const counterFrom = (min: number, name: string, description: string) =>
   programWorkload(
     { name, description, checker: programCheckers.eventualCounter, calls: calls.counter, converges: true },
     ({ options }) => ({
-      source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(least, 4)) }),
+      source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(min, 4)) }),
       readShare: 0.5,
       endsWith: once("add", 1).first,
       finalReads: readsAfterPause(options),

@@ -26,12 +26,12 @@ function loadOf(action: "append" | "w", beginning: Beginning): ProgramLoad {
     ]);
   let writes = 0;
   const source = (random: Random) => {
-    const usual = transactions.source(random);
+    const base = transactions.source(random);
     const write = (): Task => {
       writes += 1;
-      return action === "w" && allows(3) && random.chance(crossingShare) ? crossing(writes % 2) : usual.write();
+      return action === "w" && allows(3) && random.chance(crossingShare) ? crossing(writes % 2) : base.write();
     };
-    return { ...usual, write };
+    return { ...base, write };
   };
   const threads = Math.min(options.concurrency, Math.max(2, options.nodes.length));
   const each = (...actions: readonly ("read" | "write")[]) =>

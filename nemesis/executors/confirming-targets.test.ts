@@ -13,7 +13,7 @@ describe("damage to disks", () => {
   });
 
   test("a node that ends on its damaged disk is named as refused, and only that one", async () => {
-    const { time, nemesis, stages, cluster } = setUp([flip("n2", 1_000)], { lies: { refusesDamage: true } });
+    const { time, nemesis, stages, cluster } = setUp([flip("n2", 1_000)], { defects: { refusesDamage: true } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
     // An undamaged node that is down is restarted, and must serve like the others.
@@ -35,7 +35,7 @@ describe("damage to disks", () => {
   });
 
   test("one that runs and is never ready counts as refused only after a while", async () => {
-    const { time, nemesis } = setUp([flip("n2", 1_000)], { lies: { neverReady: true } });
+    const { time, nemesis } = setUp([flip("n2", 1_000)], { defects: { neverReady: true } });
     await time.drive(nemesis.run(never));
     const beforeMs = time.nowMs();
     const reason = "after damage-file of its disk it runs and was not ready for 5000 ms";
@@ -44,7 +44,7 @@ describe("damage to disks", () => {
   });
 
   test("failed damage is not confirmed, and the node must serve like the others", async () => {
-    const { time, nemesis, stages, stage } = setUp([flip("n2", 1_000)], { lies: { emptyDisks: true } });
+    const { time, nemesis, stages, stage } = setUp([flip("n2", 1_000)], { defects: { emptyDisks: true } });
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 2)).toEqual(["0 requested", "0 unconfirmed"]);
     expect(stage("unconfirmed").evidence).toMatchObject({
@@ -61,7 +61,7 @@ describe("damage to disks", () => {
 
   test("no more than a minority of a group is harmed over the whole run", async () => {
     const { time, nemesis, stages, stage } = setUp([flip("n2", 1_000), flip("n3", 6_000), flip("n5", 6_000)], {
-      lies: { refusesDamage: true },
+      defects: { refusesDamage: true },
     });
     await time.drive(nemesis.run(never));
     expect(stages().filter((one) => one.startsWith("1"))).toEqual(["1 void"]);
@@ -82,7 +82,7 @@ describe("targets", () => {
     expect(stage("requested").atMs).toBeGreaterThanOrEqual(2_000);
   });
 
-  test("without any leader a fault at the leader is void, with the reason", async () => {
+  test("without any leader a fault at the leader is skipped, with the reason", async () => {
     const { time, nemesis, stages, stage, cluster } = setUp([partition("drop")], { leaderOf: () => null });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(["0 void"]);
@@ -93,7 +93,7 @@ describe("targets", () => {
     expect(cluster.calls).toEqual([]);
   });
 
-  test("a target that is down already makes the fault void", async () => {
+  test("a fault is skipped if its target is down already", async () => {
     const { time, nemesis, stages, cluster } = setUp([
       { kind: "kill", target: { by: "name", nodes: ["n1"] }, ...timed },
     ]);

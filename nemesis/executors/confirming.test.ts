@@ -1,9 +1,9 @@
 // The executor trusts only what it observes. On an honest cluster each fault passes its four
-// stages; on a lying cluster nothing is confirmed. The cluster is a model in virtual time.
+// stages; on a defective cluster nothing is confirmed. The cluster is a model in virtual time.
 import { describe, expect, test } from "vitest";
 import type { NodeName } from "../../cluster/index.js";
 import type { Fault } from "../faults/index.js";
-import type { Lies } from "../testing/fake-cluster.js";
+import type { Defects } from "../testing/fake-cluster.js";
 import {
   n1,
   n2,
@@ -29,14 +29,14 @@ describe("against a slow system", () => {
   const timing = { electionTimeoutMs: 500, bootTimeoutMs: 30_000, stopTimeoutMs: 15_000 };
 
   test.each(faults)("$kind is seen to begin and to end in the time that the system declares", async (fault) => {
-    const { time, nemesis, stages } = setUp([fault], { lies: slow, timing });
+    const { time, nemesis, stages } = setUp([fault], { defects: slow, timing });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject({ healed: true });
   });
 
   test("a system that takes longer than it declares is not seen to end its fault", async () => {
-    const { time, nemesis, stages } = setUp(faults.slice(0, 1), { lies: { bootMs: 31_000 }, timing });
+    const { time, nemesis, stages } = setUp(faults.slice(0, 1), { defects: { bootMs: 31_000 }, timing });
     await time.drive(nemesis.run(never));
     expect(stages().at(-1)).toBe("0 unconfirmed");
   });
@@ -54,7 +54,7 @@ describe("where some links are never used", () => {
   const whole = { healed: true, linksHealed: true };
 
   test.each(["drop", "stall", "reset"] as const)("a cut by %s is confirmed on the others", async (mode) => {
-    const { time, nemesis, stages, stage } = setUp([cut(["n1>n2", "n2>n3"], mode)], { lies: { unused } });
+    const { time, nemesis, stages, stage } = setUp([cut(["n1>n2", "n2>n3"], mode)], { defects: { unused } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
     if (mode !== "reset") expect(stage("confirmed-on").evidence).toMatchObject({ unused_links: ["n2>n3"] });
@@ -64,13 +64,13 @@ describe("where some links are never used", () => {
 
   test("latency is confirmed on the others", async () => {
     const slow = { kind: "latency", target: { by: "name", nodes: ["n2"] }, latency_ms: 200, jitter_ms: 20 } as const;
-    const { time, nemesis, stages } = setUp([{ ...slow, ...timed }], { lies: { unused } });
+    const { time, nemesis, stages } = setUp([{ ...slow, ...timed }], { defects: { unused } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
   });
 
   test("a cut of these alone is not confirmed, and is healed all the same", async () => {
-    const { time, nemesis, stages, stage } = setUp([cut(unused)], { lies: { unused } });
+    const { time, nemesis, stages, stage } = setUp([cut(unused)], { defects: { unused } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(["0 requested", "0 unconfirmed", "0 heal-requested", "0 confirmed-off"]);
     expect(stage("unconfirmed").evidence).toMatchObject({ unused_links: unused });
@@ -78,14 +78,14 @@ describe("where some links are never used", () => {
   });
 
   test("their silence does not confirm a heal that failed", async () => {
-    const { time, nemesis, stages } = setUp([cut(unused)], { lies: { unused, rejects: ["heal"] } });
+    const { time, nemesis, stages } = setUp([cut(unused)], { defects: { unused, rejects: ["heal"] } });
     await time.drive(nemesis.run(never));
     expect(stages().at(-1)).toBe("0 unconfirmed");
   });
 
   test("a skipped heal is not confirmed while they refuse connections", async () => {
-    const lies: Lies = { unused, ignores: ["heal"] };
-    const { time, nemesis, stages } = setUp([cut(unused, "reset")], { lies });
+    const defects: Defects = { unused, ignores: ["heal"] };
+    const { time, nemesis, stages } = setUp([cut(unused, "reset")], { defects });
     await time.drive(nemesis.run(never));
     expect(stages().at(-1)).toBe("0 unconfirmed");
   });
@@ -228,8 +228,8 @@ describe("against an honest cluster", () => {
   });
 });
 
-describe("against a cluster that lies", () => {
-  const onCall: Readonly<Record<string, Lies>> = {
+describe("against a defective cluster", () => {
+  const onCall: Readonly<Record<string, Defects>> = {
     kill: { ignores: ["kill"] },
     terminate: { ignores: ["terminate"] },
     restart: { ignores: ["kill"] },
@@ -241,13 +241,13 @@ describe("against a cluster that lies", () => {
     latency: { ignores: ["shape"] },
   };
   test.each(everyKind)("a nemesis that does nothing is never confirmed: %s", async (name, fault) => {
-    const { time, nemesis, stages } = setUp([fault], { lies: onCall[name] ?? {} });
+    const { time, nemesis, stages } = setUp([fault], { defects: onCall[name] ?? {} });
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 3)).toEqual(nothingSeen);
     expect(stages()).not.toContain("0 confirmed-on");
   });
 
-  const offCall: Readonly<Record<string, Lies>> = {
+  const offCall: Readonly<Record<string, Defects>> = {
     kill: { ignores: ["start", "healEverything"] },
     terminate: { ignores: ["start", "healEverything"] },
     restart: { neverReady: true },
@@ -259,14 +259,14 @@ describe("against a cluster that lies", () => {
     latency: { ignores: ["heal", "healEverything"] },
   };
   test.each(everyKind)("a heal that was skipped is never confirmed: %s", async (name, fault) => {
-    const { time, nemesis, stages } = setUp([fault], { lies: offCall[name] ?? {} });
+    const { time, nemesis, stages } = setUp([fault], { defects: offCall[name] ?? {} });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(["0 requested", "0 confirmed-on", "0 heal-requested", "0 unconfirmed"]);
   });
 
   test.each(["kill", "pause", "drop"])("a final heal that was skipped is reported: %s", async (name) => {
     const fault = everyKind.find(([kind]) => kind === name)?.[1] ?? partition("drop");
-    const { time, nemesis } = setUp([fault], { lies: offCall[name] ?? {} });
+    const { time, nemesis } = setUp([fault], { defects: offCall[name] ?? {} });
     await time.drive(nemesis.run(never));
     const report = await time.drive(nemesis.finalHeal(never));
     expect(report.healed).toBe(false);
@@ -277,7 +277,7 @@ describe("against a cluster that lies", () => {
     "a cut of the wrong link is not confirmed, for the right one still delivers: %s",
     async (mode) => {
       const instead = (link: { from: NodeName; to: NodeName }) => (link.from === n1 ? { from: n4, to: link.to } : link);
-      const { time, nemesis, stages } = setUp([partition(mode)], { lies: { instead } });
+      const { time, nemesis, stages } = setUp([partition(mode)], { defects: { instead } });
       await time.drive(nemesis.run(never));
       expect(stages().slice(0, 3)).toEqual(nothingSeen);
     },
@@ -285,7 +285,7 @@ describe("against a cluster that lies", () => {
 
   test("a pause is not confirmed while CPU time grows", async () => {
     const { time, nemesis, stages } = setUp([everyKind.find(([name]) => name === "pause")?.[1] ?? partition("drop")], {
-      lies: { pausesInNameOnly: true },
+      defects: { pausesInNameOnly: true },
     });
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 3)).toEqual(nothingSeen);
@@ -293,7 +293,7 @@ describe("against a cluster that lies", () => {
 
   test("a restarted node that never gets ready is not confirmed, and the evidence says why it was not ready", async () => {
     const { time, nemesis, stages, stage } = setUp([everyKind[0]?.[1] ?? partition("drop")], {
-      lies: { neverReady: true },
+      defects: { neverReady: true },
     });
     await time.drive(nemesis.run(never));
     expect(stages().at(-1)).toBe("0 unconfirmed");
@@ -304,14 +304,14 @@ describe("against a cluster that lies", () => {
   });
 
   test("a failed call appears in the evidence", async () => {
-    const { time, nemesis, stage } = setUp([partition("drop")], { lies: { rejects: ["cut"] } });
+    const { time, nemesis, stage } = setUp([partition("drop")], { defects: { rejects: ["cut"] } });
     await time.drive(nemesis.run(never));
     expect(stage("unconfirmed").evidence).toMatchObject({ error: "cut was refused" });
   });
 });
 
 describe("when it is interrupted", () => {
-  test("active faults are healed at once, and pending ones are void", async () => {
+  test("active faults are healed at once, and pending ones are skipped", async () => {
     const stop = new AbortController();
     const second: Fault = { ...partition("drop"), at_ms: 60_000 };
     const { time, nemesis, cluster, stages, stage } = setUp([{ ...partition("stall"), for_ms: 30_000 }, second]);
@@ -353,7 +353,7 @@ describe("when it is interrupted", () => {
   });
 
   test("the final heal restarts a node that exits again", async () => {
-    const { time, nemesis, cluster } = setUp([], { lies: { bootMs: 1_000 } });
+    const { time, nemesis, cluster } = setUp([], { defects: { bootMs: 1_000 } });
     cluster.crash(n1);
     time.at(300, () => cluster.crash(n1));
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject({ healed: true });

@@ -1,5 +1,5 @@
-// Executes a schedule on a cluster and confirms each step. The timetable decides when a fault
-// starts, `planner.ts` resolves its targets, and each action's watchers judge the evidence.
+// Executes a schedule on a cluster and confirms each step. The schedule decides when a fault
+// starts, `planner.ts` resolves its targets, and each action's confirmations judge the evidence.
 import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import { fieldOf, type FaultStage, type JsonValue } from "../../history/index.js";
@@ -26,10 +26,10 @@ import { bounded, type Probes, type Observer, type Sample } from "../faults/obse
 import { keepPace } from "./pace.js";
 import { pointsChecker } from "../faults/points/checker.js";
 import { keepTimetable, type TimetableOptions } from "./timetable.js";
-import { watchFlowing, type Observation, type Watcher } from "../faults/watcher.js";
-import { watchUsed } from "../faults/unused-links.js";
+import { confirmFlowing, type Observation, type Confirmation } from "../faults/confirmation.js";
+import { confirmUsed } from "../faults/unused-links.js";
 import type { ClusterView } from "../faults/view.js";
-import { wordsOf } from "../faults/describe.js";
+import { describeFault } from "../faults/describe.js";
 
 /** How often the load is polled. Many operations take hardly longer. */
 const loadPollMs = 1;
@@ -149,9 +149,9 @@ class ConfirmingExecutor implements Executor {
     const { kinds, record } = this.#options;
     const isNew =
       stage === "requested" || stage === "void" || (stage === "confirmed-on" && action?.chosen !== undefined);
-    const words = isNew ? { words: wordsOf(spec, targets, kinds) } : {};
+    const description = isNew ? { words: describeFault(spec, targets, kinds) } : {};
     try {
-      record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
+      record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...description });
     } catch (error) {
       // A failed write must not prevent healing, so `run` rejects only at its end.
       this.#fail(error);
@@ -166,7 +166,7 @@ class ConfirmingExecutor implements Executor {
       return null;
     }
     const { action, targets } = planned;
-    const before = await this.#lookBefore(action, signal);
+    const before = await this.#sampleBaseline(action, signal);
     await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
     this.#open.set(index, open);
@@ -175,7 +175,7 @@ class ConfirmingExecutor implements Executor {
     const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
     if (action.chosen !== undefined) open.spec = { ...spec, ...action.chosen() };
     const watched = await this.#confirm(
-      this.#watchLinks(action, false, action.watchOn(this.#seen(before))),
+      this.#confirmLinks(action, false, action.confirmOn(this.#seen(before))),
       new AbortController().signal,
       action.beginsSlowly === true ? this.#limits.stopMs : 0,
     );
@@ -214,7 +214,7 @@ class ConfirmingExecutor implements Executor {
     const { nodes } = this.#cluster;
     const groups = this.#options.groups();
     const damaged = [...this.#control.damaged.keys()];
-    const sample = await this.#observer.look({ processes: nodes, ready: damaged });
+    const sample = await this.#observer.poll({ processes: nodes, ready: damaged });
     const links = [...this.#open.values()].flatMap(({ action }) => linksOf(action));
     return {
       nodes,
@@ -227,11 +227,11 @@ class ConfirmingExecutor implements Executor {
     };
   }
 
-  async #lookBefore(action: FaultAction, signal: AbortSignal): Promise<readonly Sample[]> {
-    const samples = [await this.#observer.look(probesBefore(action))];
+  async #sampleBaseline(action: FaultAction, signal: AbortSignal): Promise<readonly Sample[]> {
+    const samples = [await this.#observer.poll(probesBefore(action))];
     while (samples.length < (action.probesBeforeTimes ?? 1)) {
       await this.#delay(this.#limits.pollMs, signal);
-      samples.push(await this.#observer.look(probesBefore(action)));
+      samples.push(await this.#observer.poll(probesBefore(action)));
     }
     return samples;
   }
@@ -253,19 +253,19 @@ class ConfirmingExecutor implements Executor {
   }
 
   /** Waits for a confirmation. `patienceMs` extends the limit for a slow system. */
-  #confirm(watcher: Watcher, signal: AbortSignal, patienceMs = 0): Promise<Observation> {
-    return confirm(watcher, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, patienceMs), signal);
+  #confirm(confirmation: Confirmation, signal: AbortSignal, patienceMs = 0): Promise<Observation> {
+    return confirm(confirmation, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, patienceMs), signal);
   }
 
-  #watchLinks(action: FaultAction, healed: boolean, watcher: Watcher): Watcher {
-    if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return watcher;
-    return watchUsed(action.links, watcher, { unusedMs: this.#limits.unusedMs, healed });
+  #confirmLinks(action: FaultAction, healed: boolean, confirmation: Confirmation): Confirmation {
+    if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return confirmation;
+    return confirmUsed(action.links, confirmation, { unusedMs: this.#limits.unusedMs, healed });
   }
 
   /** Heals a fault and waits for its confirmation. */
   async #heal(open: OpenFault, loading: AbortSignal): Promise<void> {
     const { spec, stage, calledBefore, action } = open;
-    const hasSeenCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.leastCalled;
+    const hasSeenCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.minCalled;
     // If all clients wait for another group that is down, a short fault may see no calls, so
     // prolong it. The faults of a series are short on purpose, and count as one.
     if (stage === "confirmed-on" && spec.series === undefined)
@@ -275,19 +275,19 @@ class ConfirmingExecutor implements Executor {
   }
 
   async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {
-    const beforeHeal = await this.#observer.look(probesBefore(open.action));
+    const beforeHeal = await this.#observer.poll(probesBefore(open.action));
     open.stage = "heal-requested";
     this.#record(open, "heal-requested", null);
     const { action } = open;
     const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
-    const off = action.watchOff(this.#seen(open.before), beforeHeal);
-    const watcher: Watcher = {
+    const off = action.confirmOff(this.#seen(open.before), beforeHeal);
+    const confirmation: Confirmation = {
       probes: () => off.probes(),
       see: (one) => off.see({ ...one, corrupt: this.#control.corrupt }),
     };
     const seen = await this.#confirm(
       // After a heal that failed, a silent link may well be a cut one.
-      problem === null ? this.#watchLinks(action, true, watcher) : watcher,
+      problem === null ? this.#confirmLinks(action, true, confirmation) : confirmation,
       signal,
       action.startsNodes === true ? this.#limits.bootMs : 0,
     );
@@ -311,16 +311,19 @@ class ConfirmingExecutor implements Executor {
     const links = [...this.#touched.values()].filter(
       ({ from, to }) => !this.#control.damaged.has(from) && !this.#control.damaged.has(to),
     );
-    const beforeHeal = await this.#observer.look({ links: links.length > 0 });
+    const beforeHeal = await this.#observer.poll({ links: links.length > 0 });
     const problem = await this.#call("healing everything", () => this.#cluster.healEverything());
     note(problem === null ? null : `healing everything: ${problem}`);
     note(await this.#control.settleMembers());
     const whole = this.#cluster.nodes.filter((node) => !this.#control.damaged.has(node));
     const { unusedMs } = this.#limits;
-    const watcher = watchWhole(whole, watchUsed(links, watchFlowing(links, beforeHeal), { unusedMs, healed: true }));
+    const confirmation = confirmWhole(
+      whole,
+      confirmUsed(links, confirmFlowing(links, beforeHeal), { unusedMs, healed: true }),
+    );
     const watched = new AbortController();
     const back = bringBack(this.#cluster, whole, this.#delay, watched.signal);
-    const seen = await this.#confirm(watcher, signal, this.#limits.bootMs);
+    const seen = await this.#confirm(confirmation, signal, this.#limits.bootMs);
     watched.abort();
     await back;
     if (!seen.confirmed) note(`the cluster is not whole: ${JSON.stringify(seen.evidence)}`);
@@ -344,7 +347,7 @@ class ConfirmingExecutor implements Executor {
     const open = new Set(this.#control.damaged.keys());
     while (open.size > 0) {
       const nodes = [...open];
-      const sample = await this.#observer.look({ processes: nodes, ready: nodes });
+      const sample = await this.#observer.poll({ processes: nodes, ready: nodes });
       const late = this.#nowMs() >= giveUpMs;
       for (const node of nodes) {
         const seen = sample.processes.get(node);
@@ -381,7 +384,7 @@ function linksOf(action: FaultAction): readonly DirectedLink[] {
 }
 
 /** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
-function watchWhole(nodes: readonly NodeName[], links: Watcher): Watcher {
+function confirmWhole(nodes: readonly NodeName[], links: Confirmation): Confirmation {
   return {
     probes: () => ({ ...links.probes(), processes: nodes, ready: nodes }),
     see: (sample) => {

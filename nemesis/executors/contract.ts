@@ -23,7 +23,7 @@ export interface ExecutorLimits {
   readonly unusedMs: number;
   /** How long a paused process's CPU time, or a cut link's byte count, must stay unchanged. */
   readonly observationMs: number;
-  /** Longest wait for a target to exist (a leader to be known). A new fault is void after it. */
+  /** Longest wait for a target to exist (a leader to be known). A new fault is skipped after it. */
   readonly resolveMs: number;
   /** Minimum gap after the confirmed end of a late fault, before the group's next one starts. */
   readonly gapMs: number;
@@ -76,7 +76,7 @@ export interface ExecutorOptions {
   readonly record: (event: FaultRecord) => void;
   /** Lets faults wait for operations, because a fault without load shows nothing. */
   readonly load?: LoadWatch;
-  /** Set if the faults are paced. They then keep to it, and not to a timetable. */
+  /** Set if the faults are paced. They then keep to it, and not to a fixed schedule. */
   readonly pace?: Pace | undefined;
   /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
@@ -102,9 +102,9 @@ export interface ExecutorRun extends ExecutorOptions {
 export interface LoadWatch {
   /** Operations in flight. A fault waits briefly for one. */
   readonly underWay: () => number;
-  /** Operations called so far. A fault is prolonged until `leastCalled` fall into it. */
+  /** Operations called so far. A fault is prolonged until `minCalled` fall into it. */
   readonly called: () => number;
-  readonly leastCalled: number;
+  readonly minCalled: number;
 }
 
 export interface ActiveFault {
@@ -125,7 +125,7 @@ export interface HealReport {
   readonly stillOn?: readonly string[];
   /** Nodes that rightly stopped serving after disk damage. The final reads skip them. */
   readonly refused: readonly RefusedNode[];
-  /** Nodes with damaged files. They get final reads unless they have refused, but owe no answer. */
+  /** Nodes with damaged files. They get final reads unless they have refused, but need not answer. */
   readonly corrupt?: readonly NodeName[];
 }
 
@@ -142,7 +142,7 @@ export interface Executor {
   readonly checker?: Checker | undefined;
   /**
    * Executes the schedule and resolves when every fault is over. Times count from this call.
-   * When `signal` aborts, pending faults are recorded as void, running confirmations finish, and
+   * When `signal` aborts, pending faults are recorded as skipped, running confirmations finish, and
    * active faults are healed. Rejects only when `record` throws, after healing.
    */
   run(signal: AbortSignal): Promise<void>;

@@ -1,4 +1,5 @@
-// What the executor of overlapping faults needs of a cluster beside its parts: its messages, and its state at this instant.
+// What the executor of overlapping faults needs of a cluster beside its parts: its messages, and its state at this
+// instant.
 import type { NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
@@ -6,7 +7,7 @@ import type { Executor } from "./contract.js";
 import type { Fault } from "../faults/index.js";
 import type { NodeControl, NodeControlOptions } from "../faults/node-control.js";
 import type { ClusterView } from "../faults/view.js";
-import type { Observation } from "../faults/watcher.js";
+import type { Observation } from "../faults/confirmation.js";
 import type { Notice, Trigger } from "../triggers.js";
 
 /** A fault with its targets. */

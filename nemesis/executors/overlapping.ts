@@ -1,6 +1,6 @@
 // The executor of overlapping faults and triggers, for hunts and for rough faults on either clock.
 //
-// It uses the actions of the confirming executor, but not its timetable or its watchers. Those keep
+// It uses the actions of the confirming executor, but not its fixed schedule or its confirmations. Those keep
 // faults apart, and need a part of a second to see one. Overlapping faults may last a millisecond.
 import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf, type FaultStage, type JsonValue } from "../../history/index.js";
@@ -18,8 +18,8 @@ import { builtInKinds, type Fault } from "../faults/index.js";
 import { NodeControl } from "../faults/node-control.js";
 import { createObserver } from "../faults/observe.js";
 import { whyNotHarmed } from "../faults/planning.js";
-import type { Observation } from "../faults/watcher.js";
-import { wordsOf } from "../faults/describe.js";
+import type { Observation } from "../faults/confirmation.js";
+import { describeFault } from "../faults/describe.js";
 import { isChangeOfMembers as isChange, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
 import { watchTriggers, type Trigger } from "../triggers.js";
 
@@ -218,15 +218,15 @@ export class OverlappingExecutor implements Executor {
     if (!isOwn) return this.host.see(injection, step);
     // A host does not show a user's fault.
     const observer = createObserver(this.options.cluster, this.#patience.nowMs);
-    const last = await observer.look({});
+    const last = await observer.poll({});
     const seen = { before: [last], last, observationMs: 0 };
-    const watcher = step === "begin" ? action.watchOn(seen) : action.watchOff(seen, last);
-    return confirm(watcher, observer, this.#patience, defaultExecutorLimits.confirmMs, never);
+    const confirmation = step === "begin" ? action.confirmOn(seen) : action.confirmOff(seen, last);
+    return confirm(confirmation, observer, this.#patience, defaultExecutorLimits.confirmMs, never);
   }
 
   #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: JsonValue): void {
-    const words = stage === "requested" ? { words: wordsOf(spec, targets, this.options.kinds) } : {};
-    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
+    const description = stage === "requested" ? { words: describeFault(spec, targets, this.options.kinds) } : {};
+    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...description });
   }
 
   async finalHeal(): Promise<HealReport> {

@@ -1,4 +1,4 @@
-// A paced schedule has no timetable: each fault begins as soon as the system has served again.
+// A paced schedule has no fixed times: each fault begins as soon as the system has served again.
 import type { Fault } from "../faults/index.js";
 import type { TimetableOptions } from "./timetable.js";
 
@@ -20,12 +20,12 @@ export async function keepPace(
   pace: Pace,
   signal: AbortSignal,
 ): Promise<void> {
-  const lastOwed = faults.findLastIndex(({ droppable }) => droppable !== true);
+  const lastRequired = faults.findLastIndex(({ droppable }) => droppable !== true);
   await sleepUntil(warmUpMs);
   if (!(await pace.untilServed(signal))) return;
   for (const [index, fault] of faults.entries()) {
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
-    if (index > lastOwed && nowMs() >= pace.timeLimitMs) return;
+    if (index > lastRequired && nowMs() >= pace.timeLimitMs) return;
     await carryOut(fault, index);
     if (!(await pace.untilServed(signal))) return;
   }

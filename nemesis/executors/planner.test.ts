@@ -1,9 +1,9 @@
-// Tests which links each shape cuts, how targets resolve, and when a fault is void.
+// Tests which links each shape cuts, how targets resolve, and when a fault is skipped.
 import { describe, expect, test } from "vitest";
 import { linkName, nodeNames, type DirectedLink, type LinkShape, type NodeName } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { planFault } from "../testing/schedule-limits.js";
-import { provedDelayMs, watchDelayed } from "../faults/latency.js";
+import { provedDelayMs, confirmDelayed } from "../faults/latency.js";
 import type { Fault, PartitionShape, Target } from "../faults/index.js";
 import type { Sample } from "../faults/observe.js";
 import { partitionShapes, shapeLinks, shapeNamed } from "../faults/partition-shapes.js";
@@ -117,7 +117,7 @@ describe("shapes", () => {
   });
 
   test.each(partitionShapes)("%s cuts a link in the smallest group that it is allowed in", (shape) => {
-    const members = nodes.slice(0, shapeNamed(shape).leastMembers);
+    const members = nodes.slice(0, shapeNamed(shape).minMembers);
     for (const seed of seeds) expect(shapeLinks(shape, members, node(2), createRandom(seed)), shape).not.toEqual([]);
   });
 
@@ -163,7 +163,7 @@ describe("targets", () => {
     expect(targets(kill({ by: "all" }))).toEqual(nodes);
   });
 
-  test("a vacant role is void for now; an unknown node is void for good", () => {
+  test("a fault at a vacant role is skipped for now, and one at an unknown node for good", () => {
     expect(plan(kill({ by: "leader", group: 1 }))).toMatchObject({ type: "void", transient: true });
     expect(plan(kill({ by: "name", nodes: ["n9"] }))).toMatchObject({ type: "void", transient: false });
   });
@@ -199,7 +199,7 @@ describe("targets", () => {
     ]);
   });
 
-  test("a link that is cut already, or whose end is down, makes a link fault void", () => {
+  test("a link fault is skipped if the link is cut already, or if its end is down", () => {
     const cut: Fault = { kind: "partition", shape: "isolate-leader", mode: "drop", group: 0, scope: "group", ...timed };
     expect(plan(cut).type).toBe("planned");
     expect(plan(cut, 1, { busyLinks: new Set(["n3>n2"]) })).toMatchObject({ type: "void", transient: true });
@@ -278,9 +278,9 @@ describe("a delay is proved by byte counts", () => {
     });
     const proved = (isTimed: boolean): boolean => {
       const action = { links: [link], shape: { latencyMs: 150, jitterMs: 0 } };
-      const watcher = watchDelayed(action, [sample(0, 0, 0, isTimed)]);
-      watcher.see(sample(200, 50, 0, isTimed));
-      return watcher.see(sample(310, 50, 0, isTimed)).confirmed;
+      const confirmation = confirmDelayed(action, [sample(0, 0, 0, isTimed)]);
+      confirmation.see(sample(200, 50, 0, isTimed));
+      return confirmation.see(sample(310, 50, 0, isTimed)).confirmed;
     };
     expect([proved(false), proved(true)]).toEqual([false, true]);
   });

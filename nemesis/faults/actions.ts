@@ -4,9 +4,9 @@ import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
 import type { NodeControl } from "./node-control.js";
 import type { Probes, Sample } from "./observe.js";
 import type { Changing } from "./view.js";
-import type { Watcher } from "./watcher.js";
+import type { Confirmation } from "./confirmation.js";
 
-/** What a watcher knows when it starts. */
+/** What a confirmation knows when it starts. */
 export interface Baseline {
   /** Samples from before the fault was requested; at least one. */
   readonly before: readonly Sample[];
@@ -27,9 +27,9 @@ export interface Action {
   /** Default: once. */
   readonly probesBeforeTimes?: number;
   /** Confirms the start. */
-  watchOn(baseline: Baseline): Watcher;
+  confirmOn(baseline: Baseline): Confirmation;
   /** Confirms the end. `beforeHeal` is a sample from just before the heal. */
-  watchOff(baseline: Baseline, beforeHeal: Sample): Watcher;
+  confirmOff(baseline: Baseline, beforeHeal: Sample): Confirmation;
 
   /** Its start may take as long as the system needs to stop. */
   readonly beginsSlowly?: boolean;
@@ -45,7 +45,7 @@ export interface Action {
   readonly changes?: Changing;
   /** It is confirmed only if the call succeeded. */
   readonly callMustSucceed?: true;
-  /** The final heal cannot undo it. So the system owes no recovery unless it is seen to end. */
+  /** The final heal cannot undo it. So the system need not recover unless it is seen to end. */
   readonly outlastsFinalHeal?: () => boolean;
   /** Whether its start, or its end, can be confirmed on unused links too. */
   isSeenOnUnusedLinks?(healed: boolean): boolean;

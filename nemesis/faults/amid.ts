@@ -1,13 +1,13 @@
-// A kill or a partition in the middle of a change of members. A timetable cannot place it there,
+// A kill or a partition in the middle of a change of members. A fixed schedule cannot place it there,
 // because a plan cannot know when a change begins, or which nodes stay.
 import type { Cluster, GroupLayout, NodeName } from "../../cluster/index.js";
 import { messageOf, type Random } from "../../history/index.js";
 import type { FaultAction } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";
-import { watchUsed } from "./unused-links.js";
+import { confirmUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
-import { notYet, observationOfAll, type Observation } from "./watcher.js";
+import { notYet, observationOfAll, type Observation } from "./confirmation.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { planCut } from "./partitions.js";
 import { stop } from "./processes.js";
@@ -17,15 +17,15 @@ const unusedMs = 1_000;
 /** A used link counts as cut if it delivers nothing for this long. */
 const observationMs = 150;
 /** The other fault must fit into the time limit of the change. */
-export const mostAmidMs = 12_000;
-const usualAmidMs = 200;
+export const maxAmidMs = 12_000;
+const defaultAmidMs = 200;
 
 export const amidFields = {
   amid: optional(
     oneOf(["kill", "partition"]),
     "A member is killed or cut off during the change: the leader, if it can be.",
   ),
-  amid_ms: optional(whole(1, mostAmidMs), `How long that lasts once confirmed. Default: ${usualAmidMs}.`),
+  amid_ms: optional(whole(1, maxAmidMs), `How long that lasts once confirmed. Default: ${defaultAmidMs}.`),
   amid_end: optional(flag, "It comes while the change is undone."),
 };
 
@@ -37,10 +37,10 @@ export interface AmidFields {
 
 export const problemsOfAmid = ({ amid, amid_ms, amid_end }: AmidFields): readonly string[] =>
   amid === undefined && (amid_ms ?? amid_end) !== undefined
-    ? ['amid_ms and amid_end need a strike: add "amid: kill" or "amid: partition"']
+    ? ['amid_ms and amid_end need a second fault during the change: add "amid: kill" or "amid: partition"']
     : [];
 
-export interface Amid {
+export interface NestedFault {
   readonly type: "planned";
   readonly action: FaultAction;
   readonly during: "begin" | "end";
@@ -50,13 +50,13 @@ export interface Amid {
 }
 
 /** Plans the other fault, if the change asks for one. Only a member that stays is killed, because it must start again. */
-export function planAmid(
-  { amid, amid_ms: forMs = usualAmidMs, amid_end: isAtEnd = false }: AmidFields,
+export function planNestedFault(
+  { amid, amid_ms: forMs = defaultAmidMs, amid_end: isAtEnd = false }: AmidFields,
   { group, members }: GroupLayout,
   staying: readonly NodeName[],
   view: ClusterView,
   random: Random,
-): Amid | Extract<PlannedFault, { readonly type: "void" }> | null {
+): NestedFault | Extract<PlannedFault, { readonly type: "void" }> | null {
   if (amid === undefined) return null;
   // A leader that is cut off before its removal still takes requests.
   const comesFirst = amid === "partition" && !isAtEnd;
@@ -73,25 +73,25 @@ export function planAmid(
 }
 
 /** Makes the change while the other fault comes and goes. Ends when both are over, with the evidence of both. */
-export async function injectAmid(
-  { action, afterMs, forMs }: Amid,
+export async function injectNestedFault(
+  { action, afterMs, forMs }: NestedFault,
   change: () => Promise<Observation>,
   cluster: Cluster,
   control: NodeControl,
 ): Promise<Observation> {
-  const last = await control.observer.look("links" in action ? { links: true } : { processes: action.nodes });
+  const last = await control.observer.poll("links" in action ? { links: true } : { processes: action.nodes });
   const seen = { before: [last], last, observationMs };
   const begun = control.wait(afterMs).then(() => action.begin(cluster, control));
   async function inject(): Promise<Observation> {
     await begun;
-    const watcher = action.watchOn(seen);
+    const confirmation = action.confirmOn(seen);
     const on = await control.confirm(
-      "links" in action ? watchUsed(action.links, watcher, { unusedMs, healed: false }) : watcher,
+      "links" in action ? confirmUsed(action.links, confirmation, { unusedMs, healed: false }) : confirmation,
     );
     await control.wait(forMs);
     await action.end(cluster, control);
     // The links of a removed node stay silent, so the final heal confirms that all deliver again.
-    const off = "links" in action ? on : await control.confirm(action.watchOff(seen, last));
+    const off = "links" in action ? on : await control.confirm(action.confirmOff(seen, last));
     return off.confirmed ? on : off;
   }
   const injected = inject().catch((error: unknown) => notYet({ error: messageOf(error) }));

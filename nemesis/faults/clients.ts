@@ -4,14 +4,14 @@ import type { Action } from "./actions.js";
 import type { ClientCounts, ClientTrouble } from "./client-control.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { watchNodes, type Watcher } from "./watcher.js";
+import { confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 
 /** More copies of one request only fill buffers. */
-const mostCopies = 20;
+const maxCopies = 20;
 /** Limit of retries for one request. */
-const mostRetries = 200;
+const maxRetries = 200;
 
 const repeating = {
   confirmedOn: "the clients of each target sent copies, and the system answered a request again",
@@ -38,7 +38,7 @@ export const clientFaults = [
   ),
   defineKind(
     "duplicate-requests",
-    { copies: whole(1, mostCopies), every_ms: whole(1) },
+    { copies: whole(1, maxCopies), every_ms: whole(1) },
     {
       ...repeating,
       description:
@@ -61,7 +61,7 @@ export const clientFaults = [
       plan: planOnNodes((nodes, { every_ms }) =>
         troubleClients(nodes, {
           how: "repeat",
-          repeat: { copies: mostRetries, everyMs: every_ms, untilAnswered: true },
+          repeat: { copies: maxRetries, everyMs: every_ms, untilAnswered: true },
         }),
       ),
       // Operations take about 2 ms, so a longer interval would cause no retries.
@@ -92,16 +92,16 @@ const troubleClients = (nodes: readonly NodeName[], trouble: ClientTrouble): Act
   end: async (_, control) => control.clients().trouble(nodes, null),
   endsWithLoad: true,
   probesBefore: { clients: nodes },
-  watchOn: ({ last }) => watchClientTrouble(trouble, nodes, last),
-  watchOff: ({ observationMs }, beforeHeal) => watchClientsWell(trouble, nodes, beforeHeal, observationMs),
+  confirmOn: ({ last }) => confirmClientTrouble(trouble, nodes, last),
+  confirmOff: ({ observationMs }, beforeHeal) => confirmClientsWell(trouble, nodes, beforeHeal, observationMs),
 });
 
 const growth = (node: NodeName, name: keyof ClientCounts, before: Sample, sample: Sample): number =>
   (sample.clients?.get(node)?.[name] ?? 0) - (before.clients?.get(node)?.[name] ?? 0);
 
 /** A client of each node died during a request or lost an answer; or copies were sent, and one was answered again. */
-const watchClientTrouble = (trouble: ClientTrouble, nodes: readonly NodeName[], before: Sample): Watcher =>
-  watchNodes(nodes, { clients: nodes }, (node, sample) => {
+const confirmClientTrouble = (trouble: ClientTrouble, nodes: readonly NodeName[], before: Sample): Confirmation =>
+  confirmNodes(nodes, { clients: nodes }, (node, sample) => {
     const lost = growth(node, "lost", before, sample);
     if (trouble.how === "die") return { confirmed: lost > 0, evidence: { operations_lost: lost } };
     const dropped = growth(node, "answersLost", before, sample);
@@ -112,12 +112,12 @@ const watchClientTrouble = (trouble: ClientTrouble, nodes: readonly NodeName[], 
   });
 
 /** Each new client got an answer; or for a while operations were called without copies or losses. */
-function watchClientsWell(
+function confirmClientsWell(
   trouble: ClientTrouble,
   nodes: readonly NodeName[],
   beforeHeal: Sample,
   observationMs: number,
-): Watcher {
+): Confirmation {
   const [counter, without] =
     trouble.how === "lose-answers"
       ? (["answersLost", "without_a_loss_for_ms"] as const)

@@ -4,7 +4,7 @@ import { partOf, type ClockTrouble, type NodeName } from "../../cluster/index.js
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, once, watchNodes, type Observation, type Watcher } from "./watcher.js";
+import { notYet, once, confirmNodes, type Observation, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { eitherWay, whole } from "./fields.js";
 
@@ -81,8 +81,8 @@ const setClock = (nodes: readonly NodeName[], trouble: ClockTrouble): Action => 
   begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, trouble))),
   end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, null))),
   probesBefore: { processes: nodes, clocks: nodes },
-  watchOn: ({ last }) => watchClock(nodes, trouble, last),
-  watchOff: ({ last }) => watchClockRight(nodes, last),
+  confirmOn: ({ last }) => confirmClock(nodes, trouble, last),
+  confirmOff: ({ last }) => confirmClockRight(nodes, last),
 });
 
 /** The two clocks are read one after the other, and the machine's time may be slewed. */
@@ -106,18 +106,18 @@ function readingOf(sample: Sample, node: NodeName): Reading | null {
 const near = (value: number, wanted: number): boolean => Math.abs(value - wanted) <= toleranceMs;
 
 /** `see` gets how far the node's time of day has moved since before the fault. */
-function watchMoves(
+function confirmMoves(
   nodes: readonly NodeName[],
   before: Sample,
   ready: readonly NodeName[],
   see: (node: NodeName, movedMs: number, is: Reading, sample: Sample) => Observation,
-): Watcher {
+): Confirmation {
   const seeNode = (node: NodeName, sample: Sample): Observation => {
     const [was, is] = [readingOf(before, node), readingOf(sample, node)];
     if (was === null || is === null) return notYet("the node's clock cannot be seen");
     return see(node, is.aheadMs - was.aheadMs, is, sample);
   };
-  return watchNodes(nodes, { clocks: nodes, ready }, once(seeNode));
+  return confirmNodes(nodes, { clocks: nodes, ready }, once(seeNode));
 }
 
 function seeDrift(msPerS: number): (node: NodeName, movedMs: number, is: Reading) => Observation {
@@ -151,24 +151,24 @@ function seeStrobe(offsetMs: number): (node: NodeName, movedMs: number) => Obser
 const round = (ms: number): number => Math.round(ms * 10) / 10;
 
 /** Confirms that each node's time of day is wrong by the requested amount. */
-function watchClock(nodes: readonly NodeName[], trouble: ClockTrouble, before: Sample): Watcher {
+function confirmClock(nodes: readonly NodeName[], trouble: ClockTrouble, before: Sample): Confirmation {
   switch (trouble.how) {
     case "jump":
-      return watchMoves(nodes, before, [], (_node, movedMs) => ({
+      return confirmMoves(nodes, before, [], (_node, movedMs) => ({
         confirmed: near(movedMs, trouble.offsetMs),
         evidence: { moved_ms: round(movedMs), wanted_ms: trouble.offsetMs },
       }));
     case "drift":
-      return watchMoves(nodes, before, [], seeDrift(trouble.msPerS));
+      return confirmMoves(nodes, before, [], seeDrift(trouble.msPerS));
     case "strobe":
-      return watchMoves(nodes, before, [], seeStrobe(trouble.offsetMs));
+      return confirmMoves(nodes, before, [], seeStrobe(trouble.offsetMs));
   }
 }
 
 /** Confirms that each node is ready and its clock is right in three readings in a row. */
-function watchClockRight(nodes: readonly NodeName[], before: Sample): Watcher {
+function confirmClockRight(nodes: readonly NodeName[], before: Sample): Confirmation {
   const rightFor = new Map<NodeName, number>();
-  return watchMoves(nodes, before, nodes, (node, movedMs, _is, sample) => {
+  return confirmMoves(nodes, before, nodes, (node, movedMs, _is, sample) => {
     const readings = near(movedMs, 0) ? (rightFor.get(node) ?? 0) + 1 : 0;
     rightFor.set(node, readings);
     const ready = sample.ready.get(node) ?? false;

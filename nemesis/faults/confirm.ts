@@ -1,7 +1,7 @@
-// Polls targets until a watcher confirms, or the time is up.
+// Polls targets until a confirmation succeeds, or the time is up.
 import { ReasonTally, type JsonValue } from "../../history/index.js";
 import type { Observer } from "./observe.js";
-import type { Observation, Watcher } from "./watcher.js";
+import type { Observation, Confirmation } from "./confirmation.js";
 
 export interface Patience {
   readonly nowMs: () => number;
@@ -12,7 +12,7 @@ export interface Patience {
 
 /** Samples at least once. On failure the evidence adds read errors and why nodes were not ready. */
 export async function confirm(
-  watcher: Watcher,
+  confirmation: Confirmation,
   observer: Observer,
   { nowMs, delay, pollMs }: Patience,
   forMs: number,
@@ -21,8 +21,8 @@ export async function confirm(
   const giveUpMs = nowMs() + forMs;
   const reasons = new Map<string, ReasonTally>();
   for (;;) {
-    const sample = await observer.look(watcher.probes());
-    const observation = watcher.see(sample);
+    const sample = await observer.poll(confirmation.probes());
+    const observation = confirmation.see(sample);
     if (observation.confirmed || observation.isFinal === true) return observation;
     for (const [node, why] of sample.notReady ?? []) {
       const tally = reasons.get(node) ?? new ReasonTally();

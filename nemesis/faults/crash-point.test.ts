@@ -18,7 +18,7 @@ import { createVirtualTime } from "../testing/virtual-time.js";
 import { builtInKinds } from "./index.js";
 
 const nodes = nodeNames(3);
-const usual = { kind: "crash-point", at_ms: 0, for_ms: 1, paced: true, target: { by: "name", nodes: ["n2"] } };
+const defaults = { kind: "crash-point", at_ms: 0, for_ms: 1, paced: true, target: { by: "name", nodes: ["n2"] } };
 
 interface World extends Partial<Pace> {
   /** Each node comes to these every 50 ms. */
@@ -61,7 +61,7 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
     ...time,
     cluster,
     kinds: builtInKinds,
-    faults: parseBuiltIn(list.map((one) => ({ ...usual, ...one }))),
+    faults: parseBuiltIn(list.map((one) => ({ ...defaults, ...one }))),
     random: createRandom(1, "nemesis"),
     groups: () => [{ group: 0, members: nodes }],
     leaderOf: () => n1,
@@ -78,7 +78,7 @@ test("files take turns, and the history names each point so that a plan can repe
   const { confirmed, result } = await play([{ how: "hang" }, { how: "hang" }, { how: "hang" }]);
   const specs = confirmed.map(({ spec }) => spec);
   expect(parseBuiltIn(specs)).toMatchObject([{ point: "write wal" }, { point: "write db" }, { point: "sync wal" }]);
-  expect(result).toMatchObject({ valid: true, sentence: "3 faults at 3 of 3 points." });
+  expect(result).toMatchObject({ valid: true, sentence: "3 faults were injected at 3 of 3 observed crash points." });
 });
 
 test.for([
@@ -117,7 +117,7 @@ test("a fault at a log line does not cover for files that the interceptor cannot
 
 test("the verdict names a kind of injection that never reached its point", async () => {
   const { result } = await play([{ how: "hang" }, { how: "EIO", point: "sync *" }], { points: ["write wal"] });
-  expect(result?.warnings).toEqual([expect.stringContaining("EIO at sync *")]);
+  expect(result?.warnings).toEqual([expect.stringContaining('"EIO" at a point that matches "sync *"')]);
 });
 
 test("kill-again kills each new process", async () => {

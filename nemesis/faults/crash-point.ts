@@ -1,14 +1,14 @@
-// Strikes a node just before it changes a file or writes a log line. Its interceptor confirms the point.
+// Injects a fault into a node just before it changes a file or writes a log line. Its interceptor confirms the point.
 import * as v from "valibot";
 import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { PointWait, heldMs, isNamed, usualReleaseMs, type Aim } from "./points/wait-at-point.js";
-import { watchAll, watchNodes, type Watcher } from "./watcher.js";
+import { PointWait, heldMs, isNamed, defaultReleaseMs, type Aim } from "./points/wait-at-point.js";
+import { confirmAll, confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
-import { problemsOfOperation } from "./operation.js";
-import { endsWithRestart, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
+import { problemsOfAdminAction } from "./admin-action.js";
+import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll, startInformedLast, witnessesOf, type Witnesses } from "./witnesses.js";
 
 const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
@@ -20,17 +20,20 @@ export const point = v.pipe(
 const fields = {
   how: v.pipe(
     oneOf(["hang", "hold", "release", "EIO", "ENOSPC"]),
-    v.description(`What happens to the call, ${heldMs} ms before the strike.`),
+    v.description(`What happens to the call, ${heldMs} ms before the kill or power cut.`),
   ),
   point: optional(point, "Default: the least tried point of a file. With `*`: the least tried one that matches."),
   skip: optional(whole(0, 10_000), "So many calls at the point pass first."),
-  starting: optional(flag, "Kills the target first, and strikes while it starts and catches up."),
-  operation: optional(name, "Asks the target for this operation of the system, and strikes into it."),
-  release_ms: optional(whole(1, 1_000), `The longest time from a release to the strike. Default: ${usualReleaseMs}.`),
-  power_cut: optional(flag, "The strike is a power cut. Default: a kill."),
+  starting: optional(flag, "Kills the target first, and injects the fault while it starts and catches up."),
+  operation: optional(name, "Asks the target for this admin action of the system, and injects the fault during it."),
+  release_ms: optional(
+    whole(1, 1_000),
+    `The longest time from a release to the kill or power cut. Default: ${defaultReleaseMs}.`,
+  ),
+  power_cut: optional(flag, "Injects a power cut instead of a kill."),
   behind_ms: optional(
     whole(1, 5_000),
-    "A minority misses the writes of this time; with `starting`, the target does. The rest of the group dies after the strike, and returns last.",
+    "A minority misses the writes of this time; with `starting`, the target does. The rest of the group dies after the target, and returns last.",
   ),
 };
 
@@ -46,8 +49,8 @@ export const crashPointFaults = [
       `${node} ${aim.power_cut === true ? "loses power" : "is killed"} (${momentOf(aim)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
     unseenWithout: recoveryFromDisk,
     unseenWith: {
-      topic: "points in mmap and io_uring",
-      sentence: "Crash points are system calls, so no strike was aimed at a write through mmap or io_uring.",
+      topic: "crashes at mmap or io_uring writes",
+      sentence: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
     },
     countsAs: ({ power_cut: cutsPower }) => ["crash-point", cutsPower === true ? "power-cut" : "kill"],
     layer: "processes",
@@ -55,13 +58,13 @@ export const crashPointFaults = [
     needsOf: ({ power_cut: cutsPower, operation }) => [
       "crash-points",
       cutsPower === true ? "power-cut" : "kill",
-      ...(operation === undefined ? [] : (["operations"] as const)),
+      ...(operation === undefined ? [] : (["admin-actions"] as const)),
     ],
     problems({ starting, operation, target }, limits) {
       if (operation === undefined) return [];
       return starting === true
-        ? ["a node that starts takes no operation; leave one out"]
-        : problemsOfOperation(operation, target, limits);
+        ? ["a node that starts takes no admin action; leave one out"]
+        : problemsOfAdminAction(operation, target, limits);
     },
     plan(aim, targeted, view, random) {
       const witnesses = witnessesOf(aim.behind_ms === undefined ? [] : targeted, view, random);
@@ -86,7 +89,7 @@ function injectAtPoint(targeted: readonly NodeName[], witnesses: Witnesses, aim:
   const nodes = [...targeted, ...behind, ...informed];
   const reached = new Map<NodeName, Point | null>();
   const markers = new Map<NodeName, Marker>();
-  const interceptors = watchNodes(targeted, {}, (node) => {
+  const interceptors = confirmNodes(targeted, {}, (node) => {
     const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
     const isAtPoint = evidence.point !== null || !isNamed(aim.point);
     return { confirmed: isAtPoint && (aim.power_cut !== true || evidence.marker === "lost"), evidence };
@@ -116,10 +119,10 @@ function injectAtPoint(targeted: readonly NodeName[], witnesses: Witnesses, aim:
     startsNodes: true,
     hasSteps: true,
     callMustSucceed: true,
-    watchOn({ last }): Watcher {
-      const all = watchAll({ interceptors, processes: watchStopped(nodes, last) });
+    confirmOn({ last }): Confirmation {
+      const all = confirmAll({ interceptors, processes: confirmStopped(nodes, last) });
       return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !interceptors.see(sample).confirmed }) };
     },
-    watchOff: ({ last }) => watchRecovered(nodes, last),
+    confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };
 }

@@ -7,12 +7,12 @@ import type { Damage } from "./damage/damager.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
 import { unlessThreeMembers } from "./view.js";
-import { watchNodes } from "./watcher.js";
+import { confirmNodes } from "./confirmation.js";
 import { point } from "./crash-point.js";
 import { defineKind } from "./definition.js";
 import { corrupting } from "./disk-damage.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
-import { endsWithRestart, watchRestarted } from "./processes.js";
+import { endsWithRestart, confirmRestarted } from "./processes.js";
 
 export const damageWays = ["flip", "zero", "truncate", "swap"] as const;
 export type DamageWay = (typeof damageWays)[number];
@@ -38,7 +38,7 @@ const fields = {
 };
 type Aim = v.InferOutput<v.StrictObjectSchema<typeof fields, undefined>>;
 
-const inWords = ({ how, file = "a file" }: Aim): string => `${how} in ${file}`;
+const describeDamage = ({ how, file = "a file" }: Aim): string => `${how} in ${file}`;
 
 export const damageFile = defineKind("damage-file", fields, {
   ...endsWithRestart,
@@ -47,8 +47,8 @@ export const damageFile = defineKind("damage-file", fields, {
     "Stops the target, damages a piece of one of its files, and starts it again. It may refuse to serve from then on. See [damaged files](durability.md#damaged-files).",
   confirmedOn: "the process has exited, and the changed bytes were read back from the file",
   confirmedOff: "a new process is ready, has ended, or has had its time",
-  title: (aim) => `damage-file: ${inWords(aim)}`,
-  begins: (aim, targets) => `Stopped and damaged (${inWords(aim)}): ${targets.slice(0, 4).join(", ")}`,
+  title: (aim) => `damage-file: ${describeDamage(aim)}`,
+  begins: (aim, targets) => `Stopped and damaged (${describeDamage(aim)}): ${targets.slice(0, 4).join(", ")}`,
   countsAs: ({ stop = "kill" }) => ["damage-file", stop],
   needs: ["damage-file", "kill"],
   needsOf: (aim) => [
@@ -124,12 +124,12 @@ function damage(nodes: readonly NodeName[], aim: Aim, random: Random): Action {
     harmsDisks: true,
     // An exited process does not prove the damage. Only the call reads the file back.
     callMustSucceed: true,
-    watchOn: () =>
-      watchNodes(nodes, { processes: nodes }, (node, { processes }) => {
+    confirmOn: () =>
+      confirmNodes(nodes, { processes: nodes }, (node, { processes }) => {
         const { state = "unseen" } = processes.get(node) ?? {};
         return { confirmed: state === "exited", evidence: { state, ...done.get(node), was_down: broken.has(node) } };
       }),
-    watchOff: ({ last }) =>
-      watchRestarted(nodes, last, (node, isReady) => ({ refused: refused.has(node) || !isReady })),
+    confirmOff: ({ last }) =>
+      confirmRestarted(nodes, last, (node, isReady) => ({ refused: refused.has(node) || !isReady })),
   };
 }

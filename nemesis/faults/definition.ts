@@ -1,7 +1,7 @@
 // What defines a kind of fault. Its type, parser, JSON Schema, documentation, drawn schedules and
 // title in the report follow from this.
 import * as v from "valibot";
-import type { CapabilityName, CutMode, NodeName, Operations } from "../../cluster/index.js";
+import type { CapabilityName, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { PlannedFault } from "./planning.js";
@@ -37,7 +37,7 @@ export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, unde
 /** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
 
-/** Something that a run cannot have seen, whatever its verdict. */
+/** Something that a run has not tested, whatever its verdict. */
 export interface BlindSpot {
   /** A short form for the terminal. Without it, only the report mentions the blind spot. */
   readonly topic?: string;
@@ -58,13 +58,13 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly confirmedOff: string;
   /** For the report; default: its kind. */
   title?(fault: F): string;
-  /** Describes the start in the story of a violation. Default: kind and targets. */
+  /** Describes the start in the description of a violation. Default: kind and targets. */
   begins?(fault: F, targets: readonly string[]): string;
   /** Describes the end. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
   /** The blind spot of a run without this fault. Any kind that shares it removes it. */
   readonly unseenWithout?: BlindSpot;
-  /** What even a run with such a fault cannot have seen. */
+  /** What even a run with such a fault has not tested. */
   readonly unseenWith?: BlindSpot;
   /** The blind spot of other kinds that such a fault removes. */
   readonly reveals?: BlindSpot;
@@ -107,7 +107,7 @@ export interface Draw {
   readonly group: number;
   readonly members: readonly NodeName[];
   readonly random: Random;
-  readonly operations: Operations["offered"];
+  readonly adminActions: AdminActions["offered"];
   /** These two draw one of the enabled modes and shapes. */
   readonly mode: () => CutMode;
   readonly shape: () => PartitionShape;

@@ -1,7 +1,7 @@
 // Tests how reports describe faults and blind spots.
 import { expect, test } from "vitest";
 import { builtInKinds } from "./index.js";
-import { blindSpots, wordsOf } from "./describe.js";
+import { blindSpots, describeFault } from "./describe.js";
 
 const sentences = (...kinds: readonly string[]) => blindSpots(kinds).map(({ sentence }) => sentence);
 
@@ -14,7 +14,7 @@ test("a run without faults lists every blind spot once", () => {
     "No disk was full, so failing writes were not tested.",
     "Disks returned what was written to them, so corruption and misdirected writes were not tested.",
     "No member was added or removed, so reconfiguration was not tested.",
-    "Faults fell where the seed put them: a bug that needs one exact moment may need many seeds, or a simulation.",
+    "The seed chose the times of the faults. A bug that needs exact timing may take many seeds, or a simulation.",
   ]);
 });
 
@@ -34,15 +34,19 @@ test.each([
   expect([says(), says(kind)]).toEqual([true, false]);
 });
 
-test("a fault has a title and words for its start and end, even if its kind gives none", () => {
+test("a fault has a title and messages for its start and end, even if its kind gives none", () => {
   const common = { target: { by: "all" }, at_ms: 0, for_ms: 1 } as const;
-  const words = (kind: string, ...targets: string[]) => wordsOf({ kind, ...common }, targets, builtInKinds);
-  expect(words("kill", "n1", "n2")).toEqual({ title: "kill", begins: "kill n1, n2", ends: "Started again: n1, n2" });
-  expect(words("flood", "n1")).toEqual({ title: "flood", begins: "flood n1", ends: "The flood ends" });
+  const described = (kind: string, ...targets: string[]) => describeFault({ kind, ...common }, targets, builtInKinds);
+  expect(described("kill", "n1", "n2")).toEqual({
+    title: "kill",
+    begins: "kill n1, n2",
+    ends: "Started again: n1, n2",
+  });
+  expect(described("flood", "n1")).toEqual({ title: "flood", begins: "flood n1", ends: "The flood ends" });
   const slow = { kind: "latency", ...common, latency_ms: 40, jitter_ms: 15 } as const;
-  expect(wordsOf(slow, ["n1>n2"], builtInKinds).title).toBe("latency 40 ± 15 ms");
+  expect(describeFault(slow, ["n1>n2"], builtInKinds).title).toBe("latency 40 ± 15 ms");
   const cut = { kind: "partition", shape: "halves", mode: "drop", group: 0, scope: "group" } as const;
-  expect(wordsOf({ ...cut, at_ms: 0, for_ms: 1 }, ["n1>n2", "n2>n1"], builtInKinds)).toEqual({
+  expect(describeFault({ ...cut, at_ms: 0, for_ms: 1 }, ["n1>n2", "n2>n1"], builtInKinds)).toEqual({
     title: "partition halves, drop",
     begins: "a partition (halves: n1 | n2), which discards messages",
     ends: "The partition ends",

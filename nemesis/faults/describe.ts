@@ -1,11 +1,15 @@
-// Describes faults with the words of their definitions. The history keeps these, so reports need none.
+// Describes faults with the texts of their definitions. The history keeps these, so reports need none.
 import type { FaultEvent } from "../../history/index.js";
 import type { BlindSpot } from "./definition.js";
 import { builtInKinds, type Fault, type FaultKinds } from "./index.js";
 
 const definitions = [...builtInKinds.values()];
 
-export function wordsOf(fault: Fault, targets: readonly string[], kinds: FaultKinds): NonNullable<FaultEvent["words"]> {
+export function describeFault(
+  fault: Fault,
+  targets: readonly string[],
+  kinds: FaultKinds,
+): NonNullable<FaultEvent["words"]> {
   const { kind } = fault;
   const definition = kinds.get(kind);
   return {
@@ -18,7 +22,7 @@ export function wordsOf(fault: Fault, targets: readonly string[], kinds: FaultKi
 /** Every blind spot that only a run with some fault has. */
 export const spotsOfFaults: readonly BlindSpot[] = definitions.flatMap(({ unseenWith }) => unseenWith ?? []);
 
-/** What a run with these kinds of faults cannot have seen: "valid" does not cover it. */
+/** What a run with these kinds of faults has not tested: "valid" does not cover it. */
 export function blindSpots(kinds: readonly string[]): readonly BlindSpot[] {
   const had = definitions.filter(({ kind }) => kinds.includes(kind));
   const seen = new Set(had.flatMap(({ unseenWithout, reveals }) => [unseenWithout, reveals]));
@@ -29,9 +33,9 @@ export function blindSpots(kinds: readonly string[]): readonly BlindSpot[] {
   return [
     ...new Set(spots),
     {
-      topic: "rare moments",
+      topic: "rare timings",
       sentence:
-        "Faults fell where the seed put them: a bug that needs one exact moment may need many seeds, or a simulation.",
+        "The seed chose the times of the faults. A bug that needs exact timing may take many seeds, or a simulation.",
     },
   ];
 }

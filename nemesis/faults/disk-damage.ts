@@ -3,9 +3,9 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { watchNodes, type Watcher } from "./watcher.js";
+import { confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
-import { isRenewed, watchStopped } from "./processes.js";
+import { isRenewed, confirmStopped } from "./processes.js";
 
 export type DiskDamage = "damage-file" | "latent-error" | "wipe-disk";
 
@@ -41,7 +41,7 @@ export const diskDamageFaults = [
       confirmedOff: "a new process runs on the empty disk, or has refused",
       layer: "processes",
       needs: ["wipe-disk"],
-      needsOfSystem: "`wipedNodeMayRejoin`, or `refusesWipedNodes` as the store has",
+      needsOfSystem: "`wipedNodeMayRejoin`, or `rejectsWipedNodes` as the store has",
       plan: planOnNodes((nodes) => damage(nodes, "wipe-disk")),
     },
   ),
@@ -64,13 +64,13 @@ const damage = (nodes: readonly NodeName[], how: "latent-error" | "wipe-disk"): 
   harmsDisks: true,
   // An exited process does not prove the damage. Only the call reads the disk back.
   callMustSucceed: true,
-  watchOn: ({ last }) => watchStopped(nodes, last, how === "wipe-disk"),
-  watchOff: ({ last }) => watchRefused(nodes, last),
+  confirmOn: ({ last }) => confirmStopped(nodes, last, how === "wipe-disk"),
+  confirmOff: ({ last }) => confirmRefused(nodes, last),
 });
 
 /** A new process has started on the damaged disk. It runs, or has ended by itself. */
-const watchRefused = (nodes: readonly NodeName[], before: Sample): Watcher =>
-  watchNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
+const confirmRefused = (nodes: readonly NodeName[], before: Sample): Confirmation =>
+  confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const is = sample.processes.get(node);
     const evidence = {
       state: is?.state ?? "unseen",

@@ -4,7 +4,7 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { watchNodes, type Watcher } from "./watcher.js";
+import { confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 
@@ -55,8 +55,8 @@ const fillDisk = (nodes: readonly NodeName[]): Action => ({
       }),
     ),
   startsNodes: true,
-  watchOn: () => watchDiskFull(nodes),
-  watchOff: () => watchDiskRoom(nodes),
+  confirmOn: () => confirmDiskFull(nodes),
+  confirmOff: () => confirmDiskRoom(nodes),
 });
 
 /** The allocation unit of a file system. */
@@ -64,15 +64,15 @@ const pageBytes = 4096;
 /** Free space that confirms the heal. */
 const roomBytes = 1 << 20;
 
-const watchDiskFull = (nodes: readonly NodeName[]): Watcher =>
-  watchNodes(nodes, { disks: nodes }, (node, sample) => {
+const confirmDiskFull = (nodes: readonly NodeName[]): Confirmation =>
+  confirmNodes(nodes, { disks: nodes }, (node, sample) => {
     const space = sample.disks?.get(node);
     const evidence = { free_bytes: space?.freeBytes ?? null, of_bytes: space?.totalBytes ?? null };
     return { confirmed: space !== undefined && space.freeBytes < pageBytes, evidence };
   });
 
-const watchDiskRoom = (nodes: readonly NodeName[]): Watcher =>
-  watchNodes(nodes, { disks: nodes, processes: nodes, ready: nodes }, (node, sample) => {
+const confirmDiskRoom = (nodes: readonly NodeName[]): Confirmation =>
+  confirmNodes(nodes, { disks: nodes, processes: nodes, ready: nodes }, (node, sample) => {
     const freeBytes = sample.disks?.get(node)?.freeBytes ?? null;
     const state = sample.processes.get(node)?.state ?? "unseen";
     const ready = sample.ready.get(node) ?? false;
@@ -87,8 +87,8 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
   // Half of what the rate implies: the kernel lets the first bytes of an interval through at once.
   const slowMs = (bytes / bytesPerS) * 500;
   /** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
-  const watchWrites = (before: Sample, fits: (is: boolean, was: boolean) => boolean): Watcher =>
-    watchNodes(nodes, probes, (node, sample) => {
+  const confirmWrites = (before: Sample, fits: (is: boolean, was: boolean) => boolean): Confirmation =>
+    confirmNodes(nodes, probes, (node, sample) => {
       const [was, is] = [before.writes?.get(node), sample.writes?.get(node)];
       const evidence = {
         bytes,
@@ -102,7 +102,7 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
     begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),
     end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, null))),
     probesBefore: probes,
-    watchOn: ({ last }) => watchWrites(last, (isSlow, wasSlow) => isSlow && !wasSlow),
-    watchOff: ({ last }) => watchWrites(last, (isSlow) => !isSlow),
+    confirmOn: ({ last }) => confirmWrites(last, (isSlow, wasSlow) => isSlow && !wasSlow),
+    confirmOff: ({ last }) => confirmWrites(last, (isSlow) => !isSlow),
   };
 }

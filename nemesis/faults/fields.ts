@@ -7,28 +7,28 @@ const expected =
   ({ input }) =>
     `expected ${what}, got ${JSON.stringify(input)}`;
 
-/** A number from `least` to `most`. */
-export function number(least: number, most?: number): v.GenericSchema<number> {
-  const message = expected(`a number of at least ${least}`);
-  return v.pipe(v.number(message), v.minValue(least, message), limit(most, message));
+/** A number from `min` to `max`. */
+export function number(min: number, max?: number): v.GenericSchema<number> {
+  const message = expected(`a number of at least ${min}`);
+  return v.pipe(v.number(message), v.minValue(min, message), limit(max, message));
 }
 
-export function whole(least: number, most?: number): v.GenericSchema<number> {
-  const message = expected(`a whole number of at least ${least}`);
-  return v.pipe(v.number(message), v.integer(message), v.minValue(least, message), limit(most, message));
+export function whole(min: number, max?: number): v.GenericSchema<number> {
+  const message = expected(`a whole number of at least ${min}`);
+  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), limit(max, message));
 }
 
-const limit = (most: number | undefined, message: Message) =>
-  most === undefined
+const limit = (max: number | undefined, message: Message) =>
+  max === undefined
     ? v.finite<number, Message>(message)
-    : v.maxValue<number, number, Message>(most, expected(`at most ${most}`));
+    : v.maxValue<number, number, Message>(max, expected(`at most ${max}`));
 
 /** Positive or negative, and large enough to be seen. */
-export function eitherWay(least: number, most: number): v.GenericSchema<number> {
+export function eitherWay(min: number, max: number): v.GenericSchema<number> {
   const between = (low: number, high: number) => v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
   return v.union(
-    [between(-most, -least), between(least, most)],
-    expected(`a whole number from ${least} to ${most}, or the negative of one`),
+    [between(-max, -min), between(min, max)],
+    expected(`a whole number from ${min} to ${max}, or the negative of one`),
   );
 }
 
@@ -49,10 +49,10 @@ export function names(what = "names", one: v.GenericSchema<string> = v.string(`e
   return v.pipe(v.array(one, message), v.minLength(1, message));
 }
 
-/** A list of at most `most` items. */
-export function listOf<S extends v.GenericSchema>(one: S, most: number) {
-  const message = `expected a list of at most ${most}`;
-  return v.pipe(v.array(one, message), v.maxLength(most, message));
+/** A list of at most `max` items. */
+export function listOf<S extends v.GenericSchema>(one: S, max: number) {
+  const message = `expected a list of at most ${max}`;
+  return v.pipe(v.array(one, message), v.maxLength(max, message));
 }
 
 /** An object with exactly these fields. A missing field gives that field's own error. */

@@ -14,7 +14,7 @@ import { killAgainFaults } from "./kill-again.js";
 import { latencyFaults } from "./latency.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
-import { operationFaults } from "./operation.js";
+import { adminActionFaults } from "./admin-action.js";
 import { packetFaults } from "./packet-loss.js";
 import { partitionFaults } from "./partitions.js";
 import { powerCutFaults } from "./power-cut.js";
@@ -47,7 +47,7 @@ const definitions = [
   ...killAfterFaults,
   ...leftBehindFaults,
   ...memberFaults,
-  ...operationFaults,
+  ...adminActionFaults,
   upgradeNode,
 ] as const;
 

@@ -11,7 +11,7 @@ async function inject(result: () => Promise<number>) {
     asked.push(node, clients.writesRest, (await cluster.processes.observe(n2)).state);
     return result();
   };
-  Object.assign(cluster, { operations: { offered: [{ name: "compact", on: "any" }], perform } });
+  Object.assign(cluster, { adminActions: { offered: [{ name: "compact", on: "any" }], perform } });
   await time.drive(nemesis.run(never));
   return { asked, stages: stages(), writesRest: clients.writesRest };
 }
@@ -20,7 +20,7 @@ test("the leader operates while the writes rest and the target still runs", asyn
   expect(await inject(async () => 7)).toEqual({ asked: [n1, true, "running"], stages: fourStages, writesRest: false });
 });
 
-test("after a failed operation, the fault is not confirmed and the writes go on", async () => {
+test("after a failed admin action, the fault is not confirmed and the writes go on", async () => {
   const { stages, writesRest } = await inject(() => Promise.reject(new Error("busy")));
   expect([stages.includes("0 confirmed-on"), writesRest]).toEqual([false, false]);
 });

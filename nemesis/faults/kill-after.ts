@@ -1,18 +1,18 @@
-// Kills a node at the moment when the leader has finished an operation, so the node may be in its last steps.
-// The writes rest meanwhile, because a later write can repair what the operation has left on the disk.
+// Kills a node at the moment when the leader has finished an admin action, so the node may be in its last steps.
+// The writes rest meanwhile, because a later write can repair what the action has left on the disk.
 import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault } from "./planning.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
-import { problemsOfOperation } from "./operation.js";
-import { endsWithRestart, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
+import { problemsOfAdminAction } from "./admin-action.js";
+import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll } from "./witnesses.js";
 
 /** The writes rest if none was acknowledged for this long. */
 const quietMs = 80;
-const mostWaitMs = 1_000;
+const maxWaitMs = 1_000;
 
 export const killAfterFaults = [
   defineKind(
@@ -21,26 +21,26 @@ export const killAfterFaults = [
     {
       ...endsWithRestart,
       description:
-        "Asks the target's leader for an operation of the system, and kills the target as soon as that has ended. Without a leader, it asks the target. The workload `watch` writes nothing meanwhile. Afterwards the target starts again.",
-      confirmedOn: "the operation has succeeded, and the old process has exited",
+        "Asks the target's leader for an admin action of the system, and kills the target as soon as that has ended. Without a leader, it asks the target. The workload `watch` writes nothing meanwhile. Afterwards the target starts again.",
+      confirmedOn: "the admin action has succeeded, and the old process has exited",
       title: ({ operation }) => `kill after ${operation}`,
       begins: ({ operation }, targets) =>
-        `Killed just after the operation ${operation}: ${targets.slice(0, 4).join(", ")}`,
+        `Killed just after the admin action ${operation}: ${targets.slice(0, 4).join(", ")}`,
       unseenWithout: recoveryFromDisk,
       countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
       layer: "processes",
-      needs: ["operations", "kill"],
-      needsOfSystem: "`operations`",
+      needs: ["admin-actions", "kill"],
+      needsOfSystem: "`adminActions`",
       onlyByName: true,
-      problems: ({ operation }, limits) => problemsOfOperation(operation, { by: "leader", group: 0 }, limits),
+      problems: ({ operation }, limits) => problemsOfAdminAction(operation, { by: "leader", group: 0 }, limits),
       plan({ operation }, nodes, view) {
         const own = view.groups.find(({ members }) => nodes.some((node) => members.includes(node)));
         const asked = view.leaders.get(own?.group ?? 0) ?? nodes[0];
         if (asked === undefined) return { type: "void", reason: "the target names no node", transient: false };
         return planProcessFault(nodes, view, killAfter(operation, asked, nodes));
       },
-      draw: ({ operations, random, target }) => ({
-        operation: random.pick(operations).name,
+      draw: ({ adminActions, random, target }) => ({
+        operation: random.pick(adminActions).name,
         target: target(["follower"]),
       }),
     },
@@ -54,7 +54,7 @@ function untilWritesRest(control: NodeControl, nodes: readonly NodeName[]): Prom
     writes = control.clients().writesThrough(nodes);
     return writes === before;
   };
-  return control.untilSeen(isUnchanged, mostWaitMs, quietMs);
+  return control.untilSeen(isUnchanged, maxWaitMs, quietMs);
 }
 
 function killAfter(operation: string, asked: NodeName, nodes: readonly NodeName[]): Action {
@@ -64,7 +64,7 @@ function killAfter(operation: string, asked: NodeName, nodes: readonly NodeName[
       control.clients().writesRest = true;
       try {
         await untilWritesRest(control, cluster.nodes);
-        await partOf(cluster, "operations").perform(operation, asked, over.signal);
+        await partOf(cluster, "adminActions").perform(operation, asked, over.signal);
         await killAll(cluster, nodes);
       } finally {
         control.clients().writesRest = false;
@@ -77,7 +77,7 @@ function killAfter(operation: string, asked: NodeName, nodes: readonly NodeName[
     startsNodes: true,
     hasSteps: true,
     callMustSucceed: true,
-    watchOn: ({ last }) => watchStopped(nodes, last),
-    watchOff: ({ last }) => watchRecovered(nodes, last),
+    confirmOn: ({ last }) => confirmStopped(nodes, last),
+    confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };
 }

@@ -4,13 +4,13 @@ import { allOrFirstError, type NodeName, type NodeStatus } from "../../cluster/i
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
-import { watchAll } from "./watcher.js";
+import { confirmAll } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
-import { endsWithRestart, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
+import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
 
 /** All lives together must fit into the time limit of one call. */
-export const mostUpMs = 5_000;
+export const maxUpMs = 5_000;
 
 export const killAgainFaults = [
   defineKind(
@@ -18,7 +18,7 @@ export const killAgainFaults = [
     {
       times: v.pipe(whole(1, 3), v.description("The kills after the first.")),
       up_ms: v.pipe(
-        whole(1, mostUpMs),
+        whole(1, maxUpMs),
         v.description("The time from a start to the next kill. It ends early if a target names a leader."),
       ),
     },
@@ -52,7 +52,7 @@ function killAgain(nodes: readonly NodeName[], times: number, upMs: number): Act
       while (lives.length < times) {
         await allOrFirstError(nodes.map((node) => control.stopFully(node, "kill")));
         await allOrFirstError(nodes.map((node) => control.startIfDown(node)));
-        const led = await control.atMost(upMs, (done) =>
+        const led = await control.withTimeout(upMs, (done) =>
           Promise.race(nodes.map((node) => control.untilStatus(node, namesLeader, done))),
         );
         lives.push({ had_leader: led !== null });
@@ -63,11 +63,11 @@ function killAgain(nodes: readonly NodeName[], times: number, upMs: number): Act
     startsNodes: true,
     hasSteps: true,
     callMustSucceed: true,
-    watchOn: ({ last }) =>
-      watchAll({
+    confirmOn: ({ last }) =>
+      confirmAll({
         lives: { probes: () => ({}), see: () => ({ confirmed: true, evidence: lives }) },
-        processes: watchStopped(nodes, last),
+        processes: confirmStopped(nodes, last),
       }),
-    watchOff: ({ last }) => watchRecovered(nodes, last),
+    confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };
 }

@@ -6,7 +6,7 @@ import type { NodeControl } from "./node-control.js";
 import { statusesOf } from "./observe.js";
 import { linksAround, linksFrom, planLinkFault } from "./planning.js";
 import { agreedLeader } from "./view.js";
-import { watchFlowing } from "./watcher.js";
+import { confirmFlowing } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 
 /** The longest wait for a read at the leader. A workload may have none, and a leader may close its port. */
@@ -68,7 +68,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
 
   async function untilReplaced(cluster: Cluster, control: NodeControl): Promise<void> {
     // The old leader's status may hang while it is cut off.
-    const rest: Pick<Cluster, "nodes" | "status"> = { nodes: others, status: (...words) => cluster.status(...words) };
+    const rest: Pick<Cluster, "nodes" | "status"> = { nodes: others, status: (...args) => cluster.status(...args) };
     const isElected = await control.untilElected(async () => {
       const named = agreedLeader(await statusesOf(rest), group);
       seen.new_leader = named === leader ? null : named;
@@ -106,7 +106,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
       }
     },
     isSeenOnUnusedLinks: (healed) => !healed,
-    watchOn: () => ({
+    confirmOn: () => ({
       probes: () => ({}),
       see: () => ({
         confirmed: seen.held_bytes > 0 && seen.delivered_bytes === 0 && seen.writes_since > 0,
@@ -114,6 +114,6 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
         evidence: { ...seen },
       }),
     }),
-    watchOff: (_, beforeHeal) => watchFlowing([...answers, ...questions], beforeHeal),
+    confirmOff: (_, beforeHeal) => confirmFlowing([...answers, ...questions], beforeHeal),
   };
 }

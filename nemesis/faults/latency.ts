@@ -9,14 +9,14 @@ import {
   once,
   observationOfAll,
   observationOfLinks,
-  watchLinks,
+  confirmLinks,
   type ObservedLink,
-  type Watcher,
-} from "./watcher.js";
+  type Confirmation,
+} from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { hasCarried, lastOver, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
-import { watchChurning, watchSettled } from "./short-connections.js";
+import { confirmChurning, confirmSettled } from "./short-connections.js";
 
 interface Delay {
   readonly shape: { readonly latencyMs: number; readonly jitterMs: number };
@@ -69,14 +69,14 @@ export const delaying = (delay: Delay): Action => ({
     );
     if (also !== undefined) await partOf(cluster, "links").shape(also.links, { ...shape, limitBytes: also.limitBytes });
   },
-  watchOn: ({ before }) => withLimit(delay, watchDelayed(delay, before), watchChurning),
-  watchOff: ({ before }) => withLimit(delay, watchPrompt(delay, before), watchSettled),
+  confirmOn: ({ before }) => withLimit(delay, confirmDelayed(delay, before), confirmChurning),
+  confirmOff: ({ before }) => withLimit(delay, confirmPrompt(delay, before), confirmSettled),
 });
 
 /** Also watches the byte limit, if the action has one. */
-function withLimit({ also }: Delay, all: Watcher, watchLimited: typeof watchChurning): Watcher {
+function withLimit({ also }: Delay, all: Confirmation, confirmLimited: typeof confirmChurning): Confirmation {
   if (also === undefined) return all;
-  const limited = watchLimited(also.links, also.limitBytes);
+  const limited = confirmLimited(also.links, also.limitBytes);
   return {
     probes: all.probes,
     see: (sample) => {
@@ -116,13 +116,13 @@ function delayIn(readings: readonly LinkReading[], link: DirectedLink, before: r
   );
 }
 
-const leastDelayMs = ({ shape }: Delay): number => (shape.latencyMs - shape.jitterMs) / 2;
+const minDelayMs = ({ shape }: Delay): number => (shape.latencyMs - shape.jitterMs) / 2;
 
 /**
  * On each link some bytes are proved to have needed half of the shortest delay. A proof stays,
  * because links with little traffic give theirs at different times.
  */
-export function watchDelayed(action: Delay, before: readonly Sample[]): Watcher {
+export function confirmDelayed(action: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
   const fast = new Set<string>();
   let isAnyProved = false;
@@ -131,9 +131,9 @@ export function watchDelayed(action: Delay, before: readonly Sample[]): Watcher 
     const [early, late] = all.slice(-2);
     if (early === undefined || late === undefined) return notYet("not measured yet");
     const isExact = early.isExact && late.isExact;
-    if (isExact && hasCarried(early, late) && late.endedMs - early.startedMs < leastDelayMs(action)) fast.add(name);
+    if (isExact && hasCarried(early, late) && late.endedMs - early.startedMs < minDelayMs(action)) fast.add(name);
     const delayMs = delayIn(all, link, before);
-    const confirmed = !fast.has(name) && delayMs > 0 && delayMs >= leastDelayMs(action);
+    const confirmed = !fast.has(name) && delayMs > 0 && delayMs >= minDelayMs(action);
     isAnyProved ||= confirmed;
     return {
       confirmed,
@@ -144,11 +144,11 @@ export function watchDelayed(action: Delay, before: readonly Sample[]): Watcher 
       isRefuted: fast.has(name),
     };
   });
-  return watchLinks(action.links, see);
+  return confirmLinks(action.links, see);
 }
 
 /** Within the delay, bytes entered and left each link. None proved to be late, and none waits. */
-function watchPrompt(action: Delay, before: readonly Sample[]): Watcher {
+function confirmPrompt(action: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
   const see = once((_: string, sample: Sample, link: DirectedLink) => {
     const recent = lastOver(action.shape.latencyMs, readings.add(link, sample));
@@ -158,7 +158,7 @@ function watchPrompt(action: Delay, before: readonly Sample[]): Watcher {
     const delayMs = delayIn(recent, link, before);
     const isEmpty = last.waiting <= waitingBefore(before, link);
     return {
-      confirmed: hasCarried(first, last) && isEmpty && delayMs < leastDelayMs(action),
+      confirmed: hasCarried(first, last) && isEmpty && delayMs < minDelayMs(action),
       evidence: {
         delay_at_least_ms: Math.round(delayMs),
         delivered_bytes: last.delivered - first.delivered,
@@ -166,5 +166,5 @@ function watchPrompt(action: Delay, before: readonly Sample[]): Watcher {
       },
     };
   });
-  return watchLinks(action.links, see);
+  return confirmLinks(action.links, see);
 }

@@ -5,11 +5,11 @@ import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { linksAround, planLinkFault } from "./planning.js";
 import { unlessThreeMembers } from "./view.js";
-import { watchFlowing } from "./watcher.js";
+import { confirmFlowing } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 
-const mostWaitMs = 5_000;
+const maxWaitMs = 5_000;
 
 export const leftBehindFaults = [
   defineKind(
@@ -17,7 +17,7 @@ export const leftBehindFaults = [
     {
       writes: v.pipe(
         whole(1, 100_000),
-        v.description(`The target misses so many writes, or those of ${mostWaitMs / 1000} s.`),
+        v.description(`The target misses so many writes, or those of ${maxWaitMs / 1000} s.`),
       ),
     },
     {
@@ -59,14 +59,14 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
       const written = (): number => control.clients().writesThrough(others);
       await partOf(cluster, "links").cut(links, "reset");
       const before = { bytes: await delivered(), writes: written() };
-      await control.untilSeen(() => (seen.missed_writes = written() - before.writes) >= writes, mostWaitMs);
+      await control.untilSeen(() => (seen.missed_writes = written() - before.writes) >= writes, maxWaitMs);
       await allOrFirstError(others.map((other) => control.restart(other, "kill")));
       await control.untilOneLeads(others);
       seen.delivered_bytes = (await delivered()) - before.bytes;
     },
     end: (cluster) => partOf(cluster, "links").heal(links),
     isSeenOnUnusedLinks: (healed) => !healed,
-    watchOn: () => ({
+    confirmOn: () => ({
       probes: () => ({}),
       see: () => ({
         confirmed: seen.missed_writes > 0 && seen.delivered_bytes === 0,
@@ -74,6 +74,6 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
         evidence: { ...seen },
       }),
     }),
-    watchOff: (_, beforeHeal) => watchFlowing(links, beforeHeal),
+    confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal),
   };
 }

@@ -1,12 +1,12 @@
 // Carries out changes of members, for both executors.
 //
 // A change of unknown outcome may still take effect at any time. So none is ever given up: it is
-// asked for until it is acknowledged, and only then undone. What a fault owes stays on a list, which
+// asked for until it is acknowledged, and only then undone. The pending steps of a fault stay on a list, which
 // the final heal works off.
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
 import type { Changing } from "./view.js";
-import { observationOfAll, type Observation } from "./watcher.js";
+import { observationOfAll, type Observation } from "./confirmation.js";
 
 export interface MemberChangesOptions {
   /** The statuses of the nodes that answer now. */
@@ -30,7 +30,7 @@ const stepsIfServing: Readonly<Record<Changing["how"], Steps>> = {
 };
 const stepsIfStopping: Steps = { begin: ["remove", "stop"], end: ["enlist", "add"] };
 
-interface Owed extends Changing {
+interface PendingChange extends Changing {
   readonly steps: Step[];
   /** So many of the last steps end the fault. */
   readonly ending: number;
@@ -46,7 +46,7 @@ const timeoutAfter = (failures: number): number => Math.min(4_000, 500 * 2 ** Ma
 export type IsLate = () => boolean;
 
 export class MemberChanges {
-  readonly #owed = new Map<NodeName, Owed>();
+  readonly #pending = new Map<NodeName, PendingChange>();
   #asked = 0;
   /** The node whose change is under way, if changes must not overlap. */
   #turn: NodeName | null = null;
@@ -55,7 +55,7 @@ export class MemberChanges {
 
   /** The nodes whose changes are not undone yet. */
   get changing(): ReadonlyMap<NodeName, Changing> {
-    return this.#owed;
+    return this.#pending;
   }
 
   get stopsNodes(): boolean {
@@ -69,7 +69,8 @@ export class MemberChanges {
   ): Promise<Observation> {
     const { begin, end } = this.stopsNodes ? stepsIfStopping : stepsIfServing[how];
     for (const node of nodes)
-      if (!this.#owed.has(node)) this.#owed.set(node, { how, group, steps: [...begin, ...end], ending: end.length });
+      if (!this.#pending.has(node))
+        this.#pending.set(node, { how, group, steps: [...begin, ...end], ending: end.length });
     return this.#workOff(nodes, "begin", isLate);
   }
 
@@ -84,26 +85,26 @@ export class MemberChanges {
   }
 
   async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<Observation> {
-    const owed = this.#owed.get(node);
+    const pending = this.#pending.get(node);
     let observation: Observation = { confirmed: true, evidence: null };
-    if (owed === undefined) return observation;
-    const leaving = upTo === "begin" ? owed.ending : 0;
+    if (pending === undefined) return observation;
+    const leaving = upTo === "begin" ? pending.ending : 0;
     let failures = 0;
-    for (let [step] = owed.steps; step !== undefined && owed.steps.length > leaving; [step] = owed.steps) {
+    for (let [step] = pending.steps; step !== undefined && pending.steps.length > leaving; [step] = pending.steps) {
       try {
         if (this.stopsNodes && (this.#turn ??= node) !== node) throw new Error(`it waits for ${this.#turn}`);
         if (step === "add" || step === "remove")
-          observation = await this.#change({ how: step, node }, owed.group, timeoutAfter(failures));
-        else await this.#prepare(step, node, owed);
+          observation = await this.#change({ how: step, node }, pending.group, timeoutAfter(failures));
+        else await this.#prepare(step, node, pending);
         if (step === "stop" || step === "add") this.#turn = null;
-        owed.steps.shift();
+        pending.steps.shift();
       } catch (error) {
         if (isLate()) return { confirmed: false, evidence: { open_step: step, why: messageOf(error) } };
         failures += 1;
         await this.options.wait(this.stopsNodes ? retryMs.stopping : retryMs.serving);
       }
     }
-    if (owed.steps.length === 0) this.#owed.delete(node);
+    if (pending.steps.length === 0) this.#pending.delete(node);
     return observation;
   }
 

@@ -32,7 +32,7 @@ test.each([
   ["replace", n1, { lost: new Set([n1]) }, "its disk was damaged"],
   ["remove", n4, {}, "not lasting members"],
   ["add", n1, {}, "not spares"],
-] as const)("to %s %s is void if the group cannot afford it (%#)", (how, node, more, reason) => {
+] as const)("to %s %s is skipped if the group cannot afford it (%#)", (how, node, more, reason) => {
   expect(planMembers({ how }, [node], viewOf(more), random)).toMatchObject({
     type: "void",
     reason: expect.stringContaining(reason),
@@ -133,7 +133,7 @@ test("a removal that is only planned already protects the disks of the other mem
   expect(whyNotHarmed([n2], view)).toContain("not a minority");
 });
 
-test("a removal from two members is refused, and so is the length of a strike without a strike", () => {
+test("a removal from two members is refused, and so is the length of a nested fault without such a fault", () => {
   const fault = { kind: "member-remove", target: { by: "leader", group: 0 }, at_ms: 0, for_ms: 2_000 } as const;
   expect(problemsOf([fault], limitsOf(2, 2)).join()).toContain("three nodes");
   expect(problemsOf([{ ...fault, amid_ms: 500 }], limitsOf()).join()).toContain("amid: kill");

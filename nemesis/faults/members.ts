@@ -6,15 +6,22 @@ import type { ScheduleLimits } from "../check-schedule.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault, type PlannedFault } from "./planning.js";
 import { stayingIn, unlessThreeMembers, whyNoMajority, type Changing, type ClusterView } from "./view.js";
-import { notYet, watchAll, type Observation, type Watcher } from "./watcher.js";
-import { amidFields, planAmid, problemsOfAmid, injectAmid, type Amid, type AmidFields } from "./amid.js";
+import { notYet, confirmAll, type Observation, type Confirmation } from "./confirmation.js";
+import {
+  amidFields,
+  planNestedFault,
+  problemsOfAmid,
+  injectNestedFault,
+  type NestedFault,
+  type AmidFields,
+} from "./amid.js";
 import { defineKind, oneNode, type Draw } from "./definition.js";
-import { watchRenewed } from "./processes.js";
+import { confirmRenewed } from "./processes.js";
 
 interface Wanted extends AmidFields {
   readonly how: Changing["how"];
   /** So many members must stay. Default: 2. */
-  readonly leastMembers?: number;
+  readonly minMembers?: number;
 }
 
 /** Plans a change of these nodes. It waits while other changes leave no room for it. */
@@ -24,7 +31,7 @@ export function planMembers(
   view: ClusterView,
   random: Random,
 ): PlannedFault {
-  const { how, leastMembers = 2 } = wanted;
+  const { how, minMembers = 2 } = wanted;
   const no = (reason: string, transient = true): PlannedFault => ({ type: "void", reason, transient });
   const names = nodes.join(", ");
   const layout = view.groups.find(({ members, spares = [] }) =>
@@ -35,11 +42,11 @@ export function planMembers(
   if (nodes.some((node) => view.lost?.has(node))) return no(`${names}: its disk was damaged`);
   const { group } = layout;
   const changing = new Map([...(view.changing ?? []), ...nodes.map((node) => [node, { how, group }] as const)]);
-  if (how !== "add" && stayingIn(layout, changing).length < leastMembers)
-    return no(`group ${group} would have fewer than ${leastMembers} members`);
+  if (how !== "add" && stayingIn(layout, changing).length < minMembers)
+    return no(`group ${group} would have fewer than ${minMembers} members`);
   const why = whyNoMajority(layout, changing, view.lost ?? new Set());
   if (why !== null) return no(why);
-  const amid = planAmid(wanted, layout, stayingIn(layout, changing), view, random);
+  const amid = planNestedFault(wanted, layout, stayingIn(layout, changing), view, random);
   if (amid?.type === "void") return amid;
   return planProcessFault(nodes, view, changeMembers({ how, group, nodes }, amid));
 }
@@ -128,19 +135,19 @@ export const memberFaults = [
             ?.members.filter((one) => one !== kept) ?? [];
         return more.length > 0 || others.length === 0
           ? { type: "void", reason: "the target must be one member of a larger group", transient: false }
-          : planMembers({ how: "remove", leastMembers: 1 }, others, view, random);
+          : planMembers({ how: "remove", minMembers: 1 }, others, view, random);
       },
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
   ),
 ] as const;
 
-function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, amid: Amid | null): Action {
+function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, amid: NestedFault | null): Action {
   const { how, nodes } = change;
   // Each change is confirmed before the next step, so only the calls have the evidence.
-  const observations: Record<Amid["during"], Observation> = { begin: notYet(null), end: notYet(null) };
+  const observations: Record<NestedFault["during"], Observation> = { begin: notYet(null), end: notYet(null) };
   let stopsNodes = false;
-  const carryOut = (half: Amid["during"]) => async (cluster: Cluster, control: NodeControl) => {
+  const carryOut = (half: NestedFault["during"]) => async (cluster: Cluster, control: NodeControl) => {
     stopsNodes = control.members.stopsNodes;
     const work = async (): Promise<Observation> => ({
       confirmed: true,
@@ -148,11 +155,11 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
         half === "begin" ? changes.begin(change, isLate) : changes.end(nodes, isLate),
       ),
     });
-    observations[half] = await (amid?.during === half ? injectAmid(amid, work, cluster, control) : work());
-    if (!observations[half].confirmed) throw new Error("the strike amid the change was not confirmed");
+    observations[half] = await (amid?.during === half ? injectNestedFault(amid, work, cluster, control) : work());
+    if (!observations[half].confirmed) throw new Error("the fault during the change was not confirmed");
     return observations[half].evidence;
   };
-  const watch = (half: Amid["during"]): Watcher => ({
+  const watch = (half: NestedFault["during"]): Confirmation => ({
     probes: () => ({}),
     see: () => ({ ...observations[half], isFinal: true }),
   });
@@ -161,14 +168,14 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     end: carryOut("end"),
     hasSteps: true,
     changes: change,
-    // A stopped node that was not added again owes no answers.
+    // A stopped node that was not added again need not answer.
     outlastsFinalHeal: () => stopsNodes,
     // No other fault may use these links meanwhile, and the final heal must see them deliver.
     ...(amid !== null && "links" in amid.action ? { links: amid.action.links, isSeenOnUnusedLinks: () => true } : {}),
-    watchOn: () => watch("begin"),
-    watchOff: ({ last }) =>
+    confirmOn: () => watch("begin"),
+    confirmOff: ({ last }) =>
       how === "replace" && observations.end.confirmed
-        ? watchAll({ members: watch("end"), processes: watchRenewed(nodes, last) })
+        ? confirmAll({ members: watch("end"), processes: confirmRenewed(nodes, last) })
         : watch("end"),
   };
 }

@@ -4,7 +4,7 @@ import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, once, observationOfLinks, watchLinks, type Watcher } from "./watcher.js";
+import { notYet, once, observationOfLinks, confirmLinks, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { lastOver, LinkReadings, shaping, waitingBefore } from "./shaping.js";
@@ -59,8 +59,8 @@ export const narrowLinkFaults = [
 /** `rateKbPerS` equals bytes per millisecond. */
 const narrow = (links: readonly DirectedLink[], shape: LinkShape, rateKbPerS: number): Action => ({
   ...shaping(links, shape),
-  watchOn: ({ before }) => watchThrottled(links, rateKbPerS, before),
-  watchOff: () => watchUnthrottled(links),
+  confirmOn: ({ before }) => confirmThrottled(links, rateKbPerS, before),
+  confirmOff: () => confirmUnthrottled(links),
 });
 
 /** How long a link is measured. The proxy delivers one portion every 100 ms. */
@@ -73,10 +73,10 @@ const slackBytes = 200;
 const underWayShare = 0.02;
 
 /** Some link was held at the rate for a while, and no link carried more than the rate. */
-function watchThrottled(links: readonly DirectedLink[], rateKbPerS: number, before: readonly Sample[]): Watcher {
+function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
   const held = new Set<string>();
-  const watcher = watchLinks(links, (name, sample, link) => {
+  const confirmation = confirmLinks(links, (name, sample, link) => {
     held.delete(name);
     const stretch = lastOver(stretchMs, readings.add(link, sample));
     if (stretch === null) return notYet("not measured yet");
@@ -98,9 +98,9 @@ function watchThrottled(links: readonly DirectedLink[], rateKbPerS: number, befo
     return { confirmed, evidence };
   });
   return {
-    ...watcher,
+    ...confirmation,
     see: (sample) => {
-      const observation = watcher.see(sample);
+      const observation = confirmation.see(sample);
       if (held.size > 0) return observation;
       const parts = [...(observation.byLink ?? [])];
       return observationOfLinks(
@@ -114,7 +114,7 @@ function watchThrottled(links: readonly DirectedLink[], rateKbPerS: number, befo
  * For a while each link delivered bytes, and as many as it was offered. If it delivers more, an old
  * backlog is still running off. Only differences count, so bytes that were lost do not matter.
  */
-function watchUnthrottled(links: readonly DirectedLink[]): Watcher {
+function confirmUnthrottled(links: readonly DirectedLink[]): Confirmation {
   const readings = new LinkReadings();
   const see = once((_: string, sample: Sample, link: DirectedLink) => {
     const stretch = lastOver(2 * stretchMs, readings.add(link, sample));
@@ -128,5 +128,5 @@ function watchUnthrottled(links: readonly DirectedLink[]): Watcher {
       evidence: { offered_bytes: offered, delivered_bytes: delivered },
     };
   });
-  return watchLinks(links, see);
+  return confirmLinks(links, see);
 }

@@ -9,7 +9,7 @@ import type { DiskDamage } from "./disk-damage.js";
 import { MemberChanges, type IsLate } from "./member-changes.js";
 import { createObserver, statusesOf, type Observer } from "./observe.js";
 import { PointCoverage } from "./points/coverage.js";
-import type { Observation, Watcher } from "./watcher.js";
+import type { Observation, Confirmation } from "./confirmation.js";
 
 /** Longest wait for one call that changes the cluster: the contract's ten seconds. */
 export const callTimeoutMs = 10_000;
@@ -58,7 +58,7 @@ export class NodeControl {
 
   clients(): ClientControl {
     const { clients } = this.#options;
-    if (clients === null) throw new Error("there are no clients that a fault could strike");
+    if (clients === null) throw new Error("there are no clients that a fault could target");
     return clients;
   }
 
@@ -102,9 +102,9 @@ export class NodeControl {
   }
 
   /** Confirms one step of an action. It waits as long as a boot may take. */
-  confirm(watcher: Watcher): Promise<Observation> {
+  confirm(confirmation: Confirmation): Promise<Observation> {
     const forMs = Math.max(callTimeoutMs, this.#options.bootMs);
-    return confirm(watcher, this.observer, this.#options, forMs, new AbortController().signal);
+    return confirm(confirmation, this.observer, this.#options, forMs, new AbortController().signal);
   }
 
   /** An action that was cut short may have left its node running. */
@@ -118,7 +118,7 @@ export class NodeControl {
   }
 
   /** Gives null if the work takes longer, by the cluster's clock. Its signal aborts when the wait is over. */
-  async atMost<T>(limitMs: number, work: (done: AbortSignal) => Promise<T>): Promise<T | null> {
+  async withTimeout<T>(limitMs: number, work: (done: AbortSignal) => Promise<T>): Promise<T | null> {
     const done = new AbortController();
     try {
       return await Promise.race([work(done.signal), this.#options.delay(limitMs, done.signal).then(() => null)]);
@@ -147,13 +147,13 @@ export class NodeControl {
   /** False if a started node ends, or is not ready within the time of a boot. */
   async untilReady(node: NodeName): Promise<boolean> {
     const limitMs = Math.max(this.#options.bootMs, callTimeoutMs / 2);
-    return (await this.atMost(limitMs, (done) => this.untilStatus(node, ({ ready }) => ready, done))) !== null;
+    return (await this.withTimeout(limitMs, (done) => this.untilStatus(node, ({ ready }) => ready, done))) !== null;
   }
 
   /** Waits until a started node is ready and has a leader, or until `sooner` resolves. It gives up quietly. */
   async untilJoined(node: NodeName, sooner: Promise<unknown>): Promise<void> {
     const until = (limitMs: number, fits: (status: NodeStatus) => boolean) =>
-      this.atMost(limitMs, (done) => Promise.race([sooner, this.untilStatus(node, fits, done)]));
+      this.withTimeout(limitMs, (done) => Promise.race([sooner, this.untilStatus(node, fits, done)]));
     await until(this.#options.bootMs, ({ ready }) => ready);
     await until(this.#options.resolveMs, ({ groups }) => groups.every(({ leader }) => leader !== null));
   }

@@ -16,9 +16,9 @@ import {
   type ProcessObservation,
 } from "../../cluster/index.js";
 import type { ClientControl, ClientCounts } from "./client-control.js";
-import type { Observation } from "./watcher.js";
+import type { Observation } from "./confirmation.js";
 
-/** What a watcher wants to see next. */
+/** What a confirmation needs to see next. */
 export interface Probes {
   readonly processes?: readonly NodeName[];
   readonly ready?: readonly NodeName[];
@@ -33,14 +33,14 @@ export interface Probes {
   readonly disks?: readonly NodeName[];
   /** Nodes whose client counters are read. */
   readonly clients?: readonly NodeName[];
-  /** A look that a user's fault brings. It is bounded, and never rejects. */
+  /** A probe that a user's fault brings. It is bounded, and never rejects. */
   readonly own?: () => Promise<Observation>;
   /** Fresh connection attempts: they cost the most, so they are asked for last. */
   readonly attempts?: readonly DirectedLink[];
 }
 
 export interface Sample {
-  /** The nodes whose files were damaged. Only the watcher of a heal gets them. */
+  /** The nodes whose files were damaged. Only the confirmation of a heal gets them. */
   readonly corrupt?: readonly NodeName[];
   readonly startedMs: number;
   readonly endedMs: number;
@@ -63,11 +63,11 @@ export interface Sample {
 }
 
 export interface Observer {
-  look(probes: Probes): Promise<Sample>;
+  poll(probes: Probes): Promise<Sample>;
 }
 
 /** Timeout of one read. */
-const lookTimeoutMs = 2_000;
+const readTimeoutMs = 2_000;
 /** A probe may have to start a program in a container, or to write to a slow disk. */
 const probeTimeoutMs = 6_000;
 
@@ -76,7 +76,7 @@ export async function statusesOf(
   cluster: Pick<Cluster, "nodes" | "status">,
   nodes = cluster.nodes,
 ): Promise<readonly NodeStatus[]> {
-  const signal = AbortSignal.timeout(lookTimeoutMs);
+  const signal = AbortSignal.timeout(readTimeoutMs);
   const answers = await Promise.allSettled(nodes.map((node) => cluster.status(node, signal)));
   return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
 }
@@ -116,14 +116,14 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
   const readLinks = shared(() => partOf(cluster, "links").observe());
 
   return {
-    async look(probes) {
+    async poll(probes) {
       const failures: string[] = [];
       /** Reads each name, and records errors in `failures`. */
       async function read<K extends string, T>(
         what: string,
         names: readonly K[] | undefined,
         one: (name: K) => Promise<T>,
-        limitMs = lookTimeoutMs,
+        limitMs = readTimeoutMs,
       ): Promise<ReadonlyMap<K, T>> {
         const found = new Map<K, T>();
         const reads = (names ?? []).map(async (name) => {
@@ -136,7 +136,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         await Promise.all(reads);
         return found;
       }
-      const status = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(lookTimeoutMs));
+      const status = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(readTimeoutMs));
       const dialled = new Map(probes.attempts?.map((link) => [linkName(link), link]));
       const startedMs = nowMs();
       const [processes, reasons, clocks, packets, writes, disks, links, attempts] = await Promise.all([

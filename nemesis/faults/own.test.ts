@@ -30,15 +30,15 @@ const nap = defineFault({
 
 const system = await store();
 const load = { timeLimitMs: 9_500, ratePerS: 10, keys: 1, concurrency: 3 };
-const usual: Test = { system, on: simulation(), workload: workloads.register, nodes: 3, seed: 1, load };
+const baseTest: Test = { system, on: simulation(), workload: workloads.register, nodes: 3, seed: 1, load };
 const options = () => ({ results: folderWith({}).cwd });
 const drawnBy = async (nemesis: Nemesis, more: Partial<Test> = {}) =>
-  (await prepare({ ...usual, nemesis, ...more })).plan.nemesis.faults;
+  (await prepare({ ...baseTest, nemesis, ...more })).plan.nemesis.faults;
 const historyOf = ({ directory }: Run): readonly string[] =>
   readFileSync(directory.historyFile, "utf8").split("\n").slice(1);
 
 test("it is mixed with built-in kinds, confirmed, named in the history, and repeated from its plan", async () => {
-  const first = await run({ ...usual, nemesis: faults("kill", nap) }, options());
+  const first = await run({ ...baseTest, nemesis: faults("kill", nap) }, options());
   expect(first.verdict.unknown).toEqual([]);
   expect(first.verdict.valid).toBe(true);
   const plan = JSON.parse(readFileSync(first.directory.planFile, "utf8")) as Run["plan"];
@@ -50,7 +50,7 @@ test("it is mixed with built-in kinds, confirmed, named in the history, and repe
     "requested,confirmed-on,heal-requested,confirmed-off",
   );
   expect(own[0]).toContain(`"title":"nap, depth ${fields?.depth}, place ${fields?.place}"`);
-  const again = await run({ ...usual, nemesis: schedule(plan.nemesis.faults, nap) }, options());
+  const again = await run({ ...baseTest, nemesis: schedule(plan.nemesis.faults, nap) }, options());
   const eventsOf = (ran: Run) => historyOf(ran).map((line): unknown => line && JSON.parse(line));
   expect(eventsOf(again)).toEqual(eventsOf(first));
 });
@@ -71,9 +71,9 @@ test("each seed draws it, however many kinds compete, and a load without room fo
   await expect(drawnBy(nemesis, { load: { timeLimitMs: 3_000 } })).rejects.toThrow("no room for nap: raise the time");
 });
 
-test("a system brings it to the words of --nemesis and to stored plans; without it both are refused", async () => {
+test("a system brings it to --nemesis and to stored plans; without it both are refused", async () => {
   const bringing = { ...system, faults: [nap] };
-  const { plan } = await prepare({ ...usual, system: bringing, nemesis: nemesisNamed("nap", bringing) });
+  const { plan } = await prepare({ ...baseTest, system: bringing, nemesis: nemesisNamed("nap", bringing) });
   expect(plan.nemesis.faults).toEqual(await drawnBy(faults(nap)));
   expect(await drawnBy(schedule(plan.nemesis.faults), { system: bringing })).toEqual(plan.nemesis.faults);
   expect(storedTest(plan, bringing).plan).toBe(plan);
@@ -81,7 +81,7 @@ test("a system brings it to the words of --nemesis and to stored plans; without 
   const advice = 'got "nap". If this kind is yours, add it to `faults` of the system, or pass it to schedule()';
   expect(() => nemesisNamed("nap", system)).toThrow('unknown preset or kind of fault "nap"');
   expect(() => storedTest(plan, system)).toThrow(advice);
-  await expect(run({ system, on: usual.on, workload: usual.workload, plan }, options())).rejects.toThrow(advice);
+  await expect(run({ system, on: baseTest.on, workload: baseTest.workload, plan }, options())).rejects.toThrow(advice);
   await expect(drawnBy(schedule(plan.nemesis.faults))).rejects.toThrow(advice);
   await expect(drawnBy(faults("nap"))).rejects.toThrow(advice);
 });
@@ -96,7 +96,7 @@ describe("the verdict is unknown, and says why, if", () => {
     ...part,
   });
   const once = [{ kind: "odd", target: { by: "follower", group: 0 }, at_ms: 100, for_ms: 100, glitch: true }];
-  const short = { ...usual, load: { ...load, timeLimitMs: 1_000, ratePerS: 2 } };
+  const short = { ...baseTest, load: { ...load, timeLimitMs: 1_000, ratePerS: 2 } };
 
   test.for([
     ["start throws", fails, "may still be on: start failed: no luck"],
@@ -137,7 +137,7 @@ test.for([
   [{ kind: "My fault" }, "kind: expected lower-case letters"],
   [{ start: undefined }, "start: expected a function"],
   [{ heal: () => undefined }, "unknown field heal; use kind, fields, target, start"],
-  [{ fields: { size: 3 } }, "fields.size: expected { min, max }, or a list of words"],
+  [{ fields: { size: 3 } }, "fields.size: expected { min, max }, or a list of strings"],
   [{ fields: { size: { min: 2, max: 1 } } }, "fields.size: min is above max"],
   [{ fields: { for_ms: ["long"] } }, "fields.for_ms: Minos uses this name"],
   [{ target: "king" }, "target: expected one of leader"],

@@ -6,7 +6,7 @@ import { fieldOf, messageOf, type JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, type Observation, type Watcher } from "./watcher.js";
+import { notYet, type Observation, type Confirmation } from "./confirmation.js";
 import { defineKind, timed, type FaultDefinition } from "./definition.js";
 import { groupTargetNames, listOf, object, oneOf, read, whole } from "./fields.js";
 
@@ -23,10 +23,10 @@ export interface Active {
   seenOff(): Baseline | Promise<Baseline>;
 }
 
-/** A range of whole numbers with both ends, or a list of words. The seed draws one value. */
+/** A range of whole numbers with both ends, or a list of strings. The seed draws one value. */
 type Field = { readonly min: number; readonly max: number } | readonly string[];
 type Fields = Readonly<Record<string, Field>>;
-type ValuesOf<F extends Fields> = { readonly [N in keyof F]: F[N] extends readonly (infer Word)[] ? Word : number };
+type ValuesOf<F extends Fields> = { readonly [N in keyof F]: F[N] extends readonly (infer Choice)[] ? Choice : number };
 
 export interface OwnFault<F extends Fields> {
   /** Its name in `--nemesis`, plans and reports: lower-case letters, digits and "-". */
@@ -44,14 +44,14 @@ const range = v.pipe(
   object({ min: whole(0), max: whole(0, 2 ** 32 - 1) }),
   v.check(({ min, max }) => min <= max, "min is above max"),
 );
-const words = v.pipe(listOf(v.string(), 100), v.nonEmpty("expected at least one word"));
+const choices = v.pipe(listOf(v.string(), 100), v.nonEmpty("expected at least one string"));
 const aFunction = v.function("expected a function");
 const ownSchema = object({
   kind: v.pipe(
     v.string("expected a name"),
     v.regex(/^[a-z][a-z0-9-]*$/, 'expected lower-case letters, digits and "-"'),
   ),
-  fields: v.optional(v.record(fieldName, v.union([range, words], "expected { min, max }, or a list of words"))),
+  fields: v.optional(v.record(fieldName, v.union([range, choices], "expected { min, max }, or a list of strings"))),
   target: v.optional(oneOf(groupTargetNames)),
   start: aFunction,
 });
@@ -95,14 +95,14 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
   let started: Promise<Active> | undefined;
   /** Null unless the latest call has succeeded. What is seen after a failed call confirms nothing. */
   let called: { readonly active: Active; readonly control: NodeControl } | null = null;
-  async function look(name: "seenOn" | "seenOff"): Promise<Observation> {
+  async function probe(name: "seenOn" | "seenOff"): Promise<Observation> {
     if (called === null) return { ...notYet(null), isFinal: true };
     const { active, control } = called;
     const seen = control.within(name, async () => observationOf(name, await active[name]()));
     return seen.catch((error: unknown) => notYet(messageOf(error)));
   }
-  const watch = (name: Parameters<typeof look>[0]): Watcher => ({
-    probes: () => ({ own: () => look(name) }),
+  const watch = (name: Parameters<typeof probe>[0]): Confirmation => ({
+    probes: () => ({ own: () => probe(name) }),
     see: ({ own }) => own ?? notYet(null),
   });
   return {
@@ -125,8 +125,8 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
     // Its own limits name the call that hangs, so they must come first.
     hasSteps: true,
     outlastsFinalHeal: () => true,
-    watchOn: () => watch("seenOn"),
-    watchOff: () => watch("seenOff"),
+    confirmOn: () => watch("seenOn"),
+    confirmOff: () => watch("seenOff"),
   };
 }
 

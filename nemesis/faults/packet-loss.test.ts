@@ -1,7 +1,7 @@
 // Tests which rule counters confirm packet loss. The executor's cases cover real counters.
 import { expect, test } from "vitest";
 import { linkName, nodeName, type PacketCounts } from "../../cluster/index.js";
-import { watchPacketsDropped } from "./packet-loss.js";
+import { confirmPacketsDropped } from "./packet-loss.js";
 import type { Sample } from "./observe.js";
 
 const link = { from: nodeName("n1"), to: nodeName("n2") };
@@ -17,7 +17,7 @@ const sampleOf = (...counts: readonly PacketCounts[]): Sample => ({
   failures: [],
 });
 const see = (droppedPackets: number, percent = 30) =>
-  watchPacketsDropped([link], percent).see(sampleOf({ link, offeredPackets: 90, droppedPackets }));
+  confirmPacketsDropped([link], percent).see(sampleOf({ link, offeredPackets: 90, droppedPackets }));
 
 test("dropped packets confirm the fault, and the evidence counts them", () => {
   expect(see(30)).toMatchObject({
@@ -33,5 +33,5 @@ test("a link that dropped no packet, or wrongly dropped all, is not confirmed", 
 });
 
 test("a link without a rule is not confirmed", () => {
-  expect(watchPacketsDropped([link], 30).see(sampleOf()).confirmed).toBe(false);
+  expect(confirmPacketsDropped([link], 30).see(sampleOf()).confirmed).toBe(false);
 });

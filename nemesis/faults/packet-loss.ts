@@ -2,7 +2,7 @@
 import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksFrom, planOnLinks } from "./planning.js";
-import { deliveredSince, watchLinks, type Watcher } from "./watcher.js";
+import { deliveredSince, confirmLinks, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 
@@ -20,26 +20,26 @@ export const packetFaults = [
       plan: planOnLinks(linksFrom, (links, { percent }) => ({
         begin: (cluster) => partOf(cluster, "packets").drop(links, percent),
         end: (cluster) => partOf(cluster, "packets").drop(links, null),
-        watchOn: () => watchPacketsDropped(links, percent),
-        watchOff: (_, beforeHeal) => watchPacketsPass(links, beforeHeal),
+        confirmOn: () => confirmPacketsDropped(links, percent),
+        confirmOff: (_, beforeHeal) => confirmPacketsPass(links, beforeHeal),
       })),
       draw: ({ target, between }) => ({ target: target(oneNode), percent: between(10, 40) }),
     },
   ),
 ] as const;
 
-/** If a working rule spares all packets more often than this, they were too few to judge it. */
-const leastChance = 0.001;
+/** If a working rule passes all packets more often than this, they were too few to judge it. */
+const minChance = 0.001;
 
 /** Confirms that each link dropped some packets and, below 100 %, passed others. */
-export const watchPacketsDropped = (links: readonly DirectedLink[], percent: number): Watcher =>
-  watchLinks(
+export const confirmPacketsDropped = (links: readonly DirectedLink[], percent: number): Confirmation =>
+  confirmLinks(
     links,
     (name, sample) => {
       const { offeredPackets = 0, droppedPackets = 0 } = sample.packets?.get(name) ?? {};
       return {
         confirmed: droppedPackets > 0 && (percent >= 100 || offeredPackets > droppedPackets),
-        isTooLittle: offeredPackets > 0 && (1 - percent / 100) ** offeredPackets > leastChance,
+        isTooLittle: offeredPackets > 0 && (1 - percent / 100) ** offeredPackets > minChance,
         evidence: { dropped_packets: droppedPackets, of_packets: offeredPackets },
       };
     },
@@ -47,8 +47,8 @@ export const watchPacketsDropped = (links: readonly DirectedLink[], percent: num
   );
 
 /** No rule of these links is left, and each delivers bytes. */
-const watchPacketsPass = (links: readonly DirectedLink[], beforeHeal: Sample): Watcher =>
-  watchLinks(
+const confirmPacketsPass = (links: readonly DirectedLink[], beforeHeal: Sample): Confirmation =>
+  confirmLinks(
     links,
     (name, sample) => {
       const ruled = sample.packets?.has(name) ?? null;

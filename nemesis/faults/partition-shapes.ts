@@ -13,7 +13,7 @@ type Shape = {
   /** For docs/faults.md. */
   readonly description: string;
   /** In a smaller group the shape would cut nothing. */
-  readonly leastMembers: number;
+  readonly minMembers: number;
 } & (
   | { readonly links: (cut: Cut) => readonly DirectedLink[] }
   /** Only while the group has a leader. */
@@ -73,32 +73,32 @@ function randomGraph(members: readonly NodeName[], random: Random): readonly Dir
 const shapes = {
   "isolate-one": {
     description: "One random node is cut off from all others.",
-    leastMembers: 2,
+    minMembers: 2,
     links: ({ members, random }) => isolated(random.pick(members), members),
   },
   "isolate-leader": {
     description: "The leader is cut off from all others. It does not know that it is deposed.",
-    leastMembers: 2,
+    minMembers: 2,
     fromLeader: (leader, { members }) => isolated(leader, members),
   },
   halves: {
     description: "Two random sides of equal size, or almost, cannot reach each other.",
-    leastMembers: 2,
+    minMembers: 2,
     links: ({ members, random }) => twoSides(random.shuffle(members), Math.floor(members.length / 2)),
   },
   "random-halves": {
     description: "Two random sides of any size cannot reach each other.",
-    leastMembers: 2,
+    minMembers: 2,
     links: ({ members, random }) => randomHalves(members, random),
   },
   "minority-third": {
     description: "A random third of the nodes (rounded down, at least one) is cut off from the others.",
-    leastMembers: 2,
+    minMembers: 2,
     links: ({ members, random }) => twoSides(random.shuffle(members), Math.max(1, Math.floor(members.length / 3))),
   },
   bridge: {
     description: "Two halves cannot reach each other. One more node reaches both.",
-    leastMembers: 3,
+    minMembers: 3,
     links: ({ members, random }) => {
       const [, ...sides] = random.shuffle(members);
       return twoSides(sides, Math.floor(sides.length / 2));
@@ -106,18 +106,18 @@ const shapes = {
   },
   "random-graph": {
     description: "Random directions of random links are cut; at least one is, and at least one is not.",
-    leastMembers: 2,
+    minMembers: 2,
     links: ({ members, random }) => randomGraph(members, random),
   },
   "majorities-ring": {
     description:
       "In a random ring each node hears itself and its nearest neighbours. These are a majority, and no two nodes hear the same one.",
-    leastMembers: 3,
+    minMembers: 3,
     links: ({ members, random }) => majoritiesRing(members, random),
   },
   "one-way-in": {
     description: "One node hears no other, but all hear it. Half of the time it is the leader.",
-    leastMembers: 2,
+    minMembers: 2,
     links: (cut) => {
       const node = oneNode(cut);
       return without(node, cut.members).map((from) => ({ from, to: node }));
@@ -125,7 +125,7 @@ const shapes = {
   },
   "one-way-out": {
     description: "One node hears all others, but they do not hear it. Half of the time it is the leader.",
-    leastMembers: 2,
+    minMembers: 2,
     links: (cut) => {
       const node = oneNode(cut);
       return without(node, cut.members).map((to) => ({ from: node, to }));
@@ -133,12 +133,12 @@ const shapes = {
   },
   "quorum-loss": {
     description: "All nodes reach only one random follower. With five nodes, only this follower reaches a majority.",
-    leastMembers: 3,
+    minMembers: 3,
     fromLeader: (leader, { members, random }) => starAround(random.pick(without(leader, members)), members),
   },
   "constrained-election": {
     description: "The leader is cut off from all others, and these reach only one random node among them.",
-    leastMembers: 3,
+    minMembers: 3,
     fromLeader: (leader, { members, random }) => {
       const rest = without(leader, members);
       return [...isolated(leader, members), ...starAround(random.pick(rest), rest)];
@@ -146,7 +146,7 @@ const shapes = {
   },
   chained: {
     description: "The nodes form a row with the leader at one end, and each reaches only its neighbours.",
-    leastMembers: 3,
+    minMembers: 3,
     fromLeader: (leader, { members, random }) => rowOf([leader, ...random.shuffle(without(leader, members))]),
   },
 } as const satisfies Readonly<Record<string, Shape>>;

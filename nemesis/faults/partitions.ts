@@ -6,17 +6,17 @@ import type { Sample } from "./observe.js";
 import { planLinkFault, type PlannedFault } from "./planning.js";
 import { resolveGroup, resolveLeader } from "./targets.js";
 import type { ClusterView } from "./view.js";
-import { notYet, watchFlowing, watchLinks, type Watcher } from "./watcher.js";
+import { notYet, confirmFlowing, confirmLinks, type Confirmation } from "./confirmation.js";
 import { timed, type FaultDefinition } from "./definition.js";
 import { group, names, object, oneOf, type Frozen } from "./fields.js";
 import { customLinks, needsLeader, partitionShapes, shapeLinks } from "./partition-shapes.js";
 import { hasCarried, readLink, type LinkReading } from "./shaping.js";
 
-/** Describes each mode, for the docs and for the story of a violation. */
+/** Describes each mode, for the docs and for the description of a violation. */
 export const modes = {
-  reset: { bytes: "connections end, and new ones are refused", story: "which ends connections" },
-  drop: { bytes: "bytes are discarded; the connection ends with the fault", story: "which discards messages" },
-  stall: { bytes: "bytes are kept, and delivered late when the fault ends", story: "which holds messages back" },
+  reset: { bytes: "connections end, and new ones are refused", description: "which ends connections" },
+  drop: { bytes: "bytes are discarded; the connection ends with the fault", description: "which discards messages" },
+  stall: { bytes: "bytes are kept, and delivered late when the fault ends", description: "which holds messages back" },
 } as const satisfies Readonly<Record<CutMode, unknown>>;
 export const cutModes = Object.keys(modes) as readonly CutMode[];
 
@@ -73,7 +73,7 @@ const partition: FaultDefinition<Partition> = {
     sentence: "No link was cut, so partitions and resets were not tested.",
   },
   begins: ({ shape, mode }, targets) =>
-    `a partition (${shape === "custom" ? cutOf(targets) : shape.replaceAll("-", " ") + sidesOf(targets)}), ${modes[mode].story}`,
+    `a partition (${shape === "custom" ? cutOf(targets) : shape.replaceAll("-", " ") + sidesOf(targets)}), ${modes[mode].description}`,
   ends: ({ mode }) => `The partition ends${mode === "stall" ? ": what it held back arrives now, late" : ""}`,
   layer: "links",
   needs: ["cut-reset", "cut-drop", "cut-stall"],
@@ -93,9 +93,9 @@ export const planCut = (links: readonly DirectedLink[], mode: CutMode, view: Clu
     end: (cluster) => partOf(cluster, "links").heal(links),
     // A refused connection shows a cut by reset on any link.
     isSeenOnUnusedLinks: (healed) => mode === "reset" && !healed,
-    watchOn: ({ last, observationMs }) =>
-      mode === "reset" ? watchReset(links, last) : watchSilenced(links, last, observationMs),
-    watchOff: (_, beforeHeal) => watchFlowing(links, beforeHeal),
+    confirmOn: ({ last, observationMs }) =>
+      mode === "reset" ? confirmReset(links, last) : confirmSilenced(links, last, observationMs),
+    confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal),
   });
 
 /** Names the sides of a cut in both directions, and else its links. */
@@ -121,10 +121,10 @@ function sidesOf(targets: readonly string[]): string {
 /**
  * Drop and stall: for at least `observationMs` bytes went into each cut link, and none came out.
  */
-function watchSilenced(links: readonly DirectedLink[], before: Sample, observationMs: number): Watcher {
+function confirmSilenced(links: readonly DirectedLink[], before: Sample, observationMs: number): Confirmation {
   const quiet = new Map<string, LinkReading>();
   const leaking = new Set<string>();
-  return watchLinks(links, (name, sample, link) => {
+  return confirmLinks(links, (name, sample, link) => {
     const is = readLink(sample, link);
     if (is === null) return notYet("unseen");
     const start = quiet.get(name) ?? is;
@@ -151,10 +151,10 @@ function watchSilenced(links: readonly DirectedLink[], before: Sample, observati
 }
 
 /** Reset: the old connections ended, and a new attempt by the cut node was refused. */
-function watchReset(links: readonly DirectedLink[], before: Sample): Watcher {
+function confirmReset(links: readonly DirectedLink[], before: Sample): Confirmation {
   const refused = new Set<string>();
   const ended = new Set<string>();
-  const watcher = watchLinks(links, (name, sample) => {
+  const confirmation = confirmLinks(links, (name, sample) => {
     const open = sample.links.get(name)?.openConnections ?? null;
     if (open === 0) ended.add(name);
     else ended.delete(name);
@@ -167,5 +167,5 @@ function watchReset(links: readonly DirectedLink[], before: Sample): Watcher {
     return { confirmed: open === 0 && refused.has(name), evidence };
   });
   const isDue = (name: string): boolean => ended.has(name) && !refused.has(name);
-  return { ...watcher, probes: () => ({ links: true, attempts: links.filter((link) => isDue(linkName(link))) }) };
+  return { ...confirmation, probes: () => ({ links: true, attempts: links.filter((link) => isDue(linkName(link))) }) };
 }

@@ -14,7 +14,7 @@ export interface Planned {
 }
 export type PlannedFault = Planned | NoTarget;
 
-/** Plans a fault on running processes. A target that is down makes the fault void. */
+/** Plans a fault on running processes. The fault is skipped if a target is down. */
 export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, action: Action): PlannedFault {
   if (nodes.length === 0) return { type: "void", reason: "the target names no node", transient: false };
   const down = nodes.filter((node) => view.processes.get(node) !== "running");
@@ -49,7 +49,7 @@ export function whyNotHarmed(
 }
 
 /**
- * Plans a link fault. It is void if a link has another fault, or is idle because an end is down.
+ * Plans a link fault. It is skipped if a link has another fault, or is idle because an end is down.
  */
 export function planLinkFault(links: readonly DirectedLink[], view: ClusterView, action: Action): PlannedFault {
   if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };

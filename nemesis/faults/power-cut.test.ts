@@ -14,7 +14,7 @@ const timing = { electionTimeoutMs: 5_000, bootTimeoutMs: 25_000 };
 /** Cuts the power of n2. Nodes boot for 20 s, and name n1 as their leader until `electedAtMs`. */
 async function cut(marker: Marker, fields: { flush?: boolean; behind_ms?: number }, electedAtMs = 0) {
   const fault = { kind: "power-cut", target: { by: "name", nodes: [n2] }, ...timed, ...fields } as const;
-  const { cluster, nemesis, time, stages } = setUp([fault], { timing, lies: { bootMs: 20_000 } });
+  const { cluster, nemesis, time, stages } = setUp([fault], { timing, defects: { bootMs: 20_000 } });
   const plain = { ...cluster, ...cluster.processes };
   const startedAtMs = new Map<NodeName, number>();
   Object.assign(cluster, { power: { cut: (node: NodeName) => plain.kill(node).then(() => marker) } });

@@ -2,10 +2,10 @@
 import { allOrFirstError, partOf, type Marker, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { watchAll, watchNodes } from "./watcher.js";
+import { confirmAll, confirmNodes } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { flag, optional, whole } from "./fields.js";
-import { endsWithRestart, missingFsyncs, recoveryFromDisk, watchRestarted, watchStopped } from "./processes.js";
+import { endsWithRestart, missingFsyncs, recoveryFromDisk, confirmRestarted, confirmStopped } from "./processes.js";
 import { killAll, startInformedLast, witnessesOf, type Witnesses } from "./witnesses.js";
 
 export const powerCutFaults = [
@@ -76,15 +76,15 @@ function powerCut(
     end: (_, control) => startInformedLast(control, cut, { behind, informed }),
     startsNodes: true,
     hasSteps: true,
-    watchOn: ({ last }) => {
-      const disks = watchNodes(cut, {}, (node) => ({
+    confirmOn: ({ last }) => {
+      const disks = confirmNodes(cut, {}, (node) => ({
         confirmed: markers.get(node) === (flush ? "kept" : "lost"),
         evidence: markers.get(node) ?? null,
       }));
       const killed = { confirmed: true, evidence: { before: behind, after: informed } };
-      const processes = watchStopped(nodes, last);
-      return watchAll({ markers: disks, killed: { probes: () => ({}), see: () => killed }, processes });
+      const processes = confirmStopped(nodes, last);
+      return confirmAll({ markers: disks, killed: { probes: () => ({}), see: () => killed }, processes });
     },
-    watchOff: ({ last }) => watchRestarted(nodes, last),
+    confirmOff: ({ last }) => confirmRestarted(nodes, last),
   };
 }

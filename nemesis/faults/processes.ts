@@ -5,7 +5,7 @@ import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { watchNodes, type Observation, type Watcher } from "./watcher.js";
+import { confirmNodes, type Observation, type Confirmation } from "./confirmation.js";
 import { defineKind, type BlindSpot, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 
@@ -80,8 +80,8 @@ export const processFaults = [
         begin: (_, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
         end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
         startsNodes: true,
-        watchOn: ({ last }) => watchRenewed(nodes, last),
-        watchOff: ({ last }) => watchRestarted(nodes, last),
+        confirmOn: ({ last }) => confirmRenewed(nodes, last),
+        confirmOff: ({ last }) => confirmRestarted(nodes, last),
       })),
       draw: ({ target, random }) => ({ target: target(), how: random.pick(ways) }),
     },
@@ -104,8 +104,8 @@ export const processFaults = [
       plan: planOnNodes((nodes) => ({
         begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
         end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
-        watchOn: ({ observationMs }) => watchPaused(nodes, observationMs),
-        watchOff: (_, beforeHeal) => watchResumed(nodes, beforeHeal),
+        confirmOn: ({ observationMs }) => confirmPaused(nodes, observationMs),
+        confirmOff: (_, beforeHeal) => confirmResumed(nodes, beforeHeal),
       })),
     },
   ),
@@ -116,16 +116,16 @@ export const stop = (nodes: readonly NodeName[], how: Way): Action => ({
   beginsSlowly: how === "terminate",
   end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
-  watchOn: ({ last }) => watchStopped(nodes, last),
-  watchOff: ({ last }) => watchRestarted(nodes, last),
+  confirmOn: ({ last }) => confirmStopped(nodes, last),
+  confirmOff: ({ last }) => confirmRestarted(nodes, last),
 });
 
 /**
  * Confirms that the old process is gone. `renewed` also accepts a new container that has not run
  * yet, which is how some disks are emptied.
  */
-export const watchStopped = (nodes: readonly NodeName[], before: Sample, renewed = false): Watcher =>
-  watchNodes(nodes, { processes: nodes }, (node, sample) => {
+export const confirmStopped = (nodes: readonly NodeName[], before: Sample, renewed = false): Confirmation =>
+  confirmNodes(nodes, { processes: nodes }, (node, sample) => {
     const [was, is] = [before.processes.get(node), sample.processes.get(node)];
     const gone = is?.state === "exited" || (renewed && is?.state === "never-started");
     const evidence = {
@@ -139,8 +139,8 @@ export const watchStopped = (nodes: readonly NodeName[], before: Sample, renewed
   });
 
 /** A new process runs. Whether it is ready is checked when the fault ends. */
-export const watchRenewed = (nodes: readonly NodeName[], before: Sample): Watcher =>
-  watchNodes(nodes, { processes: nodes }, (node, sample) => {
+export const confirmRenewed = (nodes: readonly NodeName[], before: Sample): Confirmation =>
+  confirmNodes(nodes, { processes: nodes }, (node, sample) => {
     const [was, is] = [before.processes.get(node), sample.processes.get(node)];
     const ran = was?.state === "running" && was.incarnation !== null;
     const evidence = {
@@ -161,13 +161,13 @@ export function isRenewed(node: NodeName, before: Sample, sample: Sample): boole
 const damagedStartMs = 5_000;
 
 /** A new process runs and reports that it is ready. On damaged files, it may also end or wait. `more` adds evidence. */
-export function watchRestarted(
+export function confirmRestarted(
   nodes: readonly NodeName[],
   before: Sample,
   more?: (node: NodeName, isReady: boolean) => Readonly<Record<string, boolean>>,
-): Watcher {
+): Confirmation {
   let sinceMs: number | undefined;
-  return watchNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
+  return confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     sinceMs ??= sample.startedMs;
     const is = sample.processes.get(node);
     const ready = sample.ready.get(node) ?? false;
@@ -178,8 +178,8 @@ export function watchRestarted(
       ready,
       ...more?.(node, ready),
     };
-    const refuses = is?.state === "exited" || sample.endedMs - sinceMs >= damagedStartMs;
-    const isOver = (is?.state === "running" && ready) || (refuses && sample.corrupt?.includes(node) === true);
+    const hasFailedToStart = is?.state === "exited" || sample.endedMs - sinceMs >= damagedStartMs;
+    const isOver = (is?.state === "running" && ready) || (hasFailedToStart && sample.corrupt?.includes(node) === true);
     return { confirmed: isOver && isRenewed(node, before, sample), evidence };
   });
 }
@@ -187,22 +187,22 @@ export function watchRestarted(
 /** A cluster starts a node that may exit again sooner than this. */
 const downForGoodMs = 3_000;
 
-/** Like `watchRestarted`, but it does not wait for a new process that has ended and stays down. */
-export function watchRecovered(nodes: readonly NodeName[], before: Sample): Watcher {
-  const watcher = watchRestarted(nodes, before);
+/** Like `confirmRestarted`, but it does not wait for a new process that has ended and stays down. */
+export function confirmRecovered(nodes: readonly NodeName[], before: Sample): Confirmation {
+  const confirmation = confirmRestarted(nodes, before);
   let downSinceMs = Infinity;
   function see(sample: Sample): Observation {
     const isDown = nodes.some((node) => sample.processes.get(node)?.state === "exited");
     downSinceMs = isDown ? Math.min(downSinceMs, sample.endedMs) : Infinity;
-    return { ...watcher.see(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };
+    return { ...confirmation.see(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };
   }
-  return { ...watcher, see };
+  return { ...confirmation, see };
 }
 
 /** The system reports a stopped process, whose CPU time does not grow for a while. */
-function watchPaused(nodes: readonly NodeName[], observationMs: number): Watcher {
+function confirmPaused(nodes: readonly NodeName[], observationMs: number): Confirmation {
   const idle = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();
-  return watchNodes(nodes, { processes: nodes }, (node, sample) => {
+  return confirmNodes(nodes, { processes: nodes }, (node, sample) => {
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
     const evidence = { state, cpu_time_ms: cpuTimeMs };
     if (state !== "paused" || cpuTimeMs === null) {
@@ -221,8 +221,8 @@ function watchPaused(nodes: readonly NodeName[], observationMs: number): Watcher
 }
 
 /** The same process runs, has used CPU time since unless it may be idle, and reports that it is ready. */
-const watchResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Watcher =>
-  watchNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
+const confirmResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Confirmation =>
+  confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const was = beforeHeal.processes.get(node)?.cpuTimeMs ?? null;
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
     const ready = sample.ready.get(node) ?? false;

@@ -1,8 +1,8 @@
 // Tests which CPU readings confirm the start and end of a quota.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
-import { watchCpuFree, watchCpuHeld } from "./resources.js";
-import type { Watcher } from "./watcher.js";
+import { confirmCpuFree, confirmCpuHeld } from "./resources.js";
+import type { Confirmation } from "./confirmation.js";
 import type { Sample } from "./observe.js";
 
 const [n1 = expect.fail("no node")] = nodeNames(1);
@@ -28,10 +28,10 @@ function sample(atMs: number, cpuTimeMs: number, throttledMs: number | null, inc
     failures: [],
   };
 }
-const last = (watcher: Watcher, samples: readonly Sample[]): boolean =>
-  samples.map((one) => watcher.see(one).confirmed).at(-1) ?? expect.fail("no sample");
-const held = (...samples: readonly Sample[]): boolean => last(watchCpuHeld([n1], 0.1), samples);
-const free = (...samples: readonly Sample[]): boolean => last(watchCpuFree([n1], sample(0, 0, 0)), samples);
+const last = (confirmation: Confirmation, samples: readonly Sample[]): boolean =>
+  samples.map((one) => confirmation.see(one).confirmed).at(-1) ?? expect.fail("no sample");
+const held = (...samples: readonly Sample[]): boolean => last(confirmCpuHeld([n1], 0.1), samples);
+const free = (...samples: readonly Sample[]): boolean => last(confirmCpuFree([n1], sample(0, 0, 0)), samples);
 
 test("a quota is confirmed when throttled time grows and usage stays within it", () => {
   expect(held(sample(0, 500, 0), sample(400, 540, 300))).toBe(true);

@@ -3,10 +3,10 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, once, watchNodes, type Observation, type Watcher } from "./watcher.js";
+import { notYet, once, confirmNodes, type Observation, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
-import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";
+import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
 
 export const resourceFaults = [
   defineKind(
@@ -30,8 +30,8 @@ export const resourceFaults = [
             }),
           ),
         startsNodes: true,
-        watchOn: ({ last }) => watchOutOfMemory(nodes, last),
-        watchOff: ({ last }) => watchRestarted(nodes, last),
+        confirmOn: ({ last }) => confirmOutOfMemory(nodes, last),
+        confirmOff: ({ last }) => confirmRestarted(nodes, last),
       })),
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
@@ -50,8 +50,8 @@ export const resourceFaults = [
       plan: planOnNodes((nodes, { cores }) => ({
         begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
         end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
-        watchOn: () => watchCpuHeld(nodes, cores),
-        watchOff: ({ last }) => watchCpuFree(nodes, last),
+        confirmOn: () => confirmCpuHeld(nodes, cores),
+        confirmOff: ({ last }) => confirmCpuFree(nodes, last),
       })),
       draw: ({ target }) => ({ target: target(oneNode), cores: 0.01 }),
     },
@@ -59,8 +59,8 @@ export const resourceFaults = [
 ] as const;
 
 /** Confirms that the kernel killed the old process because memory ran out. */
-function watchOutOfMemory(nodes: readonly NodeName[], before: Sample): Watcher {
-  const stopped = watchStopped(nodes, before);
+function confirmOutOfMemory(nodes: readonly NodeName[], before: Sample): Confirmation {
+  const stopped = confirmStopped(nodes, before);
   return {
     probes: stopped.probes,
     see: (sample) => {
@@ -96,11 +96,11 @@ function readingOf(sample: Sample, node: NodeName): Reading | null {
 }
 
 /** Compares each node's readings with its first one. After "anew" the next reading is the first. */
-function watchCpu(
+function confirmCpu(
   nodes: readonly NodeName[],
   ready: readonly NodeName[],
   see: (node: NodeName, was: Reading, is: Reading, sample: Sample) => Observation | "anew",
-): Watcher {
+): Confirmation {
   const first = new Map<NodeName, Reading>();
   const seeNode = (node: NodeName, sample: Sample): Observation => {
     const is = readingOf(sample, node);
@@ -114,7 +114,7 @@ function watchCpu(
     first.set(node, is);
     return notYet("not measured yet");
   };
-  return watchNodes(nodes, { processes: nodes, ready }, once(seeNode));
+  return confirmNodes(nodes, { processes: nodes, ready }, once(seeNode));
 }
 
 const used = (was: Reading, is: Reading): { readonly [name: string]: JsonValue } => ({
@@ -124,8 +124,8 @@ const used = (was: Reading, is: Reading): { readonly [name: string]: JsonValue }
 });
 
 /** Confirms that each node was throttled and stayed within the quota for a while. */
-export function watchCpuHeld(nodes: readonly NodeName[], cores: number): Watcher {
-  return watchCpu(nodes, [], (_node, was, is) => {
+export function confirmCpuHeld(nodes: readonly NodeName[], cores: number): Confirmation {
+  return confirmCpu(nodes, [], (_node, was, is) => {
     const longestMs = is.endedMs - was.startedMs;
     const usedMs = is.cpuTimeMs - was.cpuTimeMs;
     // Restart the measurement: this time may have been used before the quota applied.
@@ -137,8 +137,8 @@ export function watchCpuHeld(nodes: readonly NodeName[], cores: number): Watcher
 }
 
 /** Confirms that the same process is ready and used CPU time for a while without throttling. */
-export function watchCpuFree(nodes: readonly NodeName[], before: Sample): Watcher {
-  return watchCpu(nodes, nodes, (node, was, is, sample) => {
+export function confirmCpuFree(nodes: readonly NodeName[], before: Sample): Confirmation {
+  return confirmCpu(nodes, nodes, (node, was, is, sample) => {
     if (is.throttledMs > was.throttledMs) return "anew";
     const same = sample.processes.get(node)?.incarnation === before.processes.get(node)?.incarnation;
     const ready = sample.ready.get(node) ?? false;

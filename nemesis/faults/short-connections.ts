@@ -4,7 +4,7 @@ import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, once, watchLinks, type Watcher } from "./watcher.js";
+import { notYet, once, confirmLinks, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";
@@ -49,12 +49,12 @@ export const shortConnectionFaults = [
 /** A connection without a limit of bytes may carry none. */
 const shorten = (links: readonly DirectedLink[], shape: LinkShape): Action => ({
   ...shaping(links, shape),
-  watchOn: () => watchChurning(links, shape.limitBytes ?? 0),
-  watchOff: () => watchSettled(links, shape.limitBytes ?? 0),
+  confirmOn: () => confirmChurning(links, shape.limitBytes ?? 0),
+  confirmOff: () => confirmSettled(links, shape.limitBytes ?? 0),
 });
 
 /** This many new connections between two nodes show that connections keep ending. */
-const leastConnections = 2;
+const minConnections = 2;
 /** How long the same connections must stay after the heal. */
 const settledMs = 300;
 
@@ -66,10 +66,10 @@ const mayHaveLost = (was: LinkReading, is: LinkReading): boolean =>
   is.lostBothWays === null || is.lostBothWays !== was.lostBothWays;
 
 /** Confirms that connections keep being opened, and that they deliver at most `limitBytes` each. */
-export function watchChurning(links: readonly DirectedLink[], limitBytes: number): Watcher {
+export function confirmChurning(links: readonly DirectedLink[], limitBytes: number): Confirmation {
   const first = new Map<string, LinkReading>();
   const excesses = new Map<string, number>();
-  return watchLinks(links, (name, sample, link) => {
+  return confirmLinks(links, (name, sample, link) => {
     const is = readLink(sample, link);
     if (is === null) return notYet("unseen");
     const was = first.get(name) ?? is;
@@ -80,7 +80,7 @@ export function watchChurning(links: readonly DirectedLink[], limitBytes: number
     if (delivered > allowed) excesses.set(name, (excesses.get(name) ?? 0) + 1);
     const evidence = { accepted_connections: accepted, delivered_bytes: delivered, allowed_bytes: allowed };
     return {
-      confirmed: accepted >= leastConnections && delivered <= allowed && mayHaveLost(was, is),
+      confirmed: accepted >= minConnections && delivered <= allowed && mayHaveLost(was, is),
       evidence,
       isTooLittle: delivered <= allowed,
       isRefuted: (excesses.get(name) ?? 0) > 1,
@@ -89,7 +89,7 @@ export function watchChurning(links: readonly DirectedLink[], limitBytes: number
 }
 
 /** Confirms that no connection was opened for a while, and the open ones exceeded the limit. */
-export function watchSettled(links: readonly DirectedLink[], limitBytes: number): Watcher {
+export function confirmSettled(links: readonly DirectedLink[], limitBytes: number): Confirmation {
   const first = new Map<string, LinkReading>();
   const see = once((name: string, sample: Sample, link: DirectedLink) => {
     const is = readLink(sample, link);
@@ -107,5 +107,5 @@ export function watchSettled(links: readonly DirectedLink[], limitBytes: number)
       evidence: { delivered_bytes: delivered, same_connections: was.open, over_ms: Math.round(overMs) },
     };
   });
-  return watchLinks(links, see);
+  return confirmLinks(links, see);
 }

@@ -3,7 +3,7 @@ import { partOf, type DiskFault, type Disks, type NodeName } from "../../cluster
 import type { Action } from "./actions.js";
 import { defineKind } from "./definition.js";
 import { planOnNodes } from "./planning.js";
-import { watchNodes } from "./watcher.js";
+import { confirmNodes } from "./confirmation.js";
 
 const defineDiskFault = <const K extends DiskFault>(kind: K, description: string) =>
   defineKind(
@@ -34,7 +34,7 @@ export const simulatedDiskFaults = [
 function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
   let disks: Disks | undefined;
   const watch = (wanted: DiskFault | null) =>
-    watchNodes(nodes, { processes: nodes }, (node, sample) => {
+    confirmNodes(nodes, { processes: nodes }, (node, sample) => {
       const [fault = null, state = "unseen"] = [disks?.faultOf?.(node), sample.processes.get(node)?.state];
       return {
         confirmed: fault === wanted && (wanted !== null || state === "running"),
@@ -50,7 +50,7 @@ function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
       for (const node of nodes) disks?.setFault?.(node, null);
     },
     startsNodes: true,
-    watchOn: () => watch(kind),
-    watchOff: () => watch(null),
+    confirmOn: () => watch(kind),
+    confirmOff: () => watch(null),
   };
 }

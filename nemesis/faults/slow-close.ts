@@ -3,7 +3,7 @@
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, observationOfAll, type Watcher } from "./watcher.js";
+import { notYet, observationOfAll, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
@@ -28,8 +28,8 @@ export const slowCloseFaults = [
       plan: planOnLinks(linksAround, (links, { delay_ms: closeAfterMs }) => ({
         ...shaping(links, { closeAfterMs }),
         isSeenOnUnusedLinks: () => true,
-        watchOn: () => watchEndsLate(links, closeAfterMs),
-        watchOff: (_, beforeHeal) => watchEndsInTime(links, closeAfterMs, beforeHeal),
+        confirmOn: () => confirmEndsLate(links, closeAfterMs),
+        confirmOff: (_, beforeHeal) => confirmEndsInTime(links, closeAfterMs, beforeHeal),
       })),
       // Longer than an election, so a dead leader looks connected until another one leads.
       draw: ({ target, between }) => ({ target: target(oneNode), delay_ms: between(1_000, 2_000) }),
@@ -40,8 +40,8 @@ export const slowCloseFaults = [
 type Answer = "yes" | "no" | "wait";
 /** Bounds on the time since the test connection was closed. */
 interface SinceMs {
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
 }
 
 const heldOn = (sample: Sample, link: DirectedLink): number => sample.links.get(linkName(link))?.heldConnections ?? 0;
@@ -51,11 +51,11 @@ const heldOn = (sample: Sample, link: DirectedLink): number => sample.links.get(
  * at `notBeforeMs`, and starts over after a no. `lingering` counts closed connections that the
  * proxy still holds.
  */
-function watchEnds(
+function confirmEnds(
   links: readonly DirectedLink[],
   notBeforeMs: number,
   decide: (sinceMs: SinceMs, lingering: number) => Answer,
-): Watcher {
+): Confirmation {
   /** The sample from before the attempt, and the one that made it. */
   let before: Sample | null = null;
   let made: Sample | null = null;
@@ -73,13 +73,13 @@ function watchEnds(
         else made = sample;
         return notYet({ no_connection_could_be_made: refused });
       }
-      const sinceMs = { least: sample.startedMs - made.endedMs, most: sample.endedMs - made.startedMs };
+      const sinceMs = { min: sample.startedMs - made.endedMs, max: sample.endedMs - made.startedMs };
       const seen = links.map((link) => {
         const lingering = heldOn(sample, link) - (before === null ? 0 : heldOn(before, link));
         const answer = sample.links.has(linkName(link)) ? decide(sinceMs, lingering) : "wait";
         const evidence = {
           ended_connections_still_held: Math.max(0, lingering),
-          ended_at_least_ms_ago: Math.max(0, Math.round(sinceMs.least)),
+          ended_at_least_ms_ago: Math.max(0, Math.round(sinceMs.min)),
         };
         return { name: linkName(link), answer, observation: { confirmed: answer === "yes", evidence } };
       });
@@ -90,16 +90,16 @@ function watchEnds(
 }
 
 /** A connection that was ended is still there after half the delay. */
-const watchEndsLate = (links: readonly DirectedLink[], delayMs: number): Watcher =>
-  watchEnds(links, Number.NEGATIVE_INFINITY, ({ least }, lingering) =>
-    least < delayMs / 2 ? "wait" : lingering > 0 ? "yes" : "no",
+const confirmEndsLate = (links: readonly DirectedLink[], delayMs: number): Confirmation =>
+  confirmEnds(links, Number.NEGATIVE_INFINITY, ({ min }, lingering) =>
+    min < delayMs / 2 ? "wait" : lingering > 0 ? "yes" : "no",
   );
 
 /**
  * A connection that was ended is gone before half the delay has passed. Until the delay has passed
  * after the heal, connections that the fault held back may still end and confuse the count.
  */
-const watchEndsInTime = (links: readonly DirectedLink[], delayMs: number, beforeHeal: Sample): Watcher =>
-  watchEnds(links, beforeHeal.endedMs + delayMs, ({ most }, lingering) =>
-    most >= delayMs / 2 ? "no" : lingering <= 0 ? "yes" : "wait",
+const confirmEndsInTime = (links: readonly DirectedLink[], delayMs: number, beforeHeal: Sample): Confirmation =>
+  confirmEnds(links, beforeHeal.endedMs + delayMs, ({ max }, lingering) =>
+    max >= delayMs / 2 ? "no" : lingering <= 0 ? "yes" : "wait",
   );

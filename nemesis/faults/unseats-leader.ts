@@ -1,4 +1,4 @@
-// Which faults force an election. Schedules and the floors of test strength count them.
+// Which faults force an election. Schedules and test-strength requirements count them.
 import { definitionOf, type Fault, type FaultKinds } from "./index.js";
 
 /** Whether the fault should depose its group's leader. A glitch is too short for that. */

@@ -7,8 +7,8 @@ import type { Action } from "./actions.js";
 import { delaying } from "./latency.js";
 import { planFault } from "../testing/schedule-limits.js";
 import type { Sample } from "./observe.js";
-import { watchUsed } from "./unused-links.js";
-import { watchFlowing, type Observation } from "./watcher.js";
+import { confirmUsed } from "./unused-links.js";
+import { confirmFlowing, type Observation } from "./confirmation.js";
 
 /** The counts of a link at a time since the fault began or ended. */
 type Traffic = (atMs: number) => Partial<LinkObservation>;
@@ -16,7 +16,7 @@ type Traffic = (atMs: number) => Partial<LinkObservation>;
 const links = ["n2", "n3"].map((to) => ({ from: nodeName("n1"), to: nodeName(to) }));
 const nodes = nodeNames(3);
 
-/** The action of a fault around n1. Its watchers also judge the links towards n1, which `watchUsed` leaves out. */
+/** The action of a fault around n1. Its confirmations also judge the links towards n1, which `confirmUsed` leaves out. */
 function actionOf(fields: object): Action {
   const fault = { kind: "", target: { by: "name", nodes: ["n1"] }, at_ms: 0, for_ms: 1, ...fields } as const;
   const processes = new Map(nodes.map((node) => [node, "running" as const]));
@@ -47,10 +47,10 @@ function watch(action: Action, stage: "on" | "off", ...traffic: readonly Traffic
   const last = sampleOf([], 0);
   const seen = { before: [last], last, observationMs: 150 };
   const healed = stage === "off";
-  const inner = healed ? action.watchOff(seen, last) : action.watchOn(seen);
-  const watcher = watchUsed(links, inner, { unusedMs: 2_000, healed });
+  const inner = healed ? action.confirmOff(seen, last) : action.confirmOn(seen);
+  const confirmation = confirmUsed(links, inner, { unusedMs: 2_000, healed });
   for (let atMs = 0; ; atMs += 25) {
-    const observation = watcher.see(sampleOf(traffic, atMs));
+    const observation = confirmation.see(sampleOf(traffic, atMs));
     if (observation.confirmed || atMs >= 10_000) return observation;
   }
 }
@@ -66,7 +66,7 @@ const heldOnce = messages({ delayMs: Infinity });
 const oneForEachRequest: Traffic = (atMs) => ({ ...busy(atMs), acceptedConnections: Math.floor(atMs / 10) });
 const cutShort: Traffic = (atMs) => ({ ...oneForEachRequest(atMs), lostBytes: atMs });
 const unused = (confirmed: boolean, ...names: readonly string[]) => ({ confirmed, evidence: { unused_links: names } });
-/** Neither confirmed nor excused, so the run is unknown. */
+/** Neither confirmed nor exempt, so the run is unknown. */
 const noticed = { confirmed: false, evidence: { "n1>n3": expect.anything() } };
 
 test("a cut stays proved if its sender waits in silence for an answer", () => {
@@ -117,8 +117,8 @@ test("a connection for each request is not the work of a limit, but lost bytes a
 });
 
 test("a heal is confirmed even if the links could not be read before it", () => {
-  const watcher = watchFlowing(links, { ...sampleOf([], 0), links: new Map() });
-  expect([100, 200].map((atMs) => watcher.see(sampleOf([busy, busy], atMs)).confirmed)).toEqual([false, true]);
+  const confirmation = confirmFlowing(links, { ...sampleOf([], 0), links: new Map() });
+  expect([100, 200].map((atMs) => confirmation.see(sampleOf([busy, busy], atMs)).confirmed)).toEqual([false, true]);
 });
 
 test("a link that always holds bytes but is read too rarely needs another link's proof of the delay", () => {

@@ -4,7 +4,7 @@ import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { readLink } from "./shaping.js";
 import type { Sample } from "./observe.js";
-import type { ObservedLink, Observation, Watcher } from "./watcher.js";
+import type { ObservedLink, Observation, Confirmation } from "./confirmation.js";
 
 export interface UnusedOptions {
   /** A link is unused if it was offered no byte for this long, or too few to show anything. */
@@ -14,11 +14,11 @@ export interface UnusedOptions {
 }
 
 /** Confirms when each link is confirmed or unused. A start needs at least one confirmed link. */
-export function watchUsed(
+export function confirmUsed(
   links: readonly DirectedLink[],
-  watcher: Watcher,
+  confirmation: Confirmation,
   { unusedMs, healed }: UnusedOptions,
-): Watcher {
+): Confirmation {
   const quiet = new Map<string, { readonly offered: number; readonly sinceMs: number }>();
   const taking = new Set<string>();
   let undialled: readonly DirectedLink[] = [];
@@ -35,12 +35,12 @@ export function watchUsed(
 
   return {
     probes: () => {
-      const probes = watcher.probes();
+      const probes = confirmation.probes();
       return { ...probes, links: links.length > 0, attempts: [...(probes.attempts ?? []), ...undialled] };
     },
     see: (sample): Observation => {
       for (const [name, attempt] of sample.attempts) if (attempt === "accepted") taking.add(name);
-      const { evidence, byLink } = watcher.see(sample);
+      const { evidence, byLink } = confirmation.see(sample);
       const unused = links.filter((link) => isUnused(link, sample, byLink?.get(linkName(link))));
       const shown = links.filter((link) => byLink?.get(linkName(link))?.confirmed);
       undialled = healed ? unused.filter((link) => !taking.has(linkName(link))) : [];

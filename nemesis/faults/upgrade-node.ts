@@ -3,10 +3,10 @@ import { allOrFirstError, partOf, type NodeName, type Versions } from "../../clu
 import { messageOf } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, type Observation, type Watcher } from "./watcher.js";
+import { notYet, type Observation, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
-import { missingFsyncs, recoveryFromDisk, watchRecovered, watchStopped } from "./processes.js";
+import { missingFsyncs, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
 
 export const upgradeNode = defineKind(
   "upgrade-node",
@@ -37,7 +37,7 @@ export const upgradeNode = defineKind(
 export const hasUpgrade = (faults: readonly { readonly kind: string }[]): boolean =>
   faults.some(({ kind }) => kind === upgradeNode.kind);
 
-const neverSeen: Watcher = { probes: () => ({}), see: () => ({ ...notYet(null), isFinal: true }) };
+const neverSeen: Confirmation = { probes: () => ({}), see: () => ({ ...notYet(null), isFinal: true }) };
 
 function replace(nodes: readonly NodeName[], to: string): Action {
   /** Null unless the nodes were told to stop. */
@@ -55,19 +55,19 @@ function replace(nodes: readonly NodeName[], to: string): Action {
     beginsSlowly: true,
     hasSteps: true,
     startsNodes: true,
-    watchOn: ({ last }) => (versions === null ? neverSeen : watchStopped(nodes, last)),
-    watchOff({ last }) {
+    confirmOn: ({ last }) => (versions === null ? neverSeen : confirmStopped(nodes, last)),
+    confirmOff({ last }) {
       const part = versions;
-      return part === null ? neverSeen : after(watchRecovered(nodes, last), () => seeVersions(part, nodes, to));
+      return part === null ? neverSeen : after(confirmRecovered(nodes, last), () => seeVersions(part, nodes, to));
     },
   };
 }
 
-/** Takes a further look while `first` confirms. */
-function after(first: Watcher, look: () => Promise<Observation>): Watcher {
+/** Runs a further probe while `first` confirms. */
+function after(first: Confirmation, probe: () => Promise<Observation>): Confirmation {
   let observation = notYet(null);
   return {
-    probes: () => ({ ...first.probes(), ...(observation.confirmed ? { own: look } : {}) }),
+    probes: () => ({ ...first.probes(), ...(observation.confirmed ? { own: probe } : {}) }),
     see(sample) {
       observation = first.see(sample);
       return observation.confirmed ? (sample.own ?? notYet(observation.evidence)) : observation;

@@ -16,7 +16,7 @@ export interface Witnesses {
 /** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
 export function witnessesOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Witnesses {
   const groups = view.groups.filter(({ members }) => members.some((node) => targeted.includes(node)));
-  const spared = groups.flatMap(({ group, members }) =>
+  const lagging = groups.flatMap(({ group, members }) =>
     random
       .shuffle(members.filter((node) => !targeted.includes(node) && node !== view.leaders.get(group)))
       .slice(0, members.length - majoritySize(members.length)),
@@ -25,8 +25,8 @@ export function witnessesOf(targeted: readonly NodeName[], view: ClusterView, ra
     (node) => !targeted.includes(node) && groups.some(({ members }) => members.includes(node)),
   );
   return {
-    behind: others.filter((node) => spared.includes(node)),
-    informed: others.filter((node) => !spared.includes(node)),
+    behind: others.filter((node) => lagging.includes(node)),
+    informed: others.filter((node) => !lagging.includes(node)),
   };
 }
 

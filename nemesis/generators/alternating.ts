@@ -11,21 +11,21 @@ const partition = (shape: string) => ({ shape, mode: "drop", group: 0, scope: "g
 
 /** The fields of each kind of fault, and the nodes that it needs. */
 export const programKinds: Readonly<
-  Record<string, { readonly leastNodes: number; draw(random: Random, nodes: number): object }>
+  Record<string, { readonly minNodes: number; draw(random: Random, nodes: number): object }>
 > = {
   partition: {
-    leastNodes: 2,
+    minNodes: 2,
     draw: (random, nodes) => partition(random.pick([...splits, ...(nodes < 3 ? [] : ["majorities-ring"])])),
   },
-  latency: { leastNodes: 2, draw: () => ({ target: oneNode, latency_ms: 300, jitter_ms: 200 }) },
-  "packet-loss": { leastNodes: 2, draw: () => ({ target: oneNode, percent: 50 }) },
-  pause: { leastNodes: 1, draw: () => ({ target: oneNode }) },
-  kill: { leastNodes: 1, draw: () => ({ target: oneNode }) },
-  "power-cut": { leastNodes: 1, draw: () => ({ target: oneNode }) },
+  latency: { minNodes: 2, draw: () => ({ target: oneNode, latency_ms: 300, jitter_ms: 200 }) },
+  "packet-loss": { minNodes: 2, draw: () => ({ target: oneNode, percent: 50 }) },
+  pause: { minNodes: 1, draw: () => ({ target: oneNode }) },
+  kill: { minNodes: 1, draw: () => ({ target: oneNode }) },
+  "power-cut": { minNodes: 1, draw: () => ({ target: oneNode }) },
 };
 
 /** Maelstrom's mean time between the start and the end of a partition, and until the next. */
-const usualIntervalMs = 10_000;
+const defaultIntervalMs = 10_000;
 const shortestIntervalMs = 400;
 /** A run must also show what the nodes do without a fault. */
 const longestShare = 0.8;
@@ -55,7 +55,7 @@ interface Drawing extends FaultTiming {
 }
 
 function inTurn(asked: readonly string[], { random, nodes, intervalMs }: Drawing, timeLimitMs: number) {
-  const wantedMs = intervalMs || Math.min(usualIntervalMs, timeLimitMs / (2 * asked.length + 2));
+  const wantedMs = intervalMs || Math.min(defaultIntervalMs, timeLimitMs / (2 * asked.length + 2));
   // Even a short run gets a fault.
   const meanMs = Math.max(shortestIntervalMs, Math.min(wantedMs, timeLimitMs / 2.5));
   const drawMs = (): number => Math.round(meanMs * (0.5 + random.unit()));
@@ -73,7 +73,7 @@ function inTurn(asked: readonly string[], { random, nodes, intervalMs }: Drawing
 /** A partition of Maelstrom lasts up to twice the interval. Each run gets one from the upper half of that range. */
 function partitions(drawing: Drawing, timeLimitMs: number) {
   const { random, intervalMs, endsInPartition } = drawing;
-  const wantedMs = Math.max(shortestIntervalMs, intervalMs || usualIntervalMs) * (1 + random.unit());
+  const wantedMs = Math.max(shortestIntervalMs, intervalMs || defaultIntervalMs) * (1 + random.unit());
   const longMs = Math.round(Math.min(wantedMs, longestShare * timeLimitMs));
   const faults = [
     { kind: "partition", at_ms: 0, for_ms: longMs, ...partition(random.pick(splits)) },

@@ -7,7 +7,7 @@ import { parseFaults } from "../parse.js";
 import type { FloorsBeyond } from "../../checker/index.js";
 import { timings, type Schedule } from "../schedule.js";
 
-/** Draws the faults of a run. `faults` and `schedule` make the usual ones. */
+/** Draws the faults of a run. `faults` and `schedule` make the common ones. */
 export interface Nemesis<Limits = ScheduleLimits> {
   /** Its label in the plan and in the report. */
   readonly name: string;
@@ -19,7 +19,7 @@ export interface Nemesis<Limits = ScheduleLimits> {
   readonly timeLimitMs?: number;
   /** The same seed and limits must give the same schedule. Throws an Error if there can be none. */
   draw(seed: number, limits: Limits): Schedule;
-  /** The further floors of test strength that its faults cannot reach. Absent: it promises none. */
+  /** The further test-strength requirements that its faults cannot meet. Absent: it promises none. */
   readonly floorsBeyond?: FloorsBeyond;
   /** The seed also draws a value for each of the system's `thresholds`. Default: false. */
   readonly drawsThresholds?: boolean;

@@ -23,14 +23,14 @@ import type { Fault } from "../faults/index.js";
 import { builtInKinds, definitionOf, needsOf } from "../faults/index.js";
 import type { FaultRecord } from "../executors/contract.js";
 import { createExecutor } from "../executors/confirming.js";
-import { lying, type LyingParts } from "./lying-cluster.js";
+import { withStubs, type Stubs } from "./stubbed-cluster.js";
 import { nodes, timed, partition, faults, resourceFaults, resourceFault, oneForEachAction } from "./executor-faults.js";
 
 const groups = [{ group: 0, members: nodes }];
 const allStages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
 const nothing = (): Promise<void> => Promise.resolve();
 
-/** Registers the tests. By day they try one fault per action, at night all faults and all lies. */
+/** Registers the tests. By day they try one fault per action, at night all faults and all stubs. */
 export function executorCases(name: string, create: (options: ClusterOptions) => Cluster | Promise<Cluster>): void {
   describe(`the nemesis on ${name}`, () => {
     let cluster: Cluster;
@@ -59,7 +59,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     const capabilities = () => capabilitiesOf(cluster, tinySystem());
     const carryOut = (fault: Fault, on: Cluster = cluster) => carryOutAll([fault], on);
 
-    /** On a lying cluster the wait for a confirmation is short, because it must be in vain. */
+    /** On a stubbed cluster the wait for a confirmation is short, because it must be in vain. */
     async function carryOutAll(faults: readonly Fault[], on = cluster, confirmMs = on === cluster ? 30_000 : 1_500) {
       const records: FaultRecord[] = [];
       const nemesis = createExecutor({
@@ -120,7 +120,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
 
     test("a CPU quota that was not set is not confirmed", async () => {
       const fault = resourceFault("a CPU quota");
-      const { stages, heal } = await carryOut(fault, lying(cluster, { resources: { limitCpu: nothing } }));
+      const { stages, heal } = await carryOut(fault, withStubs(cluster, { resources: { limitCpu: nothing } }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       expect(await heal()).toEqual(healed);
     });
@@ -133,7 +133,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       for (const [name, part, method] of pairs) {
         const fault = resourceFault(name);
         if (!definitionOf(fault, builtInKinds).needs.every((needed) => capabilities()[needed].able)) continue;
-        const { stages, heal } = await carryOut(fault, lying(cluster, { [part]: { [method]: nothing } }));
+        const { stages, heal } = await carryOut(fault, withStubs(cluster, { [part]: { [method]: nothing } }));
         expect(stages.slice(0, 2), name).toEqual(["requested", "unconfirmed"]);
         expect(await heal(), name).toEqual(healed);
         let calls = 0;
@@ -142,7 +142,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
           const real: unknown = Reflect.get(partOf(cluster, part), method);
           return calls > 1 || typeof real !== "function" ? nothing() : (real(...given) as Promise<void>);
         };
-        const unhealed = await carryOut(fault, lying(cluster, { [part]: { [method]: once } }));
+        const unhealed = await carryOut(fault, withStubs(cluster, { [part]: { [method]: once } }));
         expect(unhealed.stages, name).toEqual(["requested", expect.any(String), "heal-requested", "unconfirmed"]);
         await partOf(cluster, "packets").drop([], null);
         await partOf(cluster, "resources").fillDisk(nodes[0] ?? expect.fail("no node"), false);
@@ -153,12 +153,12 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
 
     test("a memory limit that was not set, and a plain kill in its place, are not confirmed", async () => {
       const fault = resourceFault("a memory limit");
-      const lies: readonly LyingParts[] = [
+      const cases: readonly Stubs[] = [
         { resources: { limitMemory: nothing } },
         { resources: { limitMemory: (node, how) => (how === null ? nothing() : cluster.processes.kill(node)) } },
       ];
-      for (const lie of lies) {
-        const { stages, heal } = await carryOut(fault, lying(cluster, lie));
+      for (const stubs of cases) {
+        const { stages, heal } = await carryOut(fault, withStubs(cluster, stubs));
         expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
         await cluster.healEverything();
         expect(await heal()).toEqual(healed);
@@ -167,7 +167,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
 
     test("a clock that was not changed is not confirmed", async () => {
       for (const name of ["a clock that jumps ahead", "a clock that drifts", "a clock that strobes"]) {
-        const { stages, heal } = await carryOut(resourceFault(name), lying(cluster, { clocks: { set: nothing } }));
+        const { stages, heal } = await carryOut(resourceFault(name), withStubs(cluster, { clocks: { set: nothing } }));
         expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
         expect(await heal()).toEqual(healed);
       }
@@ -192,16 +192,19 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     });
 
     test("a skipped start or heal of slow-close is not confirmed", async () => {
-      const { stages } = await carryOut(faultOf("slow close"), lying(cluster, { links: { shape: nothing } }));
+      const { stages } = await carryOut(faultOf("slow close"), withStubs(cluster, { links: { shape: nothing } }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
-      const unhealed = await carryOut(faultOf("slow close"), lying(cluster, { links: { heal: nothing } }));
+      const unhealed = await carryOut(faultOf("slow close"), withStubs(cluster, { links: { heal: nothing } }));
       expect(unhealed.stages).toEqual(["requested", expect.any(String), "heal-requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await unhealed.heal()).toEqual(healed);
     });
 
     test("a restart that leaves its node down is not confirmed, and the final heal starts it", async () => {
-      const { stages, heal } = await carryOut(faultOf("restart"), lying(cluster, { processes: { start: nothing } }));
+      const { stages, heal } = await carryOut(
+        faultOf("restart"),
+        withStubs(cluster, { processes: { start: nothing } }),
+      );
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await heal()).toEqual(healed);
@@ -265,14 +268,14 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       const shape: Links["shape"] = (links) => partOf(cluster, "links").shape(links, { latencyMs: 150 });
       const { stages, heal } = await carryOut(
         resourceFault("latency and limited data"),
-        lying(cluster, { links: { shape } }),
+        withStubs(cluster, { links: { shape } }),
       );
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await heal()).toEqual(healed);
     });
 
-    const lies: readonly (readonly [string, string, LyingParts])[] = [
+    const cases: readonly (readonly [string, string, Stubs])[] = [
       ["a kill", "kill", { processes: { kill: nothing } }],
       ["a pause", "pause", { processes: { pause: nothing } }],
       ["a restart", "restart", { processes: { kill: nothing } }],
@@ -288,8 +291,8 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     const faultOf = (wanted: string): Fault =>
       faults.find(([kind]) => kind === wanted)?.[1] ?? partition("halves", "drop");
 
-    test.each(lies)("%s that was not done is not confirmed", async (_, kind, lie) => {
-      const { stages, heal } = await carryOut(faultOf(kind), lying(cluster, lie));
+    test.each(cases)("%s that was not done is not confirmed", async (_, kind, stubs) => {
+      const { stages, heal } = await carryOut(faultOf(kind), withStubs(cluster, stubs));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await heal()).toEqual(healed);
@@ -304,21 +307,21 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
           }),
         ).values(),
       ];
-      const liar = lying(cluster, {
+      const stubbed = withStubs(cluster, {
         links: {
           cut: (links, mode) => partOf(cluster, "links").cut(wrong(links), mode),
           heal: (links) => partOf(cluster, "links").heal(wrong(links)),
         },
       });
-      const { stages, heal } = await carryOut(faultOf("isolate-leader by drop"), liar);
+      const { stages, heal } = await carryOut(faultOf("isolate-leader by drop"), stubbed);
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await heal()).toEqual(healed);
     });
 
     test("a heal that was skipped is not confirmed, and the final heal fixes it", async () => {
-      const liar = lying(cluster, { links: { heal: nothing } });
-      const { stages, heal } = await carryOutAll([faultOf("isolate-leader by drop")], liar, 10_000);
+      const stubbed = withStubs(cluster, { links: { heal: nothing } });
+      const { stages, heal } = await carryOutAll([faultOf("isolate-leader by drop")], stubbed, 10_000);
       expect(stages).toEqual(["requested", "confirmed-on", "heal-requested", "unconfirmed"]);
       expect(await heal()).toEqual(healed);
     });

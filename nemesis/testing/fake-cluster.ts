@@ -1,5 +1,5 @@
 // A model cluster in virtual time, for executor tests. Its processes have pids and CPU time, and
-// all live nodes exchange bytes. It can lie by ignoring a call or applying it to another link.
+// all live nodes exchange bytes. With defects, it ignores a call or applies it to another link.
 import {
   capabilityNames,
   linkName,
@@ -15,7 +15,7 @@ import { linksAmong } from "../faults/view.js";
 
 export type Call = "kill" | "terminate" | "start" | "pause" | "resume" | "cut" | "heal" | "shape" | "healEverything";
 
-export interface Lies {
+export interface Defects {
   /** These calls answer and do nothing. */
   readonly ignores?: readonly Call[];
   /** These calls reject and do nothing. */
@@ -26,10 +26,10 @@ export interface Lies {
   readonly pausesInNameOnly?: boolean;
   /** A restart brings a process that is never ready. */
   readonly neverReady?: boolean;
-  /** Not a lie: the time from start to ready, and from the stop signal to the exit. */
+  /** Not a defect: the time from start to ready, and from the stop signal to the exit. */
   readonly bootMs?: number;
   readonly stopMs?: number;
-  /** Not a lie: links without traffic. */
+  /** Not a defect: links without traffic. */
   readonly unused?: readonly string[];
   /** A node with a damaged disk exits at its start with code 1. Default: it does not notice. */
   readonly refusesDamage?: boolean;
@@ -70,7 +70,7 @@ export interface FakeCluster extends Cluster {
   whole(): boolean;
 }
 
-export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => number, lies: Lies = {}): FakeCluster {
+export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => number, defects: Defects = {}): FakeCluster {
   const calls: string[] = [];
   const processes = new Map<NodeName, FakeProcess>(
     nodes.map((node, index) => [node, { state: "running", pid: 100 + index, incarnation: 1, cpuTimeMs: 0 }]),
@@ -91,12 +91,13 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
 
   function step(atMs: number): void {
     for (const process of processes.values())
-      if (process.state === "running" || (process.state === "paused" && lies.pausesInNameOnly)) process.cpuTimeMs += 1;
+      if (process.state === "running" || (process.state === "paused" && defects.pausesInNameOnly))
+        process.cpuTimeMs += 1;
     for (const link of links.values()) {
       while (link.late[0] !== undefined && link.late[0].dueMs <= atMs) link.delivered += link.late.shift()?.bytes ?? 0;
       const ends = [processOf(link.link.from), processOf(link.link.to)];
       if (ends.some(({ state }) => state !== "running") || link.mode === "reset") continue;
-      if (lies.unused?.includes(linkName(link.link)) === true) continue;
+      if (defects.unused?.includes(linkName(link.link)) === true) continue;
       link.offered += bytesPerStep;
       if (link.mode === "stall") link.held += bytesPerStep;
       else if (link.mode === null && link.shape?.latencyMs !== undefined)
@@ -123,12 +124,12 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
     live();
     calls.push(`${name} ${what}`.trim());
     await Promise.resolve();
-    if (lies.rejects?.includes(name)) throw new Error(`${name} was refused`);
-    if (!lies.ignores?.includes(name)) action();
+    if (defects.rejects?.includes(name)) throw new Error(`${name} was refused`);
+    if (!defects.ignores?.includes(name)) action();
   }
   const linksOf = (asked: readonly DirectedLink[]): FakeLink[] =>
     asked.map((link) => {
-      const found = links.get(linkName(lies.instead?.(link) ?? link));
+      const found = links.get(linkName(defects.instead?.(link) ?? link));
       if (found === undefined) throw new Error(`no link ${linkName(link)}`);
       return found;
     });
@@ -137,12 +138,12 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
     Object.assign(link, { mode: null, shape: null, held: 0 });
     link.late.length = 0;
   }
-  const refuses = ({ damaged = false }: FakeProcess): boolean => damaged && lies.refusesDamage === true;
+  const failsToStart = ({ damaged = false }: FakeProcess): boolean => damaged && defects.refusesDamage === true;
   function start(node: NodeName): void {
     const process = processOf(node);
     if (process.state === "exited")
       Object.assign(process, {
-        state: refuses(process) ? "exited" : "running",
+        state: failsToStart(process) ? "exited" : "running",
         pid: process.pid + 100,
         incarnation: process.incarnation + 1,
         cpuTimeMs: 0,
@@ -166,8 +167,8 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       live();
       const process = processOf(node);
       if (process.state !== "running") return Promise.reject(new Error("no answer"));
-      const booted = nowMs() - (process.startedMs ?? -Infinity) >= (lies.bootMs ?? 0);
-      const ready = booted && !(lies.neverReady === true && process.incarnation > 1);
+      const booted = nowMs() - (process.startedMs ?? -Infinity) >= (defects.bootMs ?? 0);
+      const ready = booted && !(defects.neverReady === true && process.incarnation > 1);
       return Promise.resolve({ node, ready, incarnation: process.incarnation, groups: [], suspected: [] });
     },
     processes: {
@@ -175,7 +176,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       kill: (node) => call("kill", node, () => set(node, "exited")),
       terminate: (node) =>
         call("terminate", node, () => {
-          processOf(node).endsMs = nowMs() + (lies.stopMs ?? 0);
+          processOf(node).endsMs = nowMs() + (defects.stopMs ?? 0);
           live();
         }),
       pause: (node) => call("pause", node, () => set(node, "paused")),
@@ -188,10 +189,10 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
           node,
           state,
           pid: gone ? null : pid,
-          incarnation: gone && !refuses(processOf(node)) ? null : `${pid}@${incarnation}`,
+          incarnation: gone && !failsToStart(processOf(node)) ? null : `${pid}@${incarnation}`,
           cpuTimeMs: gone ? null : cpuTimeMs,
-          exitCode: gone && refuses(processOf(node)) ? 1 : null,
-          exitSignal: gone && !refuses(processOf(node)) ? "SIGKILL" : null,
+          exitCode: gone && failsToStart(processOf(node)) ? 1 : null,
+          exitSignal: gone && !failsToStart(processOf(node)) ? "SIGKILL" : null,
         });
       },
     },
@@ -225,13 +226,13 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       call("healEverything", "", () => {
         for (const link of links.values()) healLink(link);
         for (const node of nodes) start(node);
-        for (const process of processes.values()) if (!refuses(process)) process.state = "running";
+        for (const process of processes.values()) if (!failsToStart(process)) process.state = "running";
       }),
     disks: {
       wipe: () => Promise.reject(new Error("the fake wipes no disk")),
       breakSector: () => Promise.reject(new Error("the fake breaks no sector")),
       dataFiles: () => undefined,
-      read: () => Promise.resolve(lies.emptyDisks === true ? [] : [{ path: "log", bytes: Buffer.from("data") }]),
+      read: () => Promise.resolve(defects.emptyDisks === true ? [] : [{ path: "log", bytes: Buffer.from("data") }]),
       async overwrite(node) {
         live();
         await Promise.resolve();

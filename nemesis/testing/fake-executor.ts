@@ -5,7 +5,7 @@ import { builtInKinds, type Fault } from "../faults/index.js";
 import type { ClientControl } from "../faults/client-control.js";
 import { limitsOf, type FaultRecord } from "../executors/contract.js";
 import { createExecutor } from "../executors/confirming.js";
-import { createFakeCluster, type Lies } from "./fake-cluster.js";
+import { createFakeCluster, type Defects } from "./fake-cluster.js";
 import { createVirtualTime } from "./virtual-time.js";
 
 const nodes = nodeNames(6);
@@ -19,7 +19,7 @@ type Stamped = FaultRecord & { readonly atMs: number };
 
 export interface Setup {
   readonly clients?: ClientControl;
-  readonly lies?: Lies;
+  readonly defects?: Defects;
   readonly leaderOf?: (group: number, nowMs: number) => NodeName | null;
   readonly failRecordAt?: number;
   readonly timing?: SystemTiming;
@@ -27,9 +27,12 @@ export interface Setup {
   readonly load?: (nowMs: number) => readonly [underWay: number, called: number];
 }
 
-export function setUp(faults: readonly Fault[], { lies, leaderOf, failRecordAt, timing, load, clients }: Setup = {}) {
+export function setUp(
+  faults: readonly Fault[],
+  { defects, leaderOf, failRecordAt, timing, load, clients }: Setup = {},
+) {
   const time = createVirtualTime();
-  const cluster = createFakeCluster(nodes, time.nowMs, lies);
+  const cluster = createFakeCluster(nodes, time.nowMs, defects);
   const records: Stamped[] = [];
   const nemesis = createExecutor({
     kinds: builtInKinds,
@@ -45,7 +48,7 @@ export function setUp(faults: readonly Fault[], { lies, leaderOf, failRecordAt, 
     ...(load === undefined
       ? {}
       : {
-          load: { underWay: () => load(time.nowMs())[0], called: () => load(time.nowMs())[1], leastCalled: 10 },
+          load: { underWay: () => load(time.nowMs())[0], called: () => load(time.nowMs())[1], minCalled: 10 },
         }),
     ...(timing === undefined ? {} : { limits: limitsOf(timing) }),
     ...(clients === undefined ? {} : { clients }),

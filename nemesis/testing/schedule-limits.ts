@@ -39,7 +39,7 @@ export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): 
     electionTimeoutMs: 500,
     capabilities: allCapabilities,
     upgradeTo: ["2"],
-    operations: [{ name: "compact", on: "any" }],
+    adminActions: [{ name: "compact", on: "any" }],
   };
 }
 

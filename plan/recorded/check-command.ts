@@ -11,11 +11,11 @@ export interface Asked extends ReadOptions {
 /** `minos check FILE` with these options. `minos report` takes the same. */
 export function checkCommand(file: string, options: Asked, command: "check" | "report" = "check"): string {
   const path = quoted(file.startsWith("-") ? `./${file}` : file);
-  return ["minos", command, path, optionWords(options)].join(" ").trimEnd();
+  return ["minos", command, path, formatOptions(options)].join(" ").trimEnd();
 }
 
 /** `--model set --initial '[1]'`, quoted for a POSIX shell. */
-export function optionWords({
+export function formatOptions({
   format = "auto",
   keyed,
   failedCas,

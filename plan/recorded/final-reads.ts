@@ -1,4 +1,4 @@
-// A system that only converges owes its right answer at the end. The files of other tools have no
+// A system that only converges must give the right answer at the end. The files of other tools have no
 // phases, so this finds their final reads.
 import { isCalledIn } from "../../checker/index.js";
 import { operationsOf, type HistoryDocument } from "../../history/index.js";

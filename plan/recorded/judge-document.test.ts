@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { readHistory, type ReadOptions } from "../../history/index.js";
 import { judgeDocument, type JudgedDocument } from "./judge-document.js";
-import { checkCommand, optionWords } from "./check-command.js";
+import { checkCommand, formatOptions } from "./check-command.js";
 
 /**
  * `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers
@@ -28,7 +28,8 @@ function judged(text: string, asked: ReadOptions = {}): JudgedDocument {
   return judgeDocument(document, { asked, budget: { timeMs: 10_000 } });
 }
 
-const optionsOf = ({ advice }: JudgedDocument): readonly string[] => advice.map(({ options }) => optionWords(options));
+const optionsOf = ({ advice }: JudgedDocument): readonly string[] =>
+  advice.map(({ options }) => formatOptions(options));
 
 test.each([
   [
@@ -255,7 +256,7 @@ describe("the initial value", () => {
   });
 });
 
-test("a command names the file and every option so that a shell gives back the same words", () => {
+test("a command names the file and every option so that a shell gives back the same arguments", () => {
   expect(checkCommand("my file.edn", { format: "edn", keyed: false, failedCas: "mismatch", initial: null })).toBe(
     "minos check 'my file.edn' --format edn --no-keyed --failed-cas mismatch --initial null",
   );

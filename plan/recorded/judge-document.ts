@@ -20,7 +20,7 @@ import {
   type ReadOptions,
 } from "../../history/index.js";
 import { assumedOf, type Assumed } from "./assumed.js";
-import { optionWords, type Asked } from "./check-command.js";
+import { formatOptions, type Asked } from "./check-command.js";
 import { withFinalReads } from "./final-reads.js";
 import { valueBefore } from "./first-reads.js";
 import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
@@ -63,18 +63,18 @@ interface NotJudged {
 export function judgeDocument(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
   const beganMs = performance.now();
   const judged = judgeReading(given, settings);
-  const { doubt } = given;
-  if (doubt === undefined) return judged;
-  const other = doubt.other();
+  const { ambiguity } = given;
+  if (ambiguity === undefined) return judged;
+  const other = ambiguity.other();
   const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
   const second =
     other instanceof Error ? null : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
   if (second?.verdict.valid === judged.verdict.valid) return judged;
   return {
     document: given,
-    verdict: notJudged({ code: "not-applicable", sentence: doubt.problem }, given),
+    verdict: notJudged({ code: "not-applicable", sentence: ambiguity.problem }, given),
     assumed: assumedOf(given, null),
-    advice: doubt.choices,
+    advice: ambiguity.choices,
   };
 }
 
@@ -103,12 +103,12 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
   const verdict = judgeBy(document, settings, { model, initial });
   const options = { initial };
   const found = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
-  const words = optionWords(options);
-  const warnings = [`${found}: it was taken for the initial value, as by ${words}`, ...verdict.warnings];
-  const doubt = `${found}; if it was there from the start the history is valid: say ${words}`;
+  const flags = formatOptions(options);
+  const warnings = [`${found}: it was taken for the initial value, as by ${flags}`, ...verdict.warnings];
+  const ambiguity = `${found}; if it was there from the start the history is valid: say ${flags}`;
   return {
     document,
-    verdict: verdict.valid === true ? doubted(verdict, doubt) : { ...verdict, warnings },
+    verdict: verdict.valid === true ? madeUnknown(verdict, ambiguity) : { ...verdict, warnings },
     assumed: assumedOf(document, { model, initial }),
     advice: [{ when: "this was the initial value", options }],
   };
@@ -200,11 +200,11 @@ function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOpt
 
 /** The first operation that a model without a sequential specification cannot judge. */
 function misfit(model: string, document: HistoryDocument, kind: ObjectKind): NotJudged | null {
-  const refuses = fileModelNamed(model)?.refuses;
-  const refused = refuses && document.operations.find((one) => one.outcome !== "fail" && refuses(one) !== null);
+  const validate = fileModelNamed(model)?.validate;
+  const refused = validate && document.operations.find((one) => one.outcome !== "fail" && validate(one) !== null);
   if (refused === undefined) return null;
   const { line, column } = document.placeOf(refused.callEvent);
-  const why = `line ${line}, column ${column}: model ${model}: ${refuses?.(refused)}`;
+  const why = `line ${line}, column ${column}: model ${model}: ${validate?.(refused)}`;
   if (kind.model === model || kind.choices.some((choice) => choice.model === model)) return { why, advice: [] };
   const other = unfit(kind, document);
   return { why: `${why}. ${other.why}`, advice: other.advice };
@@ -214,14 +214,14 @@ function unfit({ found, example, model, choices }: ObjectKind, document: History
   const shown = example === null ? "" : ` (${describeOperation(example, document)})`;
   const known: readonly ModelChoice[] = model === null ? choices : [{ model, when: "this is so" }];
   const advice = known.map(({ when, ...options }) => ({ when, options }));
-  const ways = advice.map(({ when, options }) => `say ${optionWords(options)} if ${when}`);
+  const ways = advice.map(({ when, options }) => `say ${formatOptions(options)} if ${when}`);
   return {
     why: [`${found}${shown}`, ...(ways.length === 0 ? ["Minos has no model for this"] : ways)].join("; "),
     advice,
   };
 }
 
-/** `line 3: read → [7 8]`, in the words of Jepsen's files. */
+/** `line 3: read → [7 8]`, in the terms of Jepsen's files. */
 function describeOperation(operation: Operation, { placeOf }: HistoryDocument): string {
   const { function: name, input, output, outcome, callEvent, returnEvent } = operation;
   const answered = outcome === "ok" && input === null && output !== null;
@@ -243,7 +243,7 @@ function withAdds(document: HistoryDocument): HistoryDocument {
   };
 }
 
-function doubted(verdict: Verdict, sentence: string): Verdict {
+function madeUnknown(verdict: Verdict, sentence: string): Verdict {
   return {
     ...verdict,
     valid: "unknown",

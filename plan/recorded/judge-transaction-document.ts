@@ -9,13 +9,13 @@ import {
 import type { Advice, DocumentSettings, JudgedDocument } from "./judge-document.js";
 
 /** In a longer history, the levels that the user did not ask for may take too much time. */
-const mostForOtherLevels = 100;
+const maxForOtherLevels = 100;
 
 export function judgeTransactionDocument(
   { format, history, leftOut, warnings }: TransactionDocument,
   { asked: { isolation }, budget }: DocumentSettings,
 ): JudgedDocument {
-  const question = isolation === undefined ? {} : { level: isolation, onlyLevel: history.count > mostForOtherLevels };
+  const question = isolation === undefined ? {} : { level: isolation, onlyLevel: history.count > maxForOtherLevels };
   const verdict = transactionVerdict(history, { ...question, budget }, warnings);
   return {
     // Only a report needs these objects.

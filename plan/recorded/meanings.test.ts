@@ -1,5 +1,5 @@
 // A field that bears on the meaning is used or refused, and a refusal names the option that helps.
-// Each row is a small file, with its verdict or the words of its refusal.
+// Each row is a small file, with its verdict or the message of its refusal.
 import { describe, expect, test } from "vitest";
 import { readHistory, type ReadOptions } from "../../history/index.js";
 import { judgeDocument } from "./judge-document.js";

@@ -24,7 +24,7 @@ export interface ObjectKind {
   readonly keyedOrNot: boolean;
 }
 
-interface Seen {
+interface HistoryFacts {
   /** Excludes failed operations. */
   readonly operations: readonly Operation[];
   readonly names: ReadonlySet<string>;
@@ -34,12 +34,12 @@ interface Seen {
 /** Detects the kind of object from all operations that may have happened. */
 export function objectKind(all: readonly Operation[], initial: JsonValue): ObjectKind {
   const operations = all.filter(({ outcome }) => outcome !== "fail");
-  const seen: Seen = { operations, names: new Set(operations.map(({ function: name }) => name)), initial };
-  for (const look of [messages, transactions, bank, nativeObjects, queueOrLock, addedTo, strings, registers]) {
-    const kind = look(seen);
+  const facts: HistoryFacts = { operations, names: new Set(operations.map(({ function: name }) => name)), initial };
+  for (const detect of [messages, transactions, bank, nativeObjects, queueOrLock, addedTo, strings, registers]) {
+    const kind = detect(facts);
     if (kind !== null) return kind;
   }
-  const names = [...seen.names].map(nameInFile).sort().join(", ");
+  const names = [...facts.names].map(nameInFile).sort().join(", ");
   const found = `no object that Minos knows has the functions ${names} (--function NAME=read renames one)`;
   return { ...unjudged(found, operations[0]), keyedOrNot: true };
 }
@@ -62,19 +62,19 @@ const open = (found: string, example: Operation | undefined, ...choices: readonl
 });
 const certain = (found: string, model: string): ObjectKind => ({ ...unjudged(found, undefined), model });
 
-const within = ({ names }: Seen, ...known: readonly string[]): boolean =>
+const within = ({ names }: HistoryFacts, ...known: readonly string[]): boolean =>
   [...names].every((name) => known.includes(name));
 
 const shapesOf = (values: readonly JsonValue[]): ReadonlySet<string> =>
   new Set(values.flatMap((value) => shapeOf(value) ?? []));
 
-const readsOf = ({ operations }: Seen): readonly Operation[] =>
+const readsOf = ({ operations }: HistoryFacts): readonly Operation[] =>
   operations.filter(({ function: name, outcome, output }) => name === "get" && outcome === "ok" && output !== null);
 
 const hasSteps = ({ function: name, key, input, output }: Operation): boolean =>
   name === "txn" || isTransaction(input) || isTransaction(output) || (key !== null && isPart(key));
 
-function transactions({ operations }: Seen): ObjectKind | null {
+function transactions({ operations }: HistoryFacts): ObjectKind | null {
   const model = transactionModelOf(operations);
   if (model !== null)
     return { ...open("the operations are transactions", undefined, { model, when: "this is so" }), keyedOrNot: true };
@@ -83,7 +83,7 @@ function transactions({ operations }: Seen): ObjectKind | null {
   return example === undefined ? null : { ...unjudged(found, example), keyedOrNot: true };
 }
 
-function bank({ operations }: Seen): ObjectKind | null {
+function bank({ operations }: HistoryFacts): ObjectKind | null {
   const example = operations.find(({ function: name }) => name === "transfer");
   if (example === undefined) return null;
   const choices = [
@@ -94,31 +94,31 @@ function bank({ operations }: Seen): ObjectKind | null {
 }
 
 /** Only the native forms of Minos' workloads have these functions. */
-function nativeObjects({ names }: Seen): ObjectKind | null {
+function nativeObjects({ names }: HistoryFacts): ObjectKind | null {
   if (names.has("set-add")) return certain("the operations are those of a set", "native-set");
   if (names.has("counter-add")) return certain("the operations are those of a counter", "native-counter");
   return names.has("lease-acquire") ? certain("the operations are those of leases", "lease") : null;
 }
 
 /** Watches, the workloads of Maelstrom, and their counterparts in Jepsen. */
-function messages(seen: Seen): ObjectKind | null {
-  const [example] = seen.operations;
+function messages(facts: HistoryFacts): ObjectKind | null {
+  const [example] = facts.operations;
   if (example === undefined) return null;
-  if (within(seen, "generate")) return certain("the operations generate ids", "unique-ids");
-  if (seen.names.has("put-entry")) return certain("the operations change and watch entries", "watch");
-  if (within(seen, "echo")) return certain("the operations are echoes", "echo");
-  if (seen.names.has("broadcast") && within(seen, "broadcast", "get"))
+  if (within(facts, "generate")) return certain("the operations generate ids", "unique-ids");
+  if (facts.names.has("put-entry")) return certain("the operations change and watch entries", "watch");
+  if (within(facts, "echo")) return certain("the operations are echoes", "echo");
+  if (facts.names.has("broadcast") && within(facts, "broadcast", "get"))
     return open("the operations broadcast messages", example, eventualSet);
-  const ofLog = seen.operations.find(({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name));
+  const ofLog = facts.operations.find(({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name));
   if (ofLog === undefined) return null;
   const log = { model: "offset-log", when: "each key is a log, and each operation is one send or one poll" };
   return { ...open("the operations send and poll messages", ofLog, log), keyedOrNot: true };
 }
 
-function queueOrLock(seen: Seen): ObjectKind | null {
-  const [example] = seen.operations;
+function queueOrLock(facts: HistoryFacts): ObjectKind | null {
+  const [example] = facts.operations;
   if (example === undefined) return null;
-  if (within(seen, "enqueue", "dequeue", "drain", "is-empty"))
+  if (within(facts, "enqueue", "dequeue", "drain", "is-empty"))
     return open(
       "the operations are those of a queue",
       example,
@@ -127,7 +127,7 @@ function queueOrLock(seen: Seen): ObjectKind | null {
       { model: "at-least-once-queue", when: "an element may come out more than once" },
       { model: "total-queue", when: "the test drained the queue, and Jepsen's total-queue is the promise" },
     );
-  if (!within(seen, "acquire", "release")) return null;
+  if (!within(facts, "acquire", "release")) return null;
   const when = "one process at a time may hold it, and none twice";
   return open("the operations are those of a lock or a semaphore", example, { model: "mutex", when });
 }
@@ -140,11 +140,11 @@ const setFull: ModelChoice = { model: "set-full", when: "reads may be stale, but
 const eventualCounter: ModelChoice = { model: "eventual-counter", when: "only the final reads must show the sum" };
 
 /** Both sets and counters have `add`. Their reads distinguish them. */
-function addedTo(seen: Seen): ObjectKind | null {
-  const { names, operations } = seen;
+function addedTo(facts: HistoryFacts): ObjectKind | null {
+  const { names, operations } = facts;
   if (!["add", "remove", "contains"].some((name) => names.has(name))) return null;
-  if (!within(seen, "add", "remove", "contains", "get")) return null;
-  const reads = readsOf(seen);
+  if (!within(facts, "add", "remove", "contains", "get")) return null;
+  const reads = readsOf(facts);
   const [example] = reads;
   if (example === undefined) return open("the operations are those of a set or a counter", operations[0], set, counter);
   const added = operations.flatMap(({ function: name, input }) => (name === "get" ? [] : [input]));
@@ -170,29 +170,29 @@ function showParts(reads: readonly Operation[], written: readonly JsonValue[]): 
   });
 }
 
-function strings(seen: Seen): ObjectKind | null {
-  const values = seen.operations.flatMap(({ input, output }) => [input, output]);
+function strings(facts: HistoryFacts): ObjectKind | null {
+  const values = facts.operations.flatMap(({ input, output }) => [input, output]);
   // An empty string suggests an initial value, because an absent register reads as nil.
-  const grows = seen.names.has("append") || readsOf(seen).some(({ output }) => output === "");
-  if (!grows || !within(seen, "get", "put", "append")) return null;
+  const grows = facts.names.has("append") || readsOf(facts).some(({ output }) => output === "");
+  if (!grows || !within(facts, "get", "put", "append")) return null;
   if ([...shapesOf(values)].every((shape) => shape === "texts"))
     return certain("the operations append to texts", "kv-append");
   return unjudged(
     "the operations append to lists",
-    seen.operations.find(({ function: name }) => name === "append"),
+    facts.operations.find(({ function: name }) => name === "append"),
   );
 }
 
-function registers(seen: Seen): ObjectKind | null {
-  if (!within(seen, "get", "put", "cas", "delete")) return null;
-  const reads = readsOf(seen);
+function registers(facts: HistoryFacts): ObjectKind | null {
+  if (!within(facts, "get", "put", "cas", "delete")) return null;
+  const reads = readsOf(facts);
   const read = shapesOf(reads.map(({ output }) => output));
-  const written = [seen.initial, ...seen.operations.flatMap(({ function: name, input }) => writtenBy(name, input))];
+  const written = [facts.initial, ...facts.operations.flatMap(({ function: name, input }) => writtenBy(name, input))];
   const shapes = shapesOf(written);
   const [example] = reads;
   const fits = shapes.size === 0 ? ![...read].some(isCompound) : mayMeet(read, shapes);
   if (example === undefined || fits)
-    return seen.names.has("delete")
+    return facts.names.has("delete")
       ? certain("the operations are those of a store", "kv")
       : certain("the operations are those of a register", "cas-register");
   const found = `the reads return ${[...read].join(" and ")}`;

@@ -17,7 +17,7 @@ import type { Asked } from "./check-command.js";
 type OfRun = Partial<Pick<JudgeInput, "checker" | "others" | "recorded" | "cannotSee">> &
   ReturnType<typeof circumstancesIn>;
 
-const doubting = (reason: UnknownReason): Checker => ({
+const unknownChecker = (reason: UnknownReason): Checker => ({
   name: "run",
   check: () => ({ valid: "unknown", unknown: [reason] }),
 });
@@ -56,7 +56,7 @@ const notRepeated: Checker = {
   check: () => ({ valid: true, warnings: ["a checker of your own judged this run: its result comes from the file"] }),
 };
 
-const changed = doubting({
+const changed = unknownChecker({
   code: "not-applicable",
   sentence:
     "the operations differ from those that the run has judged, so its findings do not apply; name the model with --model to judge the operations alone",
@@ -75,5 +75,5 @@ function withoutFindings({ events, operations }: HistoryDocument, others: NonNul
   const unread = finalReads.flatMap(keysOf).find((key) => !answered.has(canonical(key)));
   if (unread === undefined) return {};
   const sentence = `no final read of key ${show(unread)} was answered`;
-  return { others: [...others, doubting({ code: "vacuous", cause: "final-reads-missing", sentence })] };
+  return { others: [...others, unknownChecker({ code: "vacuous", cause: "final-reads-missing", sentence })] };
 }

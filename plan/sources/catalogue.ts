@@ -1,4 +1,5 @@
-// The catalogue of real systems. It turns `--system etcd --system-version 3.5 --set reads=serializable` into a description.
+// The catalogue of real systems. It turns `--system etcd --system-version 3.5 --set reads=serializable` into a
+// description.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -11,7 +12,7 @@ import {
   type CatalogueEntry,
   type Release,
 } from "../../system/index.js";
-import { unknownWord, UsageError } from "../../run/index.js";
+import { unknownName, UsageError } from "../../run/index.js";
 import { chosenSettings, pairsIn } from "../settings.js";
 import type { SystemChoice } from "./source.js";
 
@@ -19,13 +20,13 @@ import type { SystemChoice } from "./source.js";
 export async function entryNamed(name: string): Promise<CatalogueEntry> {
   const entries = await catalogue();
   const entry = entries.find((one) => one.name === name);
-  if (entry === undefined) throw unknownWord("system", name, ["store", ...entries.map((one) => one.name)]);
+  if (entry === undefined) throw unknownName("system", name, ["store", ...entries.map((one) => one.name)]);
   return entry;
 }
 
-/** The refusal of a hunt or a simulated run. `words` are the options that name the system. */
-export const notSimulated = (name: string, words: string): UsageError =>
-  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos campaign ${words} --seeds 1..20`);
+/** The refusal of a hunt or a simulated run. `flags` are the options that name the system. */
+export const notSimulated = (name: string, flags: string): UsageError =>
+  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos campaign ${flags} --seeds 1..20`);
 
 /** Throws UsageError for an unknown setting, or if the server or its client is missing. */
 export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): Promise<System> {

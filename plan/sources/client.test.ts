@@ -8,8 +8,8 @@ test.each([
   [["--nemesis", "none", "--on", "local"], "--client names no system to start there"],
   [["--system", "store", "--on", "simulation"], "a simulation has no addresses"],
   [["--program", "node.py"], "the clients of --program speak Maelstrom's protocol"],
-])("--client with %j is refused before it starts", async (words, sentence) => {
-  const { code, err } = await folderWith({}).minos("run", "--client", "never-started", ...words);
+])("--client with %j is refused before it starts", async (args, sentence) => {
+  const { code, err } = await folderWith({}).minos("run", "--client", "never-started", ...args);
   expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining(sentence)]);
 });
 

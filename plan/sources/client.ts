@@ -2,7 +2,7 @@
 import { settingsText } from "../../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../../cluster/clients/command/index.js";
 import { systemOfPlan } from "../../reports/index.js";
-import { unknownWord, UsageError } from "../../run/index.js";
+import { unknownName, UsageError } from "../../run/index.js";
 import { password } from "../../system/index.js";
 import { pairsIn } from "../settings.js";
 import { commandAdvice } from "./advice.js";
@@ -55,7 +55,7 @@ export const runningSource = (client: string, choice: SystemChoice): SystemSourc
     const [[stranger] = []] = others;
     if (stranger !== undefined)
       throw described.settings.length > 0
-        ? unknownWord("setting of the client", stranger, described.settings, "--set: ")
+        ? unknownName("setting of the client", stranger, described.settings, "--set: ")
         : new UsageError(`--set ${stranger}: the client declares no settings`, "list them in its answer to describe");
     const running = runningSystem(described);
     return { ...running.system, parts: { backends: [running.on] } };

@@ -27,8 +27,8 @@ export function sourceOf(choice: SystemChoice): SystemSource {
 
 /** Throws UsageError if the options name a system that only real runs can test. */
 export function assertSimulable({ compose, client }: SystemChoice): void {
-  const real = Object.entries({ compose, client }).flatMap(([flag, word]) =>
-    word === undefined ? [] : [`--${flag} ${quoted(word)}`],
+  const real = Object.entries({ compose, client }).flatMap(([flag, value]) =>
+    value === undefined ? [] : [`--${flag} ${quoted(value)}`],
   );
   if (real.length > 0) throw notSimulated("a system with --compose or --client", real.join(" "));
 }

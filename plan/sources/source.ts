@@ -96,10 +96,10 @@ export interface Extension {
 }
 
 /** A path has a slash or a file extension. */
-export const isPath = (word: string): boolean => word.includes("/") || /\.(?:m?[jt]s|json)$/.test(word);
+export const isPath = (value: string): boolean => value.includes("/") || /\.(?:m?[jt]s|json)$/.test(value);
 
-/** Whether the word is the path of a system's module, not of a patch. */
-export const isModule = (word: string): boolean => isPath(word) && !word.endsWith(".json");
+/** Whether the value is the path of a system's module, not of a patch. */
+export const isModule = (value: string): boolean => isPath(value) && !value.endsWith(".json");
 
 /** The leading `./` tells the path from a system's name. */
 export const pathFrom = (root: string, path: string): string =>

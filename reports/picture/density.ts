@@ -39,7 +39,7 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
   const endNs = Math.max(input.endNs, 1);
   const x = (ns: number): number => left + (Math.min(Math.max(ns, 0), endNs) / endNs) * (columns * columnPx);
   const rows = rowsOf(input.operations, endNs, columns);
-  const spans = faultSpans(input.faults, endNs).filter(({ record }) => record.state !== "void");
+  const spans = faultSpans(input.faults, endNs).filter(({ record }) => record.state !== "skipped");
   const notDone = input.faults.length - spans.length;
   const lanes = lanesOf(spans, x);
   const more = leftOut(lanes, notDone);
@@ -50,7 +50,7 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
   );
   parts.push(drawLanes(lanes, x, top));
   if (more !== "") parts.push(text(left, rowsTop - 10, more, { size: 11, fill: colours.muted }));
-  const scale = { most: usualMost(rows), columnPx };
+  const scale = { max: typicalMax(rows), columnPx };
   for (const [place, row] of rows.entries()) parts.push(drawRow(row, rowsTop + place * rowHeight, scale, right));
   parts.push(drawAxis(endNs, bottom, x, right));
   if (input.causeNs !== null) parts.push(drawCause(x(input.causeNs), rowsTop, bottom));
@@ -80,12 +80,12 @@ function rowsOf(operations: readonly Pair[], endNs: number, columns: number): re
 }
 
 interface RowScale {
-  readonly most: number;
+  readonly max: number;
   readonly columnPx: number;
 }
 
 /** The 98th percentile of the columns. With the maximum, one burst would flatten the rest. */
-function usualMost(rows: readonly Row[]): number {
+function typicalMax(rows: readonly Row[]): number {
   const values = rows
     .flatMap(({ ok, lost }) => Array.from(ok, (value, at) => value + (lost[at] ?? 0)))
     .filter((value) => value > 0)
@@ -102,10 +102,10 @@ function columnWidth(operations: readonly Pair[], room: number): number {
 /** A long name loses its middle, because services often differ only at their end. */
 const fittedName = (name: string): string => (name.length <= 12 ? name : `${name.slice(0, 5)}…${name.slice(-5)}`);
 
-function drawRow({ name, ok, lost }: Row, top: number, { most, columnPx }: RowScale, right: number): string {
+function drawRow({ name, ok, lost }: Row, top: number, { max, columnPx }: RowScale, right: number): string {
   const tall = rowHeight - 5;
   const base = top + rowHeight - 2;
-  const scale = (value: number): number => (value === 0 ? 0 : Math.max(2, Math.min(1, value / most) * tall));
+  const scale = (value: number): number => (value === 0 ? 0 : Math.max(2, Math.min(1, value / max) * tall));
   const columns = (counts: Uint32Array, under: Uint32Array | null): string => {
     let path = "";
     for (const [at, value] of counts.entries()) {
@@ -158,11 +158,11 @@ function drawLanes(lanes: readonly Lane[], x: (ns: number) => number, top: numbe
     for (const span of spans) {
       const from = x(span.fromNs);
       const width = Math.max(x(span.toNs) - from, 3);
-      const look = isConfirmed(span.record)
+      const paint = isConfirmed(span.record)
         ? `fill="${colours.fault}"`
         : `fill="none" stroke="${colours.info}" stroke-dasharray="3 2"`;
       parts.push(
-        box(from, y, width, laneHeight - 3, `rx="2" ${look}`),
+        box(from, y, width, laneHeight - 3, `rx="2" ${paint}`),
         text(from + 4, y + 11.5, fitted(labelOf(span), Math.max(width - 8, 220), { size: 11 }), {
           size: 11,
           fill: colours["fault-text"],
@@ -173,7 +173,7 @@ function drawLanes(lanes: readonly Lane[], x: (ns: number) => number, top: numbe
   return parts.join("\n");
 }
 
-/** What the lanes do not show, in words. */
+/** Describes what the lanes do not show. */
 function leftOut(lanes: readonly Lane[], notDone: number): string {
   const hidden = lanes.slice(lanesShown).reduce((sum, { spans }) => sum + spans.length, 0);
   return [

@@ -1,4 +1,4 @@
-// Draws synthetic runs, and checks that each SVG is well-formed, escaped and has the needed words.
+// Draws synthetic runs, and checks that each SVG is well-formed, escaped and has the needed text.
 import { expect, test } from "vitest";
 import type { ReportInput } from "../build.js";
 import { sampleRun } from "../testing/sample-run.js";
@@ -25,7 +25,7 @@ function elementsOf(svg: string): readonly string[] {
   return names;
 }
 
-const words = (svg: string): string =>
+const textIn = (svg: string): string =>
   svg
     .replaceAll(/<title>.*?<\/title>|<desc>.*?<\/desc>|<style>.*?<\/style>/gs, "")
     .replaceAll(/<[^>]*>/g, " ")
@@ -35,7 +35,7 @@ test("a violation is drawn with its class, its sentence, its operations, the fau
   const run = sampleRun({ outcome: "stale read" });
   const { svg } = drawPicture(run);
   elementsOf(svg);
-  const said = words(svg);
+  const said = textIn(svg);
   expect(said).toContain("Violation: stale read");
   expect(said).toContain(run.verdict.violations[0]?.sentence ?? "a sentence");
   expect(said).toContain("Operations on key");
@@ -46,11 +46,11 @@ test("a violation is drawn with its class, its sentence, its operations, the fau
 });
 
 test("a valid run has no counterexample, and an unknown one gives its reasons", () => {
-  const valid = words(drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12 })).svg);
+  const valid = textIn(drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12 })).svg);
   expect(valid).toContain("Valid");
   expect(valid).not.toContain("no single order");
   const run = sampleRun({ outcome: "unknown", loadSeconds: 12 });
-  const unknown = words(drawPicture(run).svg);
+  const unknown = textIn(drawPicture(run).svg);
   expect(unknown).toContain("Unknown: vacuous, weak, budget");
   for (const { code } of run.verdict.unknown) expect(unknown).toContain(`${code}:`);
   expect(unknown).toContain("unconfirmed: halves, drop");
@@ -77,7 +77,7 @@ test("a hostile value, sentence, name and command stay text, and what XML forbid
 test("a run without operations, and one that was cut off with all of them open, are drawn too", () => {
   const run = sampleRun({ outcome: "unknown", loadSeconds: 12 });
   const none = { ...run, events: run.events.filter(({ type }) => type === "header" || type === "phase") };
-  expect(words(drawPicture(none).svg)).toContain("No operation was recorded.");
+  expect(textIn(drawPicture(none).svg)).toContain("No operation was recorded.");
   const open = { ...run, events: run.events.filter(({ type }) => type === "header" || type === "invoke") };
   elementsOf(drawPicture(open).svg);
 });
@@ -110,5 +110,5 @@ test("an anomaly of transactions is drawn with its steps, its reasons and the le
     "client 1 appended 2",
     "Levels that hold",
   ])
-    expect(words(svg)).toContain(part);
+    expect(textIn(svg)).toContain(part);
 });

@@ -7,7 +7,7 @@ import { isRecorded, pageClock } from "../payload.js";
 import { isConfirmed } from "../viewer/src/faults.js";
 import { count, duration, plural, printTimesOf } from "../viewer/src/format.js";
 import { sideBySideHeight, sideBySideShapes } from "../viewer/src/side-by-side.js";
-import { kindsOf, meaningOf, signPaths, verdictTitles, systemOfPlan } from "../verdict-words.js";
+import { kindsOf, meaningOf, signPaths, verdictTitles, systemOfPlan } from "../verdict-labels.js";
 import { drawCore, type Drawn } from "./core.js";
 import { drawDensity } from "./density.js";
 import { box, colours, fitted, number, safeText, sans, svgOf, text, wrapped } from "./shapes.js";
@@ -32,7 +32,7 @@ function factsOf(input: ReportInput): string {
   const broken =
     faults.length === 0 ? "nothing was broken" : `${confirmed} of ${plural(faults.length, "fault")} confirmed`;
   return [
-    `${count(counts.operations)} operations: ${count(counts.ok)} ok, ${count(counts.fail)} fail, ${count(counts.info)} unknown`,
+    `${count(counts.operations)} operations: ${count(counts.ok)} ok, ${count(counts.fail)} fail, ${count(counts.info)} info`,
     ...(isRecorded(input.plan) ? [] : [broken]),
     duration(Math.max(endOf(input.events), 1)),
   ].join(" · ");
@@ -49,7 +49,7 @@ function planOf({ plan, subject }: ReportInput): string {
 }
 
 /** The sentences under the verdict: what happened, or why the verdict is unknown. */
-function sentencesOf({ verdict }: ReportInput): readonly string[] {
+function messagesOf({ verdict }: ReportInput): readonly string[] {
   const [first] = verdict.violations;
   if (first !== undefined) {
     const more = verdict.violations.length - 1;
@@ -72,9 +72,9 @@ export function drawPicture(input: ReportInput): Picture {
 
 function draw(input: ReportInput): Picture {
   const { verdict, plan } = input;
-  const word = verdictTitles[`${verdict.valid}`];
+  const verdictTitle = verdictTitles[`${verdict.valid}`];
   const kinds = kindsOf(verdict);
-  const title = kinds.length === 0 ? word : `${word}: ${kinds.slice(0, 3).join(", ")}`;
+  const title = kinds.length === 0 ? verdictTitle : `${verdictTitle}: ${kinds.slice(0, 3).join(", ")}`;
   const head = drawHead(input, title);
   const operations = pairs(input.events);
   const endNs = endOf(input.events);
@@ -116,13 +116,13 @@ function draw(input: ReportInput): Picture {
   return { svg, width, height };
 }
 
-const legend = "answered (blue), failed or unknown (brown), by node and time; faults above";
+const legend = "answered (blue), fail or info (brown), by node and time; faults above";
 
 function drawHead(input: ReportInput, title: string): Drawn {
   const ink = inks[`${input.verdict.valid}`];
   const sign = signPaths[`${input.verdict.valid}`];
   const size = 18;
-  const lines = sentencesOf(input).flatMap((sentence, place) =>
+  const lines = messagesOf(input).flatMap((sentence, place) =>
     wrapped(sentence, width - 160, { size }, place === 0 ? 4 : 2),
   );
   const height = 92 + lines.length * 25 + 40;
@@ -149,7 +149,7 @@ function drawFoot(input: ReportInput, top: number): Drawn {
   const svg = [
     `<path d="M40,${number(top)} H${width - 40}" stroke="${colours.line}"/>`,
     text(40, top + 24, fitted(planOf(input), width - 80, { size: 14 }), { size: 14 }),
-    text(40, top + 50, "again:", { size: 14, fill: colours.muted }),
+    text(40, top + 50, "rerun:", { size: 14, fill: colours.muted }),
     ...lines.map((line, place) => text(100, top + 50 + place * 19, line, { size, mono: true })),
   ].join("\n");
   return { svg, height: 50 + lines.length * 19 + 8 };

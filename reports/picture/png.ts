@@ -72,9 +72,9 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
 }
 
 /** Runs a program. Resolves to null on success, otherwise to its last error output. */
-function run(program: string, words: readonly string[]): Promise<string | null> {
+function run(program: string, args: readonly string[]): Promise<string | null> {
   return new Promise((resolve) => {
-    execFile(program, words, { timeout: timeoutMs, killSignal: "SIGKILL" }, (error, _output, said) => {
+    execFile(program, args, { timeout: timeoutMs, killSignal: "SIGKILL" }, (error, _output, said) => {
       if (error === null) resolve(null);
       else if (error.killed === true) resolve(`no picture within ${timeoutMs / 1000} s`);
       else resolve(said.slice(-complaintCharacters).trim() || `exit code ${error.code ?? "none"}`);

@@ -35,7 +35,7 @@ export interface Shape {
   readonly text?: string;
 }
 
-export function words(x: number, y: number, text: string, fill: Ink, more: Shape["attributes"] = {}): Shape {
+export function textShape(x: number, y: number, text: string, fill: Ink, more: Shape["attributes"] = {}): Shape {
   return { tag: "text", attributes: { x, y, "font-size": 13, ...more }, fill, text };
 }
 
@@ -108,12 +108,12 @@ export function textWidth(value: string, { size, mono: fixed = false }: Pick<Tex
 }
 
 /** No line holds more characters, so the rest is not measured. */
-const lettersMost = 400;
+const maxLetters = 400;
 
 /** Cuts a text to a width, with an ellipsis. */
 export function fitted(value: string, width: number, style: Pick<TextStyle, "size" | "mono">): string {
-  const letters = Array.from(value.slice(0, lettersMost));
-  if (value.length <= lettersMost && textWidth(value, style) <= width) return value;
+  const letters = Array.from(value.slice(0, maxLetters));
+  if (value.length <= maxLetters && textWidth(value, style) <= width) return value;
   let kept = "";
   for (const letter of letters) {
     if (textWidth(`${kept}${letter}…`, style) > width) break;
@@ -122,16 +122,16 @@ export function fitted(value: string, width: number, style: Pick<TextStyle, "siz
   return `${kept.trimEnd()}…`;
 }
 
-/** Wraps a text at spaces into at most `most` lines. */
+/** Wraps a text at spaces into at most `max` lines. */
 export function wrapped(
   value: string,
   width: number,
   style: Pick<TextStyle, "size" | "mono">,
-  most: number,
+  max: number,
 ): readonly string[] {
   const lines: string[] = [];
   let line = "";
-  for (const word of value.slice(0, most * lettersMost).split(/\s+/)) {
+  for (const word of value.slice(0, max * maxLetters).split(/\s+/)) {
     const longer = line === "" ? word : `${line} ${word}`;
     if (line === "" || textWidth(longer, style) <= width) line = longer;
     else {
@@ -140,7 +140,7 @@ export function wrapped(
     }
   }
   if (line !== "") lines.push(line);
-  const kept = lines.slice(0, most);
-  if (lines.length > most) kept[most - 1] = `${kept[most - 1] ?? ""} …`;
+  const kept = lines.slice(0, max);
+  if (lines.length > max) kept[max - 1] = `${kept[max - 1] ?? ""} …`;
   return kept.map((one) => fitted(one, width, style));
 }

@@ -1,7 +1,7 @@
 // Draws the page's picture of an anomaly of transactions, and the isolation levels below it.
 import type { Counterexample, Verdict } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
-import { isolationOf } from "../verdict-words.js";
+import { isolationOf } from "../verdict-labels.js";
 import { drawCycle } from "../viewer/src/transactions/drawing.js";
 import { boxesAtFirst, conclusionOf, layOutCycle } from "../viewer/src/transactions/layout.js";
 import { levelName, levelSets } from "../viewer/src/transactions/levels.js";

@@ -1,7 +1,7 @@
 // The eight faults of a synthetic run, their events, and the nodes' status samples.
 import type { FaultEvent, JsonValue } from "../../history/index.js";
 import type { NodeName } from "../../cluster/index.js";
-import { builtInKinds, wordsOf, type Fault } from "../../nemesis/index.js";
+import { builtInKinds, describeFault, type Fault } from "../../nemesis/index.js";
 import type { ReportStatusSample } from "../index.js";
 
 export const second = 1e9;
@@ -134,7 +134,7 @@ export function faultEvents(faults: readonly SampleFault[], unconfirmed: number 
       targets: fault.targets,
       evidence,
     });
-    const words = wordsOf(fault.spec, fault.targets, builtInKinds);
+    const words = describeFault(fault.spec, fault.targets, builtInKinds);
     const requested = { ...event("requested", fault.spec.at_ms * 1e6, null), words };
     const heal = event("heal-requested", to - 9e6, null);
     if (index === unconfirmed)

@@ -6,7 +6,7 @@ import { nodeNames } from "../../cluster/index.js";
 import type { ReportInput, ReportPlan } from "../index.js";
 import { faultEvents, faultsOf, name, second, statusSamples, window } from "./sample-faults.js";
 import { drafts, settle, threads } from "./sample-operations.js";
-import { plantStaleRead, verdictOf, type SampleOutcome } from "./sample-verdict.js";
+import { injectStaleRead, verdictOf, type SampleOutcome } from "./sample-verdict.js";
 
 export interface SampleOptions {
   readonly outcome: SampleOutcome;
@@ -32,7 +32,7 @@ export function sampleRun(options: SampleOptions): ReportInput {
   settle(all, options.hostileValue, random);
   const byCall = all.sort((a, b) => a.callNs - b.callNs);
   for (const [index, operation] of byCall.entries()) operation.index = index;
-  const violation = options.outcome === "stale read" ? plantStaleRead(byCall, loadNs) : null;
+  const violation = options.outcome === "stale read" ? injectStaleRead(byCall, loadNs) : null;
   const endNs = byCall.reduce((latest, { endNs }) => Math.max(latest, endNs), 0) + 50e6;
   const timed: HistoryEvent[] = [
     ...byCall.flatMap((o): HistoryEvent[] => [

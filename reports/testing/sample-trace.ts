@@ -1,7 +1,7 @@
 // Hand-written traces for tests: three nodes in one group, with only the events that a rule needs.
 import type { TracedCommand, TracedChange, TraceDocument, TraceEvent } from "../../cluster/index.js";
 
-/** Milliseconds, so that a test reads like its story. */
+/** Milliseconds, so that a test reads like its causal trace. */
 const ms = 1_000_000;
 
 export const command = (text: string, request: string, id = `n1/1/1/${request}`): TracedCommand => ({

@@ -1,4 +1,4 @@
-// The verdicts of synthetic runs: valid, a planted stale read, or unknown for three reasons.
+// The verdicts of synthetic runs: valid, an injected stale read, or unknown for three reasons.
 import {
   measureRun,
   type CheckerResult,
@@ -15,7 +15,7 @@ export type SampleOutcome = "valid" | "stale read" | "unknown";
 const seconds = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`;
 
 /** Answers one read with the value before the last one: the read of a deposed leader. */
-export function plantStaleRead(byCall: readonly Draft[], loadNs: number): Violation {
+export function injectStaleRead(byCall: readonly Draft[], loadNs: number): Violation {
   for (const get of byCall) {
     if (get.function !== "get" || get.outcome !== "ok" || get.callNs < loadNs * 0.335 || get.phase !== "load") continue;
     const writes = byCall.filter(
@@ -43,7 +43,7 @@ export function plantStaleRead(byCall: readonly Draft[], loadNs: number): Violat
 }
 
 function strengthOfSample(completed: number, weak: boolean): readonly Measure[] {
-  const notAsked = { kind: "not-asked", reason: "a leader that was killed is not there to be asked" } as const;
+  const waived = { kind: "not-asked", reason: "a leader that was killed is not there to be asked" } as const;
   return [
     measureRun("completed_operations", completed, { kind: "at-least", value: 1000 }),
     measureRun("confirmed_faults", weak ? 5 : 8, { kind: "at-least", value: 6 }),
@@ -53,7 +53,7 @@ function strengthOfSample(completed: number, weak: boolean): readonly Measure[] 
     measureRun("exposing_read_share", 0.62, { kind: "at-least", value: 0.1 }),
     measureRun("in_flight_at_fault", 4.6, { kind: "at-least", value: 1 }),
     measureRun("leader_changes_open", 5, { kind: "at-least", value: 1 }),
-    measureRun("sent_to_deposed", 2, notAsked),
+    measureRun("sent_to_deposed", 2, waived),
   ];
 }
 

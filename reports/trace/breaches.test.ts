@@ -20,7 +20,7 @@ const led = (): TraceWriter =>
     .state(0, "n3", "follower", "1.n1", 0, 0);
 
 describe("a follower that obeys a deposed leader", () => {
-  test("is convicted, with the sending and the promise that came between", () => {
+  test("is detected, with the sending and the promise that came between", () => {
     const [breach, ...rest] = findBreaches(lateAccept(true).events, membership);
     expect(rest).toEqual([]);
     expect(breach?.steps.map(({ timeNs, kind, text, messages }) => [timeNs / 1e6, kind, text, messages])).toEqual([
@@ -46,7 +46,7 @@ describe("a follower that obeys a deposed leader", () => {
 });
 
 describe("a leader that decides", () => {
-  test("without a majority of disks is convicted, with any node that falsely acknowledged the entry", () => {
+  test("without a majority of disks is detected, with any node that falsely acknowledged the entry", () => {
     const wrong = led()
       .append(1, "n1", 0, a1)
       .append(2, "n2", 0, a2)
@@ -71,7 +71,7 @@ describe("a leader that decides", () => {
   });
 });
 
-test("two nodes that decide different commands for one place are convicted, once they differ", () => {
+test("two nodes that decide different commands for one place are detected, once they differ", () => {
   const everywhere = led().append(1, "n1", 0, a1).append(1, "n2", 0, a1).append(1, "n3", 0, a2);
   everywhere.state(2, "n1", "leader", "1.n1", 1, 1).state(3, "n3", "follower", "1.n1", 1, 1);
   expect(breachLines(everywhere.document)).toEqual([
@@ -108,7 +108,7 @@ test("a log that lacks a command's attempt id has not diverged", () => {
 });
 
 describe("an answer", () => {
-  test("to a write that is on too few disks is convicted", () => {
+  test("to a write that is on too few disks is detected", () => {
     const early = led().asks(1, 0, "n1", a1).append(2, "n1", 0, a1).answers(3, 0, "n1", a1, "done");
     expect(breachLines(early.document)).toEqual([
       "answered without a quorum: n1 answers “put a = 1” (done), though it is on the disk of n1 only; 2 of 3 are needed.",
@@ -119,7 +119,7 @@ describe("an answer", () => {
     ]);
   });
 
-  test("to a read that is in no log is convicted, with the lag of the node's copy", () => {
+  test("to a read that is in no log is detected, with the lag of the node's copy", () => {
     const local = led()
       .append(1, "n1", 0, a1)
       .append(1, "n2", 0, a1)
@@ -143,7 +143,7 @@ describe("an answer", () => {
   });
 });
 
-test("a new leader whose log lacks what was acknowledged is convicted, when it first speaks", () => {
+test("a new leader whose log lacks what was acknowledged is detected, when it first speaks", () => {
   const lost = led()
     .asks(1, 0, "n1", a1)
     .append(2, "n1", 0, a1)

@@ -1,6 +1,6 @@
 // Finds where a traced run broke the rules of consensus, and describes the steps that led there.
 // The rules hold for any leader-based log with ballots (see `cluster/trace.ts`). This file knows
-// nothing about planted bugs.
+// nothing about mutants.
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../cluster/index.js";
 import { compareBallots, Replicas, sameCommand, type Asking, type Replica } from "./replicas.js";
 import { Complaints } from "./complaints.js";
@@ -10,7 +10,7 @@ import { step, quoted, onDisk, mayHold, type Breach, type Of, type Rule, type St
 type SendEvent = Of<"send">;
 
 /** Breaches kept for each rule. Those that involve the violation's requests are always kept. */
-const eachMax = 3;
+const maxEach = 3;
 
 export function findBreaches(
   events: readonly TraceEvent[],
@@ -123,7 +123,7 @@ class Search {
     messages: readonly number[] = [],
   ): void {
     const isAsked = commands.some(({ request }) => request !== null && this.#requests.has(request));
-    if (!isAsked && this.found.filter((breach) => breach.rule === rule).length >= eachMax) return;
+    if (!isAsked && this.found.filter((breach) => breach.rule === rule).length >= maxEach) return;
     const { time_ns: timeNs, node, decides } = at;
     const about = decides === undefined ? {} : { decides };
     const breach: Step = { timeNs, node, kind: "wrong", text, messages, ...about };

@@ -4,7 +4,7 @@ import type { TraceEvent } from "../../cluster/index.js";
 import { electionStep, step, type Breach, type Of, type Step } from "./steps.js";
 
 /** Later breaches add nothing new. */
-const mostBreaches = 3;
+const maxBreaches = 3;
 /** A node's message does not answer anything older than this. */
 const heardNs = 100e6;
 
@@ -55,7 +55,7 @@ export class Complaints {
   }
 
   #report({ time_ns: timeNs, node, invariant, text }: Of<"violation">, known: Known): void {
-    if (this.found.length >= mostBreaches) return;
+    if (this.found.length >= maxBreaches) return;
     const ofMessage = invariant === "claims are durable" || invariant === "promises are kept";
     const before = ofMessage
       ? lastHeard(known, timeNs)

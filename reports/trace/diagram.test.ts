@@ -1,8 +1,8 @@
-// Tests the story of a trace, the selection of its events, and the trace filters.
+// Tests the causal trace, the selection of events, and the trace filters.
 import { expect, test } from "vitest";
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
-import { builtInKinds, wordsOf } from "../../nemesis/index.js";
+import { builtInKinds, describeFault } from "../../nemesis/index.js";
 import type { FaultRecord } from "../payload.js";
 import { command, lateAccept, TraceWriter } from "../testing/sample-trace.js";
 import { drawTrace, isChatter, select } from "./diagram.js";
@@ -32,7 +32,7 @@ const targets = ["n1>n2", "n2>n1", "n1>n3", "n3>n1"];
 const cut: FaultRecord = {
   fault: 0,
   kind: "partition",
-  ...wordsOf(spec, targets, builtInKinds),
+  ...describeFault(spec, targets, builtInKinds),
   spec,
   targets,
   requestedNs: 5e6,
@@ -45,7 +45,7 @@ const cut: FaultRecord = {
 
 const groups = [{ group: 0, nodes: ["n1", "n2", "n3"].map((node) => ({ node, records: [] })) }];
 
-test("the story has fault, sending, promise, election and breach in order, and its window holds them all", () => {
+test("the causal trace has fault, sending, promise, election and breach in order, and its window holds them all", () => {
   const diagram = drawTrace({
     trace: lateAccept(true),
     violations: [violation([])],
@@ -53,7 +53,7 @@ test("the story has fault, sending, promise, election and breach in order, and i
     faults: [cut],
     groups,
   });
-  expect(diagram?.story?.steps.map(({ timeNs, kind, text }) => [timeNs / 1e6, kind, text])).toEqual([
+  expect(diagram?.causalTrace?.steps.map(({ timeNs, kind, text }) => [timeNs / 1e6, kind, text])).toEqual([
     [5, "fault", "Fault: a partition (isolate leader: n1 | n2, n3), which holds messages back."],
     [10, "step", "n1, leader of ballot 1.n1, sends “put a = 1” to n2; the cut holds it back."],
     [21, "step", "n2 promises ballot 2.n3: from now on it must ignore every smaller ballot."],
@@ -65,7 +65,7 @@ test("the story has fault, sending, promise, election and breach in order, and i
       "n2 takes “put a = 1” from n1, whose ballot 1.n1 is over: n2 has promised 2.n3 and should have ignored it.",
     ],
   ]);
-  expect(diagram?.story?.cause).toContain("should have ignored it");
+  expect(diagram?.causalTrace?.cause).toContain("should have ignored it");
   expect(diagram?.fromNs).toBeLessThan(5e6);
   expect(diagram?.toNs).toBeGreaterThan(60e6);
   expect(diagram?.nodes).toEqual(["n1", "n2", "n3"]);
@@ -90,8 +90,8 @@ test("a violation's operations get lanes, and steps from request to answer", () 
   } as const;
   const end = { type: "ok", time: 4.2e6, process: 4, function: "get", key: "a", output: null } as const;
   const diagram = drawTrace({ trace, violations: [violation([0])], operations: [{ call, end }], faults: [], groups });
-  expect(diagram?.story?.threads).toEqual([4]);
-  expect(diagram?.story?.steps.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
+  expect(diagram?.causalTrace?.threads).toEqual([4]);
+  expect(diagram?.causalTrace?.steps.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
     "client: Client 4 asks n3: “get a”.",
     "wrong: n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
     "client: Client 4 has its answer to “get a”: read nothing.",
@@ -115,7 +115,7 @@ test("an answer is matched to its client, though every client numbers its reques
     },
   ] as const;
   const diagram = drawTrace({ trace, violations: [violation([0])], operations, faults: [], groups });
-  expect(diagram?.story?.steps.map(({ text }) => text)).toEqual([
+  expect(diagram?.causalTrace?.steps.map(({ text }) => text)).toEqual([
     "Client 4 asks n3: “get a”.",
     "n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
     "Client 4 has its answer to “get a”: read nothing.",
@@ -143,11 +143,11 @@ test("the cause names the violation's read, not the first wrongly answered read"
   });
   const stale = { ...violation([6, 7]), culprit: 7 };
   const diagram = drawTrace({ trace: writer.document, violations: [stale], operations, faults: [], groups });
-  expect(diagram?.story?.cause).toMatch(/^n3 answers “get k7” /);
+  expect(diagram?.causalTrace?.cause).toMatch(/^n3 answers “get k7” /);
   expect(diagram?.fromNs).toBeGreaterThan(500e6);
 });
 
-test("an unavailable group's story names the waiting node, its repeated message and the trigger", () => {
+test("an unavailable group's causal trace names the waiting node, its repeated message and the trigger", () => {
   const writer = new TraceWriter()
     .state(0, "n1", "leader", "2.n1", 0, 0)
     .message(1, 10, "n3", "n2", "Accept", "1.n3")
@@ -168,7 +168,7 @@ test("an unavailable group's story names the waiting node, its repeated message 
     groups,
   });
   expect(
-    diagram?.story?.steps.filter(({ kind }) => kind !== "fault").map(({ kind, text }) => `${kind}: ${text}`),
+    diagram?.causalTrace?.steps.filter(({ kind }) => kind !== "fault").map(({ kind, text }) => `${kind}: ${text}`),
   ).toEqual([
     "step: n2 receives from n3: Accept 1.n3, of a ballot that is over: n2 has promised 2.n1.",
     "wrong: n2 waits in phase “recover” from here to the end. It sends PrepareReq to n3 6 times without success, though it takes n1 for its leader.",
@@ -176,9 +176,9 @@ test("an unavailable group's story names the waiting node, its repeated message 
   ]);
 });
 
-test("a run without a violation has no story, an empty trace no diagram", () => {
+test("a run without a violation has no causal trace, an empty trace no diagram", () => {
   const trace = lateAccept(true);
-  expect(drawTrace({ trace, violations: [], operations: [], faults: [], groups })?.story).toBeNull();
+  expect(drawTrace({ trace, violations: [], operations: [], faults: [], groups })?.causalTrace).toBeNull();
   const none = { header: trace.header, events: [] };
   expect(drawTrace({ trace: none, violations: [], operations: [], faults: [], groups })).toBeNull();
 });

@@ -1,4 +1,4 @@
-// Selects the part of a trace that goes into the report: the story and the events around it.
+// Selects the part of a trace that goes into the report: the causal trace and the events around it.
 import type { Rule } from "./steps.js";
 import type { TraceDocument, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
@@ -7,18 +7,18 @@ import { byName, nearest } from "../order.js";
 import type { FaultRecord, GroupRecord } from "../payload.js";
 import { findBreaches } from "./breaches.js";
 import { withHeartbeats, withoutUnderWay } from "./program-steps.js";
-import { requestsOf, storyOf, type Story } from "./story.js";
+import { requestsOf, causalTraceOf, type CausalTrace } from "./causal-trace.js";
 
 /** The most events in a report, and the most heartbeats among them. */
-const eventsMax = 12_000;
-const chatterMax = 3_000;
+const maxEvents = 12_000;
+const maxChatter = 3_000;
 /** A valid run needs only a sample. */
 const eventsMaxOfValid = 3_000;
 
 export interface Diagram {
   readonly nodes: readonly string[];
   readonly events: readonly TraceEvent[];
-  readonly story: Story | null;
+  readonly causalTrace: CausalTrace | null;
   /** The initial view. */
   readonly fromNs: number;
   readonly toNs: number;
@@ -56,16 +56,16 @@ export function drawTrace(input: DiagramInput): Diagram | null {
   const breaches = found.filter(({ rule }) =>
     isOpaque ? rule === "an invariant" : !changesMembers || !rulesOfQuorums.includes(rule),
   );
-  const story = storyOf({ ...input, events, breaches, groups: members, isOpaque });
-  const { fromNs, toNs } = story ?? usualWindow(input);
-  // The story of a program can span a whole run, from a write to the final read.
-  const moments = isOpaque ? (story?.steps ?? []).map(({ timeNs }) => timeNs) : [];
-  const kept = select(events, fromNs, toNs, violations.length === 0 ? eventsMaxOfValid : eventsMax, moments);
+  const causalTrace = causalTraceOf({ ...input, events, breaches, groups: members, isOpaque });
+  const { fromNs, toNs } = causalTrace ?? defaultWindow(input);
+  // The causal trace of a program can span a whole run, from a write to the final read.
+  const moments = isOpaque ? (causalTrace?.steps ?? []).map(({ timeNs }) => timeNs) : [];
+  const kept = select(events, fromNs, toNs, violations.length === 0 ? eventsMaxOfValid : maxEvents, moments);
   const nodes = [...new Set(events.flatMap(({ node }) => (node === null ? [] : [node])))];
   return {
     nodes: nodes.toSorted(byName),
     events: kept,
-    story,
+    causalTrace,
     fromNs,
     toNs,
     leftOut: trace.header.dropped + events.length - kept.length,
@@ -73,7 +73,10 @@ export function drawTrace(input: DiagramInput): Diagram | null {
 }
 
 /** A window around the first fault or operation that the trace has. Long traces lack a start. */
-function usualWindow({ faults, operations, trace }: DiagramInput): { readonly fromNs: number; readonly toNs: number } {
+function defaultWindow({ faults, operations, trace }: DiagramInput): {
+  readonly fromNs: number;
+  readonly toNs: number;
+} {
   const begin = trace.events[0]?.time_ns ?? 0;
   const fault = faults.find(({ state, confirmedOnNs }) => state === "confirmed" && (confirmedOnNs ?? 0) >= begin);
   const at = Math.max(fault?.confirmedOnNs ?? operations[0]?.call.time ?? 0, begin + 10e6);
@@ -85,14 +88,14 @@ export function select(
   events: readonly TraceEvent[],
   fromNs: number,
   toNs: number,
-  most: number,
+  max: number,
   moments: readonly number[] = [],
 ): readonly TraceEvent[] {
   const distance = ({ time_ns: ns }: TraceEvent): number =>
     moments.length > 0 ? Math.min(...moments.map((at) => Math.abs(at - ns))) : Math.max(0, fromNs - ns, ns - toNs);
   const others = events.filter((event) => !isChatter(event));
-  const important = nearest(others, most, distance);
-  const chatter = nearest(events.filter(isChatter), Math.min(chatterMax, most - important.length), distance);
+  const important = nearest(others, max, distance);
+  const chatter = nearest(events.filter(isChatter), Math.min(maxChatter, max - important.length), distance);
   const kept = new Set([...important, ...chatter]);
   return events.filter((event) => kept.has(event));
 }

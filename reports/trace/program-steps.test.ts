@@ -1,8 +1,8 @@
-// Shows what the story of a program reads from its messages and its standard error.
+// Shows what the causal trace of a program reads from its messages and its standard error.
 import { expect, test } from "vitest";
 import type { TraceEvent } from "../../cluster/index.js";
 import { isChatter } from "./diagram.js";
-import { chainTo, lateSteps, logSteps, newsSteps, partakersOf, withHeartbeats } from "./program-steps.js";
+import { chainTo, lateSteps, logSteps, rareMessageSteps, partakersOf, withHeartbeats } from "./program-steps.js";
 
 /** A message that leaves at `ms`, which is also its id, and mostly takes 10 ms. */
 function hop(ms: number, from: string, to: string, kind = "append", tookMs = 10): readonly TraceEvent[] {
@@ -13,7 +13,7 @@ function hop(ms: number, from: string, to: string, kind = "append", tookMs = 10)
   ];
 }
 
-const beats = Array.from({ length: 30 }, (_, at) => hop(10 * at, "n0", "n1")).flat();
+const heartbeats = Array.from({ length: 30 }, (_, at) => hop(10 * at, "n0", "n1")).flat();
 
 test("a node takes part in an answer only if it sends after it could know of the request", () => {
   expect(partakersOf("n0", [...hop(0, "n1", "n0"), ...hop(10, "n0", "n1")])).toContain("answered alone");
@@ -33,17 +33,17 @@ test("a request that is passed on was answered alone, unless its receiver made a
 });
 
 test("rare messages are told, and repeated ones hide behind their first", () => {
-  const events = [...beats, ...hop(400, "n1", "n0", "vote"), ...hop(500, "n1", "n0", "vote")];
-  expect(newsSteps(events, 0).map(({ text }) => text)).toEqual([
+  const events = [...heartbeats, ...hop(400, "n1", "n0", "vote"), ...hop(500, "n1", "n0", "vote")];
+  expect(rareMessageSteps(events, 0).map(({ text }) => text)).toEqual([
     "n1 → n0: vote {term: 2}",
     "n1 → n0, again: vote {term: 2}",
   ]);
   expect(withHeartbeats(events).filter((event) => event.what === "send" && !isChatter(event))).toHaveLength(3);
 });
 
-test("the story tells when a slow message arrives behind later ones of its link", () => {
+test("the causal trace tells when a slow message arrives behind later ones of its link", () => {
   const told = (from: string, tookMs: number) => {
-    const events = [...beats, ...hop(5, from, "n1", "propose", tookMs)].toSorted((a, b) => a.time_ns - b.time_ns);
+    const events = [...heartbeats, ...hop(5, from, "n1", "propose", tookMs)].toSorted((a, b) => a.time_ns - b.time_ns);
     return lateSteps(events, new Set([5])).map(({ timeNs, text }) => `${timeNs / 1e6}: ${text}`);
   };
   expect(told("n0", 200)).toEqual(["205: n1 only now gets what n0 sent 200 ms ago: propose {term: 2}"]);
@@ -51,8 +51,8 @@ test("the story tells when a slow message arrives behind later ones of its link"
   expect(told("n2", 200)).toEqual([]);
 });
 
-test("a line for each message does not push a rare line out of the story", () => {
-  const lines = ["leader in term 1", ...beats.map((_, at) => `got {"id":${at}}`)];
+test("a line for each message does not push a rare line out of the causal trace", () => {
+  const lines = ["leader in term 1", ...heartbeats.map((_, at) => `got {"id":${at}}`)];
   const steps = logSteps(lines.map((text, at) => ({ time_ns: at, node: "n0", what: "log", text })));
   expect(steps.map(({ text }) => text)).toEqual(["n0 logs: leader in term 1"]);
 });

@@ -1,4 +1,4 @@
-// Steps for the story of a program. Minos knows nothing of its protocol, so it tells only what any trace
+// Steps for the causal trace of a program. Minos knows nothing of its protocol, so it tells only what any trace
 // shows: who took part in an answer, which messages are rare, and what the nodes logged.
 import { quantile } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
@@ -7,8 +7,8 @@ import { step, type Of, type Step } from "./steps.js";
 
 type Send = Of<"send">;
 
-const logsMax = 8;
-const newsMax = 10;
+const maxLogs = 8;
+const maxRareMessages = 10;
 /** A node sends its messages for one event within this time. */
 const atOnceNs = 1e6;
 /** A message with the same text comes this often on its link before it counts as a heartbeat. */
@@ -69,22 +69,22 @@ export function logSteps(events: readonly TraceEvent[]): readonly Step[] {
   const lines = all.filter((_, at) => !(isFrame(at) && isFrame(at - 1))).toReversed();
   const alike = countsOf(lines, ({ text }) => text.replaceAll(/\d+|[{[].*/g, ""));
   // A library may log each message, which the diagram shows anyway.
-  const told = lines.filter((line) => alike(line) <= 2 * logsMax);
-  return nearest(told, logsMax, alike)
+  const told = lines.filter((line) => alike(line) <= 2 * maxLogs);
+  return nearest(told, maxLogs, alike)
     .toReversed()
     .map(({ time_ns: ns, node, text }) => ({ ...step(ns, node, `${node} logs: ${text}`), kind: "log" }));
 }
 
 /** The latest messages of rare kinds since `fromNs`, such as those of an election. Equal ones in a row make one step. */
-export function newsSteps(events: readonly TraceEvent[], fromNs: number): readonly Step[] {
+export function rareMessageSteps(events: readonly TraceEvent[], fromNs: number): readonly Step[] {
   const sends = events.filter((event) => event.what === "send");
   // Lost messages get no answers, which would then seem rare.
   const ofKind = countsOf(
     sends.filter((send) => !isLost(send)),
     ({ message }) => message.kind,
   );
-  const most = sends.reduce((count, send) => Math.max(count, ofKind(send)), 0);
-  const isRare = (send: Send): boolean => sends.length <= 2 * newsMax || ofKind(send) < most * rareShare;
+  const max = sends.reduce((count, send) => Math.max(count, ofKind(send)), 0);
+  const isRare = (send: Send): boolean => sends.length <= 2 * maxRareMessages || ofKind(send) < max * rareShare;
   const groups: [Send, ...Send[]][] = [];
   for (const send of sends.filter((one) => one.time_ns >= fromNs && one.message.topic !== "liveness" && isRare(one))) {
     const last = groups.at(-1);
@@ -95,7 +95,7 @@ export function newsSteps(events: readonly TraceEvent[], fromNs: number): readon
     else groups.push([send]);
   }
   // A node that is cut off may ask in vain again and again.
-  const told = nearest(groups.toReversed(), newsMax, (all) => Number(all.every(isLost))).toReversed();
+  const told = nearest(groups.toReversed(), maxRareMessages, (all) => Number(all.every(isLost))).toReversed();
   return told.map((all, at) => {
     const isAgain = told
       .slice(0, at)
@@ -114,11 +114,11 @@ export function lateSteps(events: readonly TraceEvent[], told: ReadonlySet<numbe
     return send === undefined ? [] : { send, arrivedNs: event.time_ns, tookNs: event.time_ns - send.time_ns };
   });
   const timesNs = Float64Array.from(trips, ({ tookNs }) => tookNs);
-  const usualNs = quantile(timesNs, 0.5) ?? 0;
+  const defaultNs = quantile(timesNs, 0.5) ?? 0;
   const isOvertaken = ({ node, to, time_ns: sentNs }: Send, place: number): boolean =>
     trips.slice(0, place).some(({ send }) => send.node === node && send.to === to && send.time_ns > sentNs);
   return trips.flatMap(({ send, arrivedNs, tookNs }, place) => {
-    if (!told.has(send.id) || tookNs <= lateFrom * usualNs || !isOvertaken(send, place)) return [];
+    if (!told.has(send.id) || tookNs <= lateFrom * defaultNs || !isOvertaken(send, place)) return [];
     const text = `${send.to} only now gets what ${send.node} sent ${Math.round(tookNs / 1e6)} ms ago: ${briefOf(send)}`;
     return step(arrivedNs, send.to, text);
   });

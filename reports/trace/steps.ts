@@ -1,11 +1,11 @@
-// The steps of a story, and helpers for their sentences.
+// The steps of a causal trace, and helpers for their sentences.
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { TracedLog } from "./replicas.js";
 
 /** The trace events of one kind. */
 export type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 
-/** A moment of the story. */
+/** A moment of the causal trace. */
 export interface Step {
   readonly timeNs: number;
   readonly node: string | null;

@@ -7,7 +7,7 @@ import { step, type Of, type Step } from "./steps.js";
 
 /** A message counts as unsuccessful if it is sent this often. */
 const repeatsMin = 5;
-const nodesMax = 4;
+const maxNodes = 4;
 /** A message that arrived this recently may have caused a change. */
 const reasonNs = 1e6;
 
@@ -18,15 +18,15 @@ interface Last {
 }
 
 /** The steps that explain an unavailable group; empty if all nodes seem to work. */
-export function stuckSteps(events: readonly TraceEvent[], groups: Membership, calmNs: number): readonly Step[] {
+export function stuckSteps(events: readonly TraceEvent[], groups: Membership, quietSinceNs: number): readonly Step[] {
   const last = lastStates(events);
   const waiting = [...last.values()].filter(
     ({ event: { state } }) => state.role !== "leader" && state.phase !== "accept",
   );
   const steps = waiting
     .toSorted((a, b) => a.sinceNs - b.sinceNs)
-    .slice(0, nodesMax)
-    .flatMap((one, at) => [...(at === 0 ? reasonOf(events, one) : []), waits(events, one, calmNs)]);
+    .slice(0, maxNodes)
+    .flatMap((one, at) => [...(at === 0 ? reasonOf(events, one) : []), waits(events, one, quietSinceNs)]);
   const leaders = [...last.values()].filter(({ event: { state } }) => state.role === "leader");
   return [...steps, ...leaders.flatMap((one) => leads(one, events, groups))];
 }
@@ -67,11 +67,11 @@ function reasonOf(events: readonly TraceEvent[], { event, sinceNs }: Last): read
   ];
 }
 
-function waits(events: readonly TraceEvent[], { event, sinceNs }: Last, calmNs: number): Step {
+function waits(events: readonly TraceEvent[], { event, sinceNs }: Last, quietSinceNs: number): Step {
   const { node, state } = event;
   const asked = new Map<string, Of<"send">[]>();
   for (const one of events) {
-    if (one.what !== "send" || one.node !== node || one.time_ns < Math.max(calmNs, sinceNs)) continue;
+    if (one.what !== "send" || one.node !== node || one.time_ns < Math.max(quietSinceNs, sinceNs)) continue;
     if (one.message.topic !== "agreement") continue;
     const name = `${one.to} ${one.message.kind}`;
     asked.set(name, [...(asked.get(name) ?? []), one]);

@@ -5,7 +5,7 @@ import { deflateRawSync } from "node:zlib";
 import { buildSync } from "esbuild";
 import { defineConfig, type Plugin } from "vite";
 import { viteSingleFile } from "vite-plugin-singlefile";
-import { lettersOf } from "../letters.js";
+import { encodeAsText } from "../letters.js";
 
 const inlined = /<script type="module"[^>]*>([\s\S]*?)<\/script>/;
 
@@ -28,7 +28,7 @@ function deflateScript(): Plugin {
           const page = String(file.source);
           const [whole, script] = inlined.exec(page) ?? [];
           if (whole === undefined || script === undefined) throw new Error("the viewer's script was not inlined");
-          const letters = lettersOf(deflateRawSync(script, { level: 9 }));
+          const letters = encodeAsText(deflateRawSync(script, { level: 9 }));
           const parts = [
             `<script type="application/octet-stream" id="minos-viewer">${letters}</script>`,
             `<script type="module" id="minos-boot">${bootScript()}</script>`,

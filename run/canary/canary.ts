@@ -1,59 +1,60 @@
-// A run whose clients lie. If Minos misses the lie, its valid verdicts prove nothing.
+// A run in which some answers are falsified. If Minos misses them, its valid verdicts prove nothing.
 import { all, decide, type Checker, type Verdict } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import type { HistoryDocument, JsonValue, Operation } from "../../history/index.js";
-import { lieKinds, type LieName } from "./lies.js";
-import { lyingDriver, type InjectedLie, type LyingDriver } from "./lying-driver.js";
+import { canaryKinds, type CanaryName } from "./kinds.js";
+import { canaryDriver, type FalsifiedAnswer, type CanaryDriver } from "./canary-driver.js";
 
 const checkerName = "canary";
 
-/** The same system with clients that tell a lie. It serves one run at a time. The verdict lists the lies. */
-export function lying(system: System, lie: LieName): System {
-  let liar: Pick<LyingDriver, "told" | "opportunities"> = { told: [], opportunities: 0 };
+/** The same system with clients that falsify answers. It serves one run at a time. The verdict lists those answers. */
+export function withCanary(system: System, canary: CanaryName): System {
+  let wrapped: Pick<CanaryDriver, "told" | "opportunities"> = { told: [], opportunities: 0 };
   const checker: Checker = {
     name: checkerName,
     check: ({ operations, initial }) => {
-      const { told, opportunities } = liar;
-      const staleness = lie === "stale-read" ? stalenessOf(told, operations, { model: "cas-register", initial }) : null;
-      const warning = `canary: the clients of this run told the lie ${lie} ${told.length} times at ${opportunities} opportunities; a violation here is theirs, not the system's`;
-      const details = { lie, opportunities, staleness, lies: told } satisfies Told;
+      const { told, opportunities } = wrapped;
+      const staleness =
+        canary === "stale-read" ? stalenessOf(told, operations, { model: "cas-register", initial }) : null;
+      const warning = `canary: the clients of this run falsified ${told.length} answers (${canary}) at ${opportunities} opportunities; a violation here is theirs, not the system's`;
+      const details = { lie: canary, opportunities, staleness, lies: told } satisfies Told;
       return { valid: true, warnings: [warning], details };
     },
   };
   return {
     ...system,
-    wrapDriver: (driver, { seed, concurrency }) => (liar = lyingDriver(driver, lie, seed, concurrency)),
+    wrapDriver: (driver, { seed, concurrency }) => (wrapped = canaryDriver(driver, canary, seed, concurrency)),
     checker: system.checker === undefined ? checker : all(system.checker, checker),
   };
 }
 
 /** Stale reads continue to the end, to measure how stale a read must be to be found. Honest nodes never freeze. */
-export const onViolationOf = (lie: LieName, wanted: string): "continue" | "end" =>
-  lie === "stale-read" || wanted === "continue" ? "continue" : "end";
+export const onViolationOf = (canary: CanaryName, wanted: string): "continue" | "end" =>
+  canary === "stale-read" || wanted === "continue" ? "continue" : "end";
 
-/** The details of the canary's result in a verdict. */
+/** The details of the canary's result in a verdict. The stored keys `lie` and `lies` hold its name and the falsified answers. */
 type Told = {
-  readonly lie: LieName;
+  readonly lie: CanaryName;
   readonly opportunities: number;
   readonly staleness: ReturnType<typeof stalenessOf> | null;
-  readonly lies: readonly InjectedLie[];
+  readonly lies: readonly FalsifiedAnswer[];
 };
 
 export type CanaryOutcome = Readonly<NonNullable<ReturnType<typeof canaryOf>>>;
 
-/** Whether the verdict found the lie of its run; null if the clients were honest. */
+/** Whether the verdict found the canary of its run; null if the clients were honest. */
 export function canaryOf({ checkers, violations }: Pick<Verdict, "checkers" | "violations">) {
   const details = checkers.find(({ checker }) => checker === checkerName)?.details as Told | undefined;
   if (details?.lies === undefined) return null;
-  const { lie, opportunities, staleness, lies } = details;
-  const found = lies.length === 0 ? undefined : violations.find(({ checker }) => !notFromHistory.has(checker));
+  const { lie: canary, opportunities, staleness, lies: falsified } = details;
+  const found = falsified.length === 0 ? undefined : violations.find(({ checker }) => !notFromHistory.has(checker));
   return {
-    lie,
-    meaning: lieKinds[lie].meaning,
-    /** Mean number of opportunities per lie. */
-    one_in: lieKinds[lie].oneIn,
+    lie: canary,
+    meaning: canaryKinds[canary].meaning,
+    /** Mean number of opportunities per falsified answer. */
+    one_in: canaryKinds[canary].oneIn,
     opportunities,
-    told: lies.length,
+    told: falsified.length,
     caught: found !== undefined,
     caught_by: found?.checker ?? null,
     staleness,
@@ -71,28 +72,28 @@ const notFromHistory: ReadonlySet<string> = new Set([
 ]);
 
 const binsFromMs = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
-/** Limits the lies that are judged separately: each costs a check of its key. */
-const mostJudged = 400;
+/** Limits the falsified answers that are judged separately: each costs a check of its key. */
+const maxJudged = 400;
 const budget = { timeMs: 2_000, configurations: 200_000 };
 
 /** How many stale answers the checker finds, each judged alone, by their age. */
 export function stalenessOf(
-  told: readonly InjectedLie[],
+  told: readonly FalsifiedAnswer[],
   operations: readonly Operation[],
   { model, initial }: Pick<HistoryDocument, "model" | "initial">,
 ) {
   const truths = new Map(told.map(({ operation, truth }) => [operation, truth]));
-  const lies = told.flatMap(({ operation, key, stale_ms: staleMs }) =>
+  const stale = told.flatMap(({ operation, key, stale_ms: staleMs }) =>
     staleMs === null ? [] : [{ operation, key: JSON.stringify(key), staleMs }],
   );
   const byKey = new Map<string, readonly Operation[]>();
-  for (const key of new Set(lies.map((one) => one.key)))
+  for (const key of new Set(stale.map((one) => one.key)))
     byKey.set(
       key,
       operations.filter((operation) => JSON.stringify(operation.key) === key),
     );
   const bins = binsFromMs.map((fromMs) => ({ from_ms: fromMs, told: 0, caught: 0 }));
-  for (const { operation, key, staleMs } of lies.slice(0, mostJudged)) {
+  for (const { operation, key, staleMs } of stale.slice(0, maxJudged)) {
     const alone = (byKey.get(key) ?? []).map((one) => withTruth(one, one.index === operation ? undefined : truths));
     const bin = bins.findLast(({ from_ms: fromMs }) => fromMs <= staleMs);
     if (bin === undefined) throw new Error(`invariant: stale by ${staleMs} ms`);

@@ -1,3 +1,3 @@
-// Lies of clients, which the checkers must find. A lie wraps a system, so a run does not know it.
-export { canaryOf, lying, onViolationOf, type CanaryOutcome } from "./canary.js";
-export { lieKinds, lieNames, whyNotApplicable, type LieName } from "./lies.js";
+// Canaries falsify answers, which the checkers must detect. A canary wraps a system, so a run does not know it.
+export { canaryOf, withCanary, onViolationOf, type CanaryOutcome } from "./canary.js";
+export { canaryKinds, canaryNames, whyNotApplicable, type CanaryName } from "./kinds.js";

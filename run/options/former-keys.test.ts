@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { checkedPlan, prepareRun } from "../../plan/index.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { readStoredPlan } from "../stored-runs/run-files.js";
-import { runDirectoryAt, writeJson } from "../stored-runs/store.js";
+import { runDirectoryAt, writeJson } from "../stored-runs/results-folder.js";
 
 test("a stored plan with former keys opens with the current ones", async () => {
   const { plan } = await prepareRun({ flags: { on: "simulation", nemesis: "none" }, file: null });

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { defaultIsolation, isolationLevelNamed, isolationLevels, whyNoLevel } from "../../checker/index.js";
 import { thresholdsPattern, versionsPattern } from "../../cluster/index.js";
-import { lieNames } from "../canary/index.js";
+import { canaryNames } from "../canary/index.js";
 import {
   choice,
   duration,
@@ -178,7 +178,7 @@ export const optionTable = {
     help: "test a mutant of the included store: one with a known bug (docs/mutants.md), or with the patch at this path; short for --set bug=…",
   },
   canary: {
-    type: choice(lieNames), group: "Self-test",
+    type: choice(canaryNames), group: "Self-test",
     help: "falsify some answers in this way, to confirm that the checker detects it (docs/test-strength.md)",
   },
   synced_copies: {

@@ -1,4 +1,4 @@
-// A system may serve under a new leader before the statuses show it. The next fault would then strike the old one.
+// A system may serve under a new leader before the statuses show it. The next fault would then hit the old one.
 import type { Runtime } from "../../cluster/index.js";
 import type { StatusWatch } from "../status-watch.js";
 
@@ -6,7 +6,7 @@ export type Leaders = Pick<StatusWatch, "groups" | "leaderOf" | "statusOf">;
 
 /** Each node is asked for its status at least twice in this time. */
 const limitMs = 1_000;
-const lookEveryMs = 10;
+const pollEveryMs = 10;
 
 /** Waits while a majority names a leader that does not name itself. It gives up quietly. */
 export async function untilLeadersAreFresh(
@@ -20,5 +20,5 @@ export async function untilLeadersAreFresh(
   };
   const giveUpMs = runtime.nowMs() + limitMs;
   while (groups().some(isStale) && runtime.nowMs() < giveUpMs && !signal.aborted)
-    await runtime.delay(lookEveryMs, signal);
+    await runtime.delay(pollEveryMs, signal);
 }

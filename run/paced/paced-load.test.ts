@@ -34,7 +34,7 @@ async function afterRestart(answers: (what: string, nowMs: number) => boolean, o
     serving: servingOf({ onlyLeaderServes }, nodeNames(2)),
     runtime: { nowMs: () => nowMs, delay },
     boundMs: 1_000,
-    onStall: (debtors) => stalls.push(debtors),
+    onStall: (pendingServers) => stalls.push(pendingServers),
   });
   load.see({ type: "node", what: "started", node: "n2", expected: true, time: 0, detail: null });
   await delay(10);
@@ -54,7 +54,7 @@ test("the restarted node must answer for each key, and the load goes on meanwhil
   expect(sent).toContain("n1 put a ok");
 });
 
-test("a restarted standby owes no answer", async () => {
+test("a restarted standby need not answer", async () => {
   expect((await afterRestart((what) => what.startsWith("n1"), true)).isServed).toBe(true);
 });
 

@@ -15,12 +15,12 @@ export interface PacedLoadOptions {
   readonly serving: Serving;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly boundMs: number;
-  /** The system has not served within the bound. These servers owe answers; if none does, a write is missing. */
-  readonly onStall: (debtors: readonly NodeName[]) => void;
+  /** The system has not served within the bound. These servers have yet to answer; if there are none, a write is missing. */
+  readonly onStall: (pendingServers: readonly NodeName[]) => void;
 }
 
-const lookEveryMs = 10;
-/** A node with damaged files owes no answer. It gets this long for its reads once the others have served. */
+const pollEveryMs = 10;
+/** A node with damaged files need not answer. It gets this long for its reads once the others have served. */
 const damagedGraceMs = 2_000;
 
 export class PacedLoad implements Generator {
@@ -50,23 +50,23 @@ export class PacedLoad implements Generator {
   /** Waits until all keys are read, also through each restarted node, and a write is acknowledged. */
   async untilServed(signal: AbortSignal): Promise<boolean> {
     const { serving, runtime, boundMs, onStall } = this.options;
-    const owing = serving.onlyLeaderServes ? [] : serving.answering.filter((node) => this.#restarted.has(node));
+    const requiredNodes = serving.onlyLeaderServes ? [] : serving.answering.filter((node) => this.#restarted.has(node));
     this.#restarted.clear();
     const reads = this.options.reads();
-    const sweep = (this.#sweep = new Sweep(reads, serving.servers, owing));
+    const sweep = (this.#sweep = new Sweep(reads, serving.servers, requiredNodes));
     const hasRead = reads.length > 0 || this.options.readFunctions?.length === 0;
     const since = (this.#since = { threads: new Set<number>(), hasWritten: false, hasRead });
     let servedMs = Infinity;
-    for (const giveUpMs = runtime.nowMs() + boundMs; !signal.aborted; await runtime.delay(lookEveryMs, signal)) {
-      const debtors = sweep.debtors.filter((node) => !this.#damaged.has(node));
-      if (sweep.hasReadAll && debtors.length === 0 && since.hasWritten && since.hasRead) {
+    for (const giveUpMs = runtime.nowMs() + boundMs; !signal.aborted; await runtime.delay(pollEveryMs, signal)) {
+      const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
+      if (sweep.hasReadAll && pendingServers.length === 0 && since.hasWritten && since.hasRead) {
         servedMs = Math.min(servedMs, runtime.nowMs());
-        if (sweep.debtors.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs) continue;
+        if (sweep.pendingServers.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs) continue;
         this.#sweep = null;
         return true;
       }
       if (runtime.nowMs() < giveUpMs) continue;
-      onStall(sweep.hasReadAll ? debtors : serving.servers);
+      onStall(sweep.hasReadAll ? pendingServers : serving.servers);
       break;
     }
     return false;
@@ -78,7 +78,7 @@ export class PacedLoad implements Generator {
     const read = this.#nextRead(context);
     if (read !== null) return read;
     this.#isHeld &&= this.#sweep?.hasReadAll === false;
-    const soonMs = context.nowMs + lookEveryMs;
+    const soonMs = context.nowMs + pollEveryMs;
     if (this.#isHeld) return { type: "wait", untilMs: soonMs };
     const step = this.options.load.next(context);
     if (step.type === "operation") this.#since.threads.add(step.operation.thread);

@@ -34,7 +34,7 @@ export function pacing(
   const options = workloadOptionsOf(test, groups);
   const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
   const reads = (): readonly ClientRequest[] =>
-    readsOf(workload.bearsKeys === true ? run.keys.slice(-generations * plan.keys) : run.keys, options).filter(
+    readsOf(workload.createsKeys === true ? run.keys.slice(-generations * plan.keys) : run.keys, options).filter(
       (request) => workload.reads?.includes(request.function) ?? true,
     );
   const boundMs = plan.recovery_bound_ms;

@@ -1,4 +1,4 @@
-// One read of each key, amid the load. Pure: no I/O and no clock.
+// One read of each key, during the load. Pure: no I/O and no clock.
 import type { ClientRequest, NodeName } from "../../cluster/index.js";
 
 /** A server that has refused a read gets the next one after this time. */
@@ -12,7 +12,7 @@ interface Server {
   restsUntilMs: number;
 }
 
-/** Any server may answer a read. Those that are `owing` must each answer all. */
+/** Any server may answer a read. The `requiredNodes` must each answer all. */
 export class Sweep {
   readonly #unanswered: Set<ClientRequest>;
   readonly #servers: ReadonlyMap<NodeName, Server>;
@@ -20,7 +20,7 @@ export class Sweep {
   constructor(
     reads: readonly ClientRequest[],
     servers: readonly NodeName[],
-    private readonly owing: readonly NodeName[],
+    private readonly requiredNodes: readonly NodeName[],
   ) {
     this.#unanswered = new Set(reads);
     this.#servers = new Map(
@@ -38,10 +38,10 @@ export class Sweep {
     return this.#unanswered.size === 0;
   }
 
-  /** The servers that still owe an answer. */
-  get debtors(): readonly NodeName[] {
+  /** The servers that have yet to answer. */
+  get pendingServers(): readonly NodeName[] {
     return [...this.#servers].flatMap(([node, { unasked, open }]) =>
-      this.owing.includes(node) && unasked.length + open > 0 ? node : [],
+      this.requiredNodes.includes(node) && unasked.length + open > 0 ? node : [],
     );
   }
 
@@ -50,7 +50,7 @@ export class Sweep {
     const server = this.#servers.get(node);
     if (server === undefined || (!server.answers && (server.open > 0 || nowMs < server.restsUntilMs))) return null;
     for (let read; (read = server.unasked.pop()) !== undefined;) {
-      if (!this.#unanswered.has(read) && !this.owing.includes(node)) continue;
+      if (!this.#unanswered.has(read) && !this.requiredNodes.includes(node)) continue;
       server.open += 1;
       return read;
     }

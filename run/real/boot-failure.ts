@@ -3,7 +3,7 @@ import { join } from "node:path";
 import {
   ClusterError,
   leaveClocksOut,
-  refuseClocks,
+  clocksUnsupported,
   SystemFailed,
   type Backend,
   type ClusterOptions,
@@ -18,7 +18,7 @@ export function explainBootFailure(directory: string, error: unknown): unknown {
 }
 
 /** Boots again without the means to move clocks. Throws UsageError if only they made the boot fail. */
-export async function refuseHarmfulClocks(
+export async function assertClocksHarmless(
   on: Backend,
   options: ClusterOptions,
   signal: AbortSignal,
@@ -39,5 +39,5 @@ export async function refuseHarmfulClocks(
   );
   await control.teardown();
   if (boots)
-    throw refuseClocks(`the nodes boot without libfaketime, but not with it: ${error.message}`, leaveClocksOut);
+    throw clocksUnsupported(`the nodes boot without libfaketime, but not with it: ${error.message}`, leaveClocksOut);
 }

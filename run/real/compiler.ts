@@ -4,13 +4,13 @@ import { setFlagsFromString } from "node:v8";
 import type { Plan } from "../../cluster/index.js";
 
 /** Up to here, inlining costs more than it saves. */
-const mostOperations = 50_000;
+const maxOperations = 50_000;
 
 let smallRuns = 0;
 
 /** Turns inlining off while a small run goes on. Returns a function that turns it on again. */
-export function spareCompiler({ rate_per_s: ratePerS, time_limit_ms: timeLimitMs }: Plan): () => void {
-  if (ratePerS === "max" || (ratePerS * timeLimitMs) / 1000 > mostOperations) return () => undefined;
+export function limitInlining({ rate_per_s: ratePerS, time_limit_ms: timeLimitMs }: Plan): () => void {
+  if (ratePerS === "max" || (ratePerS * timeLimitMs) / 1000 > maxOperations) return () => undefined;
   if (smallRuns++ === 0) setFlagsFromString("--no-turbo-inlining");
   return () => {
     if (--smallRuns === 0) setFlagsFromString("--turbo-inlining");

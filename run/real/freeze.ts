@@ -3,8 +3,8 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../../history/index.js";
 import { delayWithTimer as elapse } from "../../nemesis/index.js";
-import { ClusterError, isStruck, type Cluster, type NodeName, type StatusSample } from "../../cluster/index.js";
-import { writeJson } from "../stored-runs/store.js";
+import { ClusterError, isFaultTarget, type Cluster, type NodeName, type StatusSample } from "../../cluster/index.js";
+import { writeJson } from "../stored-runs/results-folder.js";
 
 /** Prefix of stderr lines about frozen nodes. A campaign forwards these lines at once. */
 export const frozenNote = "frozen: ";
@@ -54,7 +54,7 @@ const thawPollMs = 50;
 const remindEveryMs = 60_000;
 
 /** The methods of a cluster's parts that change nothing. */
-const onlyLooks = /^(observe|attempt|probe|listen)/;
+const readOnlyMethods = /^(observe|attempt|probe|listen)/;
 
 export class Freeze {
   #frozen = false;
@@ -83,13 +83,13 @@ export class Freeze {
       new Proxy(whole, {
         get: (target, name) => {
           const value: unknown = Reflect.get(target, name, target);
-          if (typeof value === "object" && value !== null && isStruck(name))
-            return guard(value, (method) => !onlyLooks.test(method));
+          if (typeof value === "object" && value !== null && isFaultTarget(name))
+            return guard(value, (method) => !readOnlyMethods.test(method));
           if (typeof value !== "function") return value;
-          return (...words: readonly unknown[]): unknown =>
+          return (...args: readonly unknown[]): unknown =>
             this.#frozen && changes(String(name))
               ? Promise.reject(new ClusterError("everything is frozen, as a violation was seen"))
-              : Reflect.apply(value, target, words);
+              : Reflect.apply(value, target, args);
         },
       });
     return guard(cluster, (method) => method === "healEverything");
@@ -126,7 +126,7 @@ export class Freeze {
     note(
       allMs === null
         ? `${frozenNote}not every node could be paused`
-        : `${frozenNote}${after.length} nodes seen paused, the last ${allMs.toFixed(1)} ms after the violation was seen (${askedWords(paused)})`,
+        : `${frozenNote}${after.length} nodes seen paused, the last ${allMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
     );
     const copyMs = performance.now();
     const nodes = await Promise.all(paused.map((node) => this.#keep(node)));
@@ -238,7 +238,7 @@ export class Freeze {
 
 const sinceMs = (ms: number): number => Math.round((performance.now() - ms) * 10) / 10;
 
-function askedWords(nodes: readonly FrozenNode[]): string {
+function describePauses(nodes: readonly FrozenNode[]): string {
   const asked = nodes.flatMap(({ asked_after_ms: ms }) => (ms === null ? [] : [ms]));
   return asked.length === 0 ? "by faults before" : `carried out after ${Math.max(...asked).toFixed(1)} ms`;
 }

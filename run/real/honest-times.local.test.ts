@@ -100,10 +100,10 @@ test.each([
   ["a call that is stamped at its answer", "returned"],
   ["a return that is stamped at its request", "called"],
 ] as const)("the server's times expose %s", async (_, hook) => {
-  const lie = (hooks: ClientHooks) => ({
+  const defect = (hooks: ClientHooks) => ({
     called: () => undefined,
     returned: () => undefined,
     [hook]: stampBoth(hooks),
   });
-  expect(await tooNarrow("lines", 200, lie)).not.toEqual([]);
+  expect(await tooNarrow("lines", 200, defect)).not.toEqual([]);
 });

@@ -15,14 +15,14 @@ export type NodeTimes = ReadonlyMap<string, Times>;
 
 const everyMs = 1_000;
 /** Each thread costs one small read. */
-const mostThreads = 256;
+const maxThreads = 256;
 
 /** Reads the kernel's counters (Documentation/scheduler/sched-stats.rst). Empty where there are none. */
 export function readTimes(pids: readonly number[]): NodeTimes {
   if (process.platform !== "linux") return new Map();
   const threads = pids.flatMap((pid) => namesIn(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
   const times = new Map<string, Times>();
-  for (const thread of threads.slice(0, mostThreads)) {
+  for (const thread of threads.slice(0, maxThreads)) {
     const [ranNs, waitedNs] = readText(`${thread}/schedstat`)?.split(" ").map(Number) ?? [];
     if (ranNs !== undefined && waitedNs !== undefined)
       times.set(thread, { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 });
@@ -55,7 +55,7 @@ export function recordWaits(
 ): () => void {
   const latest = new Map<NodeName, NodeTimes>();
   let [turn, isOver] = [0, false];
-  const look = async (node: NodeName): Promise<void> => {
+  const poll = async (node: NodeName): Promise<void> => {
     const now = readTimes(await pidsOf(node).catch(() => []));
     const starved = starvedBetween(latest.get(node) ?? now, now);
     latest.set(node, now);
@@ -65,7 +65,7 @@ export function recordWaits(
   };
   const timer = setInterval(() => {
     const node = nodes[turn++ % nodes.length];
-    if (node !== undefined) void look(node);
+    if (node !== undefined) void poll(node);
   }, everyMs / nodes.length);
   return () => {
     isOver = true;

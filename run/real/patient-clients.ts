@@ -9,7 +9,7 @@ import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../test.js";
 
 /** Rare enough to add no noticeable load. */
-const calmEveryMs = 500;
+const slowEveryMs = 500;
 /** Reads are frequent after a node returns, because stale values last only seconds. */
 const quickEveryMs = 20;
 const quickForMs = 3_000;
@@ -33,7 +33,7 @@ function patientReads(reads: () => readonly ClientRequest[], waitedMs: number): 
       const thread = freeThreads.find((one) => atOf(one) <= nowMs);
       if (thread === undefined) return { type: "wait", untilMs: Math.min(...freeThreads.map(atOf)) };
       const read = known[turn % known.length];
-      if (read === undefined) return { type: "wait", untilMs: nowMs + calmEveryMs };
+      if (read === undefined) return { type: "wait", untilMs: nowMs + slowEveryMs };
       turn += 1;
       return {
         type: "operation",
@@ -43,7 +43,7 @@ function patientReads(reads: () => readonly ClientRequest[], waitedMs: number): 
     update({ nowMs, operation: { thread, intendedMs } }) {
       const hadToWait = nowMs - intendedMs > waitedMs;
       const quickUntilMs = hadToWait ? nowMs + quickForMs : (due.get(thread)?.quickUntilMs ?? 0);
-      due.set(thread, { atMs: nowMs + (nowMs < quickUntilMs ? quickEveryMs : calmEveryMs), quickUntilMs });
+      due.set(thread, { atMs: nowMs + (nowMs < quickUntilMs ? quickEveryMs : slowEveryMs), quickUntilMs });
     },
   };
 }

@@ -66,11 +66,11 @@ test("an unknown outcome needs no stamp of its call; an answer without one can n
 test("a client that answers at once lets the event loop turn, so that timers fire, and loses no answer", async () => {
   let answers = 0;
   const turnsAt: number[] = [];
-  const look = (): void => {
+  const poll = (): void => {
     turnsAt.push(answers);
-    if (answers < 2_000) setImmediate(look);
+    if (answers < 2_000) setImmediate(poll);
   };
-  setImmediate(look);
+  setImmediate(poll);
   const outcomes = await outcomesOf(2_000, async () => ({
     close: () => undefined,
     invoke: async (_, hooks) => {

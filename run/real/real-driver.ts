@@ -15,7 +15,7 @@ export interface RealDriver extends Driver {
 }
 
 /** Clients that answer at once would never let a timer fire. So the event loop turns after this many answers. */
-const mostAnswersInRow = 256;
+const maxAnswersInRow = 256;
 
 /** Creates a driver with one client per thread. Clients connect on demand. */
 export function createRealDriver(
@@ -63,7 +63,7 @@ export function createRealDriver(
   }
 
   function end(events: InvocationEvents, reply: ClientReply): void {
-    if (++inRow <= mostAnswersInRow) return events.done(reply);
+    if (++inRow <= maxAnswersInRow) return events.done(reply);
     if (held.push(() => events.done(reply)) > 1) return;
     setImmediate(() => {
       const due = held;

@@ -5,7 +5,7 @@ import { connectTo, sampleStatus, type Address, type Cluster, type Runtime, type
 import { systemClock } from "../../history/index.js";
 import { delayWithTimer } from "../../nemesis/index.js";
 import type { Recording } from "../recording.js";
-import { writeJson } from "../stored-runs/store.js";
+import { writeJson } from "../stored-runs/results-folder.js";
 import { losingClient } from "./losing-client.js";
 import { recordWaits } from "./node-waits.js";
 import { createRealDriver } from "./real-driver.js";
@@ -16,7 +16,7 @@ export interface RunAddresses {
   readonly client: Readonly<Record<string, Address>>;
 }
 
-const everyMs = { calm: 250, urgent: 100 };
+const everyMs = { normal: 250, urgent: 100 };
 /** `ClusterView` ignores a status after a second. */
 const longestEveryMs = 500;
 const idleMs = 20;
@@ -46,7 +46,8 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
       sampling = sampleStatus({
         cluster,
         directory,
-        everyMs: () => Math.min(longestEveryMs, system.timing.statusEveryMs ?? everyMs[isUrgent() ? "urgent" : "calm"]),
+        everyMs: () =>
+          Math.min(longestEveryMs, system.timing.statusEveryMs ?? everyMs[isUrgent() ? "urgent" : "normal"]),
         signal: stop.signal,
         nowNs: () => clock(),
         onSample: (sample) => take([sample]),

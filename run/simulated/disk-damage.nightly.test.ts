@@ -11,7 +11,7 @@ import type { Plan } from "../../cluster/index.js";
 import { drawDamage } from "../../nemesis/generators/hunt/random-faults.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../system/index.js";
-import { jsonLines } from "../stored-runs/store.js";
+import { jsonLines } from "../stored-runs/results-folder.js";
 
 const kinds = ["damage-file", "latent-error", "wipe-disk"] as const;
 type Kind = (typeof kinds)[number];
@@ -29,7 +29,7 @@ const faultOf = (kind: Kind, node: string, at_ms = 1_500): Fault => {
 };
 
 /**
- * Three nodes under these faults and nothing else, by the swarm or by the nemesis that real
+ * Three nodes under these faults and nothing else, by a hunt's nemesis or by the nemesis that real
  * clusters have, too.
  */
 async function runWith(
@@ -170,13 +170,16 @@ describe("stores that trust their disks", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test.each(careless)("$title: found by the swarm as it is", async ({ title, seed, shows, file, find, replace }) => {
-    const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
-    writeFileSync(patch, JSON.stringify({ file, find, replace }));
-    const base = await store(patch);
-    const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
-    expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
-    const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
-    expect(verdict.violations[0]?.class).toBe(shows);
-  });
+  test.each(careless)(
+    "$title: found by a hunt's nemesis as it is",
+    async ({ title, seed, shows, file, find, replace }) => {
+      const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
+      writeFileSync(patch, JSON.stringify({ file, find, replace }));
+      const base = await store(patch);
+      const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
+      expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
+      const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
+      expect(verdict.violations[0]?.class).toBe(shows);
+    },
+  );
 });

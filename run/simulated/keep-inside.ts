@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Inside, NodeName } from "../../cluster/index.js";
 import type { Executed } from "../execution.js";
-import { jsonLines, writeText, type RunDirectory } from "../stored-runs/store.js";
+import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 
 /** Writes the logs, the statuses and the trace. */
 export function keepInside(inside: Inside, nodes: readonly NodeName[], directory: RunDirectory, run: Executed): void {

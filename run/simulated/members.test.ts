@@ -2,13 +2,13 @@
 import { describe, expect, test } from "vitest";
 import type { Membership, Plan } from "../../cluster/index.js";
 import type { Fault } from "../../nemesis/index.js";
-import { huntPlan, usualLoad } from "../../campaign/hunt/hunt-plan.js";
+import { huntPlan, defaultLoad } from "../../campaign/hunt/hunt-plan.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { isNightly } from "../../test/testing/cases.js";
 
 const system = await systemNamed("store");
-const base = { system, deterministic: await deterministicOf(system), ...usualLoad };
+const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };
 
 /** Three members and the spare n4. `stages` are those of the changes, with the heals between them. */
 async function runWith(faults: readonly Fault[], name: string, claimed = system) {
@@ -41,7 +41,7 @@ const allAlone = (for_ms: number): Fault => ({
   for_ms,
 });
 
-describe.each(["swarm", "schedule"])("the %s", (nemesis) => {
+describe.each(["swarm", "schedule"])("the nemesis %s", (nemesis) => {
   test.each(["member-add", "member-remove", "member-replace"] as const)(
     "confirms %s after the heal of a partition, and undoes it",
     async (kind) => {
@@ -77,13 +77,13 @@ test("a group serves with one member, and grows again", async () => {
 test.each([
   ["kill", false, /"confirmed-on".*"amid":\{"n[23]".*"state":"exited".*"heal-requested"/],
   ["partition", true, /"confirmed-off".*"amid":\{.*"delivered_bytes":0/],
-] as const)("a %s amid a change is part of its evidence", async (amid, amid_end, evidence) => {
+] as const)("a %s during a change is part of its evidence", async (amid, amid_end, evidence) => {
   const { run, verdict } = await runWith([{ ...changeOf("member-replace"), amid, amid_end }], "schedule");
   expect(JSON.stringify(run.events.filter(({ type }) => type === "fault"))).toMatch(evidence);
   expect(verdict.valid, verdict.summary).toBe(true);
 });
 
-test("the final heal of a swarm completes a change that the load did not outlast", async () => {
+test("the final heal of overlapping faults completes a change that the load did not outlast", async () => {
   const { run, verdict, stages } = await runWith([allAlone(2_500), changeOf("member-replace")], "swarm");
   expect(stages.at(-1)).toBe("confirmed-off");
   expect(run.events.filter((event) => event.type === "node" && event.what === "refused")).toEqual([]);
@@ -101,5 +101,5 @@ test("about a third of a hunt's seeds change members, some with spares and some 
   const isTwice = (plan: Plan): boolean =>
     new Set(changesOf(plan).map(({ at_ms }) => at_ms)).size < changesOf(plan).length;
   expect(changing.filter(isTwice).length).toBeGreaterThan(10);
-  for (const plan of plans) expect(system.refuses(plan.nodes, plan.replication, plan.settings)).toBeNull();
+  for (const plan of plans) expect(system.validateSize(plan.nodes, plan.replication, plan.settings)).toBeNull();
 });

@@ -1,12 +1,13 @@
-// A swarm begins and ends faults through their definitions, so it carries out a user's fault too.
+// The executor of overlapping faults begins and ends faults through their definitions, so it carries out a user's fault
+// too.
 import { expect, test } from "vitest";
-import { huntPlan, usualLoad } from "../../campaign/hunt/hunt-plan.js";
+import { huntPlan, defaultLoad } from "../../campaign/hunt/hunt-plan.js";
 import { defineFault, huntNemesisName, type Active, type Fault } from "../../nemesis/index.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 
 const system = await systemNamed("store");
-const base = { system, deterministic: await deterministicOf(system), ...usualLoad };
+const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };
 
 const atN1 = (kind: string, at_ms: number, for_ms: number): Fault => ({
   kind,
@@ -16,14 +17,14 @@ const atN1 = (kind: string, at_ms: number, for_ms: number): Fault => ({
   glitch: true,
 });
 
-/** `lie` replaces parts of the fault `nap`, which pauses a node. */
-async function runWith(faults: readonly Fault[], lie: Partial<Active> = {}) {
+/** `stubs` replaces parts of the fault `nap`, which pauses a node. */
+async function runWith(faults: readonly Fault[], stubs: Partial<Active> = {}) {
   const nap = defineFault({
     kind: "nap",
     async start({ processes }, [node = expect.fail("no target")]) {
       const is = (state: string) => async () => (await processes.observe(node)).state === state;
       await processes.pause(node);
-      return { seenOn: is("paused"), heal: () => processes.resume(node), seenOff: is("running"), ...lie };
+      return { seenOn: is("paused"), heal: () => processes.resume(node), seenOff: is("running"), ...stubs };
     },
   });
   const size = { nodes: 3, replication: 3, settings: "spares=0", concurrency: 3, keys: 1 };
@@ -44,8 +45,8 @@ test("a user's fault is confirmed by its own definition", async () => {
 test.each([
   ["is not seen", { seenOn: () => false }, ["requested", "unconfirmed", "heal-requested", "confirmed-off"]],
   ["fails to heal", { heal: () => expect.fail("no") }, ["requested", "confirmed-on", "heal-requested", "unconfirmed"]],
-])("a user's fault that %s makes the run unknown", async (_, lie, stages) => {
-  expect(await runWith([atN1("nap", 200, 100)], lie)).toMatchObject({ valid: "unknown", stages });
+])("a user's fault that %s makes the run unknown", async (_, stubs, stages) => {
+  expect(await runWith([atN1("nap", 200, 100)], stubs)).toMatchObject({ valid: "unknown", stages });
 });
 
 test("a fault of one millisecond is confirmed by the state of the world", async () => {

@@ -12,11 +12,11 @@ import { defineWorkload, type WorkloadDefinition } from "../../workloads/index.j
 import { judgeDocument } from "../../plan/recorded/judge-document.js";
 import { prepare } from "../prepare.js";
 import type { Test } from "../test.js";
-import { jsonLines } from "../stored-runs/store.js";
+import { jsonLines } from "../stored-runs/results-folder.js";
 import { verdictOf } from "../verdict.js";
 import { simulate } from "./simulate.js";
 
-/** Counters on the store's lists: `add` and `raise` append 1, `get` and `look` count. `raise` answers a status of its own. */
+/** Counters on the store's lists: `add` and `raise` append 1, `get` and `poll` count. `raise` answers a status of its own. */
 function counting(client: DeterministicClient, isStuck: boolean): DeterministicClient {
   let name = "";
   const outputOf = (output: JsonValue): JsonValue => {
@@ -95,7 +95,7 @@ const models: readonly (readonly [string, WorkloadDefinition])[] = [
 ];
 
 test.each(models.slice(0, cases(models.length)))(
-  "%s finds a correct system valid under faults, and convicts a broken one",
+  "%s finds a correct system valid under faults, and detects a broken one",
   async (_, definition) => {
     const load = { timeLimitMs: 8_000, ratePerS: 20, keys: 2 };
     const { verdict } = await runOf(definition, { nemesis: faults("kill"), load });
@@ -130,7 +130,7 @@ test("the checkers of the workload and of the system join the mandatory ones", a
 });
 
 test.each(["end", "continue"] as const)(
-  "a checker that convicts only a prefix gives unknown, if the run is to %s at a violation",
+  "a checker that finds a violation only in a prefix gives unknown, if the run is to %s at a violation",
   async (onViolation) => {
     const wrong: Result = { valid: false, violations: [{ class: "odd", sentence: "It is odd." }] };
     const checker = { ...fine, checkPrefix: () => wrong };
@@ -162,7 +162,7 @@ test.each<[string, WorkloadDefinition, true | "unknown"]>([
   },
 );
 
-test("without the system's checker, a stored history is never valid, but its model still convicts", async () => {
+test("without the system's checker, a stored history is never valid, but its model still detects a violation", async () => {
   const definition = { ...mixOf("add", "get"), checker: linearizable("counter") };
   const validOf = async (isStuck: boolean) =>
     checked((await runOf(definition, { system: { ...(await counters(isStuck)), checker: fine } })).run.events).valid;

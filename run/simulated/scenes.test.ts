@@ -1,4 +1,4 @@
-// Scenes survive serialisation, follow the protocol, and demand service exactly if some node hears
+// Scenes survive serialisation, follow the protocol, and require service exactly if some node hears
 // a majority.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
@@ -39,7 +39,7 @@ test("scenes come back from a plan as they were, and what is wrong is named", ()
   expect(() => parseScenes([{ ...twice, steps: [{ strikes: "audience" }] }])).toThrow("scenes[0].steps[0].strikes");
 });
 
-test("a node leads twice: the others are struck until it does", async () => {
+test("a node leads twice: the others get faults until it does", async () => {
   const step = { strikes: "leader", do: "cut", mode: "drop", decides: 2, overlap_ms: 0 } as const;
   const steps = Array.from({ length: 8 }, () => step);
   const { run, verdict } = await play(null, 3, 11, [
@@ -78,7 +78,7 @@ test("candidates that hear no majority outbid the one that does, and the group i
   );
 });
 
-test("service is demanded only of nodes connected to every possible leader", () => {
+test("service is required only of nodes connected to every possible leader", () => {
   const names = nodeNames(5);
   const serving = (cut: readonly string[]): string => [...membersThatServe(names, new Set(cut))].join(" ");
   const both = (...pairs: readonly string[]): readonly string[] =>
@@ -89,7 +89,7 @@ test("service is demanded only of nodes connected to every possible leader", () 
   expect(serving([])).toBe("n1 n2 n3 n4 n5");
   // All nodes hear only n2.
   expect(serving(both("n1-n3", "n1-n4", "n1-n5", "n3-n4", "n3-n5", "n4-n5"))).toBe("n1 n2 n3 n4 n5");
-  // The same without n1: its clients are owed nothing.
+  // The same without n1: its clients can expect no service.
   expect(serving(both("n1-n2", "n1-n3", "n1-n4", "n1-n5", "n3-n4", "n3-n5", "n4-n5"))).toBe("n2 n3 n4 n5");
   // A row: the middle and its neighbours hear three, and only the middle reaches all of them.
   expect(serving(both("n1-n3", "n1-n4", "n1-n5", "n2-n4", "n2-n5", "n3-n5"))).toBe("n3");

@@ -23,7 +23,7 @@ const load = { timeLimitMs: 1_000, ratePerS: 40, keys: 2 };
 async function prepared(roles: Partial<System>, more: Partial<Test> = {}) {
   const base = await store();
   const system = { ...base, timing: { ...base.timing, loadAfterReturnMs: 200 }, ...roles };
-  const usual = {
+  const defaults = {
     on: simulation(),
     workload: workloadOf("register"),
     nemesis: faults("none"),
@@ -31,7 +31,7 @@ async function prepared(roles: Partial<System>, more: Partial<Test> = {}) {
     seed: 1,
     load,
   };
-  return prepare({ system, ...usual, ...more });
+  return prepare({ system, ...defaults, ...more });
 }
 
 async function runOf(roles: Partial<System>, more: Partial<Test> = {}) {
@@ -51,21 +51,21 @@ const withInvoke =
     invoke: invoke(driver),
   });
 
-const striking = (kind: string, node: string): Partial<Test> => ({
+const injecting = (kind: string, node: string): Partial<Test> => ({
   nemesis: schedule([{ kind, target: { by: "name", nodes: [node] }, at_ms: 1_000, for_ms: 1_600 }]),
   load: { ...load, timeLimitMs: 5_000, ratePerS: 20 },
 });
 
 const twoOfThree = { servers: ["n1", "n2"].map(nodeName) };
 
-test.each(["kill", "client-death"])("a run is valid if a %s strikes a node that gets no clients", async (kind) => {
-  const { plan, asked, verdict } = await runOf(twoOfThree, striking(kind, "n3"));
+test.each(["kill", "client-death"])("a run is valid if a %s targets a node that gets no clients", async (kind) => {
+  const { plan, asked, verdict } = await runOf(twoOfThree, injecting(kind, "n3"));
   expect(verdict.summary).toMatch(/^Valid: .* under 1 fault /);
   expect(asked).toEqual(["n1", "n2"]);
   expect(plan.concurrency).toBe(6);
 });
 
-test("a proxy that is no node gets all operations, and owes the final reads although only leaders serve", async () => {
+test("a proxy that is no node gets all operations, and must answer the final reads although only leaders serve", async () => {
   const wrapDriver = withInvoke((driver) => (call, events) => driver.invoke({ ...call, node: nodeName("n1") }, events));
   const { asked, verdict } = await runOf({ servers: [nodeName("App.proxy_1")], onlyLeaderServes: true, wrapDriver });
   expect(verdict.summary).toMatch(/^Valid/);
@@ -78,7 +78,7 @@ test("clients that route stay connected, name no node, and a correct system is v
     dialled.add(`${call.thread} ${call.node}`);
     driver.invoke(call, events);
   });
-  const more = { ...striking("kill", "n3"), workload: workloadOf("failover") };
+  const more = { ...injecting("kill", "n3"), workload: workloadOf("failover") };
   const { plan, asked, verdict } = await runOf({ clientsRoute: true, wrapDriver }, more);
   expect(verdict.summary).toMatch(/^Valid/);
   expect(verdict.cannotSee.join()).toContain("the clients route");
@@ -101,7 +101,7 @@ test("a stale read through a client that routes is a violation whose sentence na
   expect(verdict.summary).not.toMatch(/\bn\d|null\)/);
 });
 
-test("clients that route still owe a final read of each key", async () => {
+test("clients that route must still make a final read of each key", async () => {
   const refused = { outcome: "fail", output: null, error: "closed", attempts: 0, systemIndex: null } as const;
   const wrapDriver = withInvoke((driver) => (call, events) => {
     if (call.phase !== "final-read") return driver.invoke(call, events);

@@ -1,4 +1,4 @@
-// The store and its controls pass simulated runs, and planted bugs do not. A failure names its seed.
+// The store and its controls pass simulated runs, and mutants do not. A failure names its seed.
 import { expect, test } from "vitest";
 import { judge, linearizable } from "../../checker/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
@@ -7,12 +7,12 @@ import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { cases } from "../../test/testing/cases.js";
 import { withBug } from "../../system/index.js";
 
-// The controls look like planted bugs but are harmless.
+// The controls look like mutants but are harmless.
 test.each([
   ["the store as shipped", null, cases(40, 2)],
   ["control C1", "C1", cases(20, 1)],
   ["control C2", "C2", cases(20, 1)],
-])("%s breaks no rule and recovers under the swarm, and some faults took hold", async (_, mutant, seeds) => {
+])("%s breaks no rule and recovers under overlapping faults, and some faults took hold", async (_, mutant, seeds) => {
   const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
   let faults = 0;
@@ -28,7 +28,7 @@ test.each([
   expect(valid).toBeGreaterThanOrEqual(0.9 * seeds);
 });
 
-test("a planted bug is found, and its invariant names it before the history does", async () => {
+test("a mutant is found, and its invariant names it before the history does", async () => {
   const system = await systemNamed("store", { settings: "bug=M19" });
   const deterministic = await deterministicOf(system);
   const plan = huntPlan(1, { system, deterministic, timeLimitMs: 6_000, ratePerS: 40 });

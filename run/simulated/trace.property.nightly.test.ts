@@ -1,5 +1,5 @@
 // A trace is deterministic and does not change its run. Its agreement rules accept the shipped
-// store and name the cause of planted bugs. Seeds are fixed.
+// store and name the cause of mutants. Seeds are fixed.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
@@ -70,7 +70,7 @@ test("every line is one that docs/schemas/trace.schema.json allows, and all kind
 const groupsOf = ({ run }: JudgedSimulation): ReadonlyMap<string, readonly string[]> =>
   new Map(run.groups.flatMap(({ members }) => members.map((member) => [member, members] as const)));
 
-test("no rule convicts the store as shipped under the swarm", async () => {
+test("no rule finds a violation in the store as shipped under overlapping faults", async () => {
   let decisions = 0;
   for (let seed = 1; seed <= cases(40, 2); seed += 1) {
     const hunted = await traced(null, seed);
@@ -105,7 +105,7 @@ test("the trace of a stale read shows the client, the stale node and an up-to-da
     faults: [],
     groups: [],
   });
-  const steps = diagram?.story?.steps ?? [];
+  const steps = diagram?.causalTrace?.steps ?? [];
   expect(steps.filter(({ kind }) => kind === "wrong").map(({ text }) => text)).toEqual([
     expect.stringMatching(/answers “get .*” \(read .*\) from its own copy, without asking the others/),
   ]);

@@ -1,4 +1,4 @@
-// Shows that directed faults survive being written and read, and strike the node of the event they
+// Shows that directed faults survive being written and read, and target the node of the event they
 // wait for.
 import { expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
@@ -27,16 +27,16 @@ test("an acceptor is killed the moment that its promise leaves, and the run goes
   const system = await systemNamed("store");
   const deterministic = await deterministicOf(system);
   const drawn = huntPlan(4, { system, deterministic, timeLimitMs: 5_000, ratePerS: 40 });
-  const strike = { on: "Promise", what: "sent", strikes: "sender", from_ms: 0, skips: 0, delay_ms: 0 } as const;
-  const trigger = { ...strike, do: "kill", mode: "drop", for_ms: 300, times: 2 } as const;
+  const condition = { on: "Promise", what: "sent", strikes: "sender", from_ms: 0, skips: 0, delay_ms: 0 } as const;
+  const trigger = { ...condition, do: "kill", mode: "drop", for_ms: 300, times: 2 } as const;
   const kill = { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 500, for_ms: 1_500, glitch: true } as const;
   const nemesis = { ...drawn.nemesis, faults: [kill], options: { triggers: [trigger] } };
   const { run, verdict } = await simulateAndJudge({ ...drawn, nemesis }, system, deterministic);
-  const struck = run.events.flatMap((event) =>
+  const injected = run.events.flatMap((event) =>
     event.type === "fault" && event.stage === "requested" && event.evidence !== null ? [event.evidence] : [],
   );
-  expect(struck.length).toBeGreaterThan(0);
-  expect(struck[0]).toEqual({ triggered_by: "Promise sent, 0 ms before; strikes its sender" });
+  expect(injected.length).toBeGreaterThan(0);
+  expect(injected[0]).toEqual({ triggered_by: "Promise sent, 0 ms before; strikes its sender" });
   expect(verdict.valid).toBe(true);
 });
 
@@ -46,7 +46,7 @@ test.each(["fail-fsync", "fill-disk", "slow-disk"] as const)(
     const system = await systemNamed("store");
     const deterministic = await deterministicOf(system);
     const drawn = huntPlan(4, { system, deterministic, timeLimitMs: 5_000, ratePerS: 40 });
-    const strike = {
+    const condition = {
       on: "Accept",
       what: "received",
       strikes: "receiver",
@@ -54,7 +54,7 @@ test.each(["fail-fsync", "fill-disk", "slow-disk"] as const)(
       skips: 20,
       delay_ms: 0,
     } as const;
-    const trigger = { ...strike, do: how, mode: "drop", for_ms: 400, times: 3 } as const;
+    const trigger = { ...condition, do: how, mode: "drop", for_ms: 400, times: 3 } as const;
     const nemesis = { ...drawn.nemesis, faults: [], options: { triggers: [trigger] } };
     const { run, verdict } = await simulateAndJudge({ ...drawn, nemesis }, system, deterministic);
     const stages = run.events.flatMap((event) => (event.type === "fault" && event.kind === how ? [event.stage] : []));

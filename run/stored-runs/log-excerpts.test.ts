@@ -1,5 +1,5 @@
 // Shows which part of a node's log stands in the report, and with which times: files are written as
-// the log keeper writes them.
+// a real run writes them.
 import { appendFileSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

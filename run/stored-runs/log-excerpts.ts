@@ -5,7 +5,7 @@ import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
 import type { LogExcerpt } from "../../reports/index.js";
 import { maxLineBytes } from "../read-lines.js";
 import { markSchema, timeOfLine } from "./node-logs.js";
-import { readJsonLines } from "./store.js";
+import { readJsonLines } from "./results-folder.js";
 
 const linesBefore = 40;
 const linesAfter = 20;

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { LogMark } from "../../cluster/index.js";
 import { mergedLogs, operationTime, ownTimeMs, type LogEntry, type LogQuery } from "./node-logs.js";
 import { readLines } from "../read-lines.js";
-import { runDirectoryAt, type RunDirectory } from "./store.js";
+import { runDirectoryAt, type RunDirectory } from "./results-folder.js";
 
 const zeroMs = Date.parse("2026-01-01T00:00:00.000Z");
 const everything: LogQuery = {
@@ -120,7 +120,7 @@ test("every window returns exactly its lines", async () => {
   }
 });
 
-test("what came after the runner's last look is not lost", async () => {
+test("what came after the runner's last poll is not lost", async () => {
   writeNode("n1", [{ seenMs: 100, text: "seen\n" }]);
   writeFileSync(join(directory.path, "nodes", "n1", "log.txt"), `seen\n${stamp(400)} later\nlast\n`);
   expect(printed(await read())).toEqual(["100 n1 runner seen", "400 n1 node later", "400 n1 runner last"]);

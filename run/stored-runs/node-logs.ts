@@ -7,7 +7,7 @@ import type { CompleteEvent, FaultEvent, HistoryEvent, NodeEvent, RunnerEvent } 
 import type { Environment } from "../environment.js";
 import { UsageError } from "../exit-code.js";
 import { lineStart, readLines } from "../read-lines.js";
-import type { RunDirectory } from "./store.js";
+import type { RunDirectory } from "./results-folder.js";
 import { readStored } from "./damage.js";
 
 /** A log line. It uses the node's clock only if that agrees with when the runner saw it. */

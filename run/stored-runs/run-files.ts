@@ -2,13 +2,13 @@
 import { createHash, randomUUID, type Hash } from "node:crypto";
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
-import { measureWords, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
-import { syncToDisk, writeWhole } from "../../history/index.js";
+import { describeMeasure, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
+import { syncToDisk, writeAtomically } from "../../history/index.js";
 import { withCurrentKeys } from "../options/former-keys.js";
 import { storedOptionSchemas } from "../options/options.js";
 import type { Plan } from "../../cluster/index.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
-import type { RunDirectory } from "./store.js";
+import type { RunDirectory } from "./results-folder.js";
 
 const text = v.string();
 const number = v.number();
@@ -40,7 +40,7 @@ const measuresSchema = v.array(
 export const withKnownMeasures = v.custom((document) => {
   try {
     const measures = strengthOf(document as object);
-    measures.forEach(measureWords);
+    measures.forEach(describeMeasure);
     return v.is(measuresSchema, measures);
   } catch {
     return false;
@@ -69,7 +69,7 @@ export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
   withCurrentKeys(readStored(planFile, planSchema) as Plan);
 
 /** An operation takes up to 9 bytes in a linearization, and a verdict must stay below `maxBytesOf.document`. */
-const mostOperationsWithOrders = 10_000_000;
+const maxOperationsWithOrders = 10_000_000;
 
 /** Writes the verdict with the hash of the history, which goes to the disk first. */
 export function storeVerdict(
@@ -81,7 +81,7 @@ export function storeVerdict(
   // A linearization takes one line. With a line for each number, it would be most of the file.
   const orders: unknown[] = [];
   const mark = randomUUID();
-  const keepsOrders = verdict.counts.operations <= mostOperationsWithOrders;
+  const keepsOrders = verdict.counts.operations <= maxOperationsWithOrders;
   const marked = (name: string, value: unknown): unknown => {
     if (name !== "linearization" || !Array.isArray(value)) return value;
     if (!keepsOrders) return null;
@@ -89,7 +89,7 @@ export function storeVerdict(
     return mark;
   };
   const pieces = `${JSON.stringify({ ...verdict, historySha256 }, marked, 2)}\n`.split(`"${mark}"`);
-  writeWhole(verdictFile, joined(pieces, orders));
+  writeAtomically(verdictFile, joined(pieces, orders));
 }
 
 function* joined(pieces: readonly string[], between: readonly unknown[]): Generator<string> {

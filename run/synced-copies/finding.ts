@@ -1,4 +1,4 @@
-// Counts the synced copies of each write, and puts the counts into words.
+// Counts the synced copies of each write, and describes the counts.
 import { grouped, type Result, type Verdict } from "../../checker/index.js";
 import { plural } from "../../history/index.js";
 import type { DiskTrace } from "./disk-trace.js";

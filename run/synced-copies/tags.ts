@@ -84,8 +84,8 @@ export class Tags {
           this.#note(storedBy(sent, reply.output), calledMs, answeredMs ?? steadyUnixMs());
           const output = this.#outputOf(sent, reply.output);
           // A correct system for numbers or short texts may change our text. That must not accuse it.
-          const doubt = { outcome: "info", output: null, error: "a value that no client sent" } as const;
-          events.done({ ...reply, ...(output === undefined ? doubt : { output }) });
+          const indeterminate = { outcome: "info", output: null, error: "a value that no client sent" } as const;
+          events.done({ ...reply, ...(output === undefined ? indeterminate : { output }) });
         },
       });
     };

@@ -7,11 +7,11 @@ import { faults } from "../../nemesis/index.js";
 import type { Test } from "../index.js";
 import { checkerName, countCopies, notCounted, resultOfCopies } from "./finding.js";
 import { taggableFunctions, Tags } from "./tags.js";
-import { demandStrace, trace, type EndTrace } from "./tracer.js";
+import { requireStrace, trace, type EndTrace } from "./tracer.js";
 
 /** strace slows nodes down, and its files grow by up to megabytes a second. */
-const usual = { timeLimitMs: 10_000, ratePerS: 30 };
-const most = { timeLimitMs: 120_000, ratePerS: 200 };
+const defaults = { timeLimitMs: 10_000, ratePerS: 30 };
+const maxLoad = { timeLimitMs: 120_000, ratePerS: 200 };
 const clockToleranceMs = 0.2;
 
 /**
@@ -20,7 +20,7 @@ const clockToleranceMs = 0.2;
  */
 export function withSyncedCopies(test: Test): Test {
   const { system, on, workload, nemesis = faults("none") } = test;
-  const { timeLimitMs = usual.timeLimitMs, ratePerS = usual.ratePerS } = test.load ?? {};
+  const { timeLimitMs = defaults.timeLimitMs, ratePerS = defaults.ratePerS } = test.load ?? {};
   if (nemesis.name !== "none" || (test.nemesis === undefined && workload.ownFaults != null))
     throw new UsageError("--synced-copies needs a run without faults", "use --nemesis none");
   const other = workload.functions.find((name) => !taggableFunctions.includes(name));
@@ -29,19 +29,19 @@ export function withSyncedCopies(test: Test): Test {
       `--synced-copies cannot replace the values of the function ${other}`,
       `choose a workload that calls only ${taggableFunctions.join(", ")}`,
     );
-  if (ratePerS === "max" || ratePerS > most.ratePerS || timeLimitMs > most.timeLimitMs)
+  if (ratePerS === "max" || ratePerS > maxLoad.ratePerS || timeLimitMs > maxLoad.timeLimitMs)
     throw new UsageError(
       "--synced-copies: the trace of this load could fill the disk",
-      `use at most --rate ${most.ratePerS} and --time-limit ${most.timeLimitMs / 1000}s`,
+      `use at most --rate ${maxLoad.ratePerS} and --time-limit ${maxLoad.timeLimitMs / 1000}s`,
     );
   let tags = new Tags(system.initialValue);
   const newTags = (): Tags => (tags = new Tags(system.initialValue));
   const backend: Backend = {
     ...on,
     create: async (options) => traced(await on.create(options), options.directory, newTags),
-    demandMachine(size) {
-      on.demandMachine?.(size);
-      demandStrace();
+    assertMachineSuffices(size) {
+      on.assertMachineSuffices?.(size);
+      requireStrace();
     },
   };
   const load = { ...test.load, timeLimitMs, ratePerS };
@@ -68,7 +68,7 @@ function traced(cluster: Cluster, directory: string, newTags: () => Tags): Clust
   let begun: { readonly tags: Tags; readonly aheadMs: number } | null = null;
   let result = notCounted("the nodes were not traced");
   return Object.assign(cluster, {
-    checker: { name: checkerName, check: () => withDoubt(result, begun?.tags.foreign ?? null) },
+    checker: { name: checkerName, check: () => withUnknownReason(result, begun?.tags.foreign ?? null) },
     async boot(signal) {
       const report = await boot(signal);
       const pids = made(cluster.processes.pids, "processes on this machine");
@@ -94,7 +94,7 @@ async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: n
 }
 
 /** No checker has seen an answer with a foreign value, so the run cannot be valid. */
-function withDoubt(result: Result, foreign: string | null): Result {
+function withUnknownReason(result: Result, foreign: string | null): Result {
   if (foreign === null) return result;
   const sentence = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
   const advice = "run without --synced-copies, to see whether the system only cannot store such texts";
@@ -106,10 +106,10 @@ function withDoubt(result: Result, foreign: string | null): Result {
  * milliseconds, so this narrows the difference down until it has seen a tick from both sides.
  */
 function wallClockAheadMs(): number {
-  let [leastMs, mostMs] = [-Infinity, Infinity];
-  for (let looks = 0; looks < 1e6 && mostMs - leastMs > clockToleranceMs / 10; looks++) {
+  let [minMs, maxMs] = [-Infinity, Infinity];
+  for (let polls = 0; polls < 1e6 && maxMs - minMs > clockToleranceMs / 10; polls++) {
     const [beforeMs, wallMs, afterMs] = [steadyUnixMs(), Date.now(), steadyUnixMs()];
-    [leastMs, mostMs] = [Math.max(leastMs, wallMs - afterMs), Math.min(mostMs, wallMs + 1 - beforeMs)];
+    [minMs, maxMs] = [Math.max(minMs, wallMs - afterMs), Math.min(maxMs, wallMs + 1 - beforeMs)];
   }
-  return mostMs;
+  return maxMs;
 }

@@ -37,8 +37,8 @@ test.skipIf(lacksStrace)("a trace shows a new child's sync, an old O_SYNC, and a
 });
 
 test.skipIf(lacksStrace)("the store syncs each write on a majority before it answers", async () => {
-  const words = "run --synced-copies --nodes 3 --keys 1 --time-limit 1s --operation-timeout 20s --seed 1 --json";
-  const ended = await minos([...words.split(" "), ...patientPlan()], { cwd: temporaryFolder() });
+  const args = "run --synced-copies --nodes 3 --keys 1 --time-limit 1s --operation-timeout 20s --seed 1 --json";
+  const ended = await minos([...args.split(" "), ...patientPlan()], { cwd: temporaryFolder() });
   const document = documentOf(ended);
   expect(document).toMatchObject({ valid: true, synced_copies: { not_found: 0 } });
   expect((document["synced_copies"] as SyncedCopies).counted[0]?.copies).toBeGreaterThanOrEqual(2);

@@ -9,10 +9,10 @@ import { DiskTrace, traceOptions, type Descriptor } from "./disk-trace.js";
 
 const patienceMs = 10_000;
 const pollMs = 20;
-const mostAttempts = 5;
+const maxAttempts = 5;
 
 /** The path of strace. Throws ClusterError if this machine has none. */
-export function demandStrace(): string {
+export function requireStrace(): string {
   const path = process.platform === "linux" ? findProgram("strace") : null;
   if (path !== null) return path;
   throw new ClusterError("--synced-copies needs Linux and strace", "on Debian: apt-get install strace");
@@ -26,7 +26,7 @@ export async function trace(folder: string, pids: () => Promise<readonly number[
   const file = join(folder, "strace.txt");
   let complaint = "";
   // strace misses a child that is born just before it attaches to the parent.
-  for (let attempt = 0; attempt < mostAttempts; attempt++) {
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
     const strace = await attach(file, await pids());
     const now = await pids();
     if (strace.runs() && now.every(strace.holds)) {
@@ -52,9 +52,9 @@ async function readTrace(strace: Awaited<ReturnType<typeof attach>>, file: strin
 async function attach(file: string, pids: readonly number[]) {
   // The trace also shows what the node writes to sockets, such as passwords.
   writeFileSync(file, "", { mode: 0o600 });
-  const words = ["-q", "-o", file, ...traceOptions, "-p", pids.join(",")];
+  const args = ["-q", "-o", file, ...traceOptions, "-p", pids.join(",")];
   // In a group of its own it outlives Ctrl-C, as the nodes do.
-  const child = spawn(demandStrace(), words, { stdio: ["ignore", "ignore", "pipe"], detached: true });
+  const child = spawn(requireStrace(), args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
   let said = "";
   child.stderr.on("data", (text) => (said = `${said}${text}`.slice(-2_000)));
   child.on("error", ({ message }) => (said = message));

@@ -1,5 +1,5 @@
 // Chooses the small thresholds of a run, so that rare code of the system runs often.
-import { thresholdsIn, unknownWord, UsageError, type Plan } from "../../cluster/index.js";
+import { thresholdsIn, unknownName, UsageError, type Plan } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { Test } from "../test.js";
@@ -18,7 +18,7 @@ export function thresholdsOf(
   if (unknown !== undefined)
     throw names.length === 0
       ? new UsageError(`--thresholds: ${system.name} has none on ${on.name}`, "leave them out")
-      : unknownWord(`threshold of ${system.name}`, unknown, names, "--thresholds: ");
+      : unknownName(`threshold of ${system.name}`, unknown, names, "--thresholds: ");
   const pairs = Object.entries(declared).flatMap(([name, values]) => {
     // Each name has its own stream, so two versions of a system agree on those that they share.
     const drawn = nemesis?.drawsThresholds === true ? createRandom(seed, `threshold ${name}`).pick(values) : null;

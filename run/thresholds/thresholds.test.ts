@@ -11,15 +11,15 @@ import { thresholdsOf } from "./draw.js";
 import { watchSnapshots } from "./snapshots.js";
 
 const nemesis = { ...faults("kill"), drawsThresholds: true };
-const usual: Test = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };
+const baseTest: Test = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };
 
 test("seeds draw different thresholds, but only if the nemesis wants them", () => {
-  expect(new Set([1, 2, 3, 4].map((seed) => thresholdsOf(usual, seed).thresholds)).size).toBeGreaterThan(1);
-  expect(thresholdsOf({ ...usual, nemesis: faults("kill") }, 1)).toEqual({});
+  expect(new Set([1, 2, 3, 4].map((seed) => thresholdsOf(baseTest, seed).thresholds)).size).toBeGreaterThan(1);
+  expect(thresholdsOf({ ...baseTest, nemesis: faults("kill") }, 1)).toEqual({});
 });
 
 test("a stored plan repeats its thresholds, even with another seed", async () => {
-  const { plan } = await prepare({ ...usual, thresholds: "piece-entries=3" });
+  const { plan } = await prepare({ ...baseTest, thresholds: "piece-entries=3" });
   expect(plan.thresholds).toMatch(/^snapshot-every=\d+,piece-entries=3$/);
   const again = await prepareRun({ flags: { seed: 2 }, file: planFileOf(plan, "plan.json") });
   expect(again.plan.thresholds).toBe(plan.thresholds);
@@ -27,12 +27,12 @@ test("a stored plan repeats its thresholds, even with another seed", async () =>
 
 test("no seed overrules a setting of the store", async () => {
   const system = await store({ settings: "snapshot-every=7" });
-  expect(thresholdsOf({ ...usual, system }, 1).thresholds).toMatch(/^piece-entries=\d+$/);
+  expect(thresholdsOf({ ...baseTest, system }, 1).thresholds).toMatch(/^piece-entries=\d+$/);
 });
 
 test("a threshold that no node would get is refused", () => {
-  expect(() => thresholdsOf({ ...usual, thresholds: "snapshots=3" }, 1)).toThrow("threshold of store");
-  expect(() => thresholdsOf({ ...usual, on: simulation(), thresholds: "piece-entries=3" }, 1)).toThrow("has none");
+  expect(() => thresholdsOf({ ...baseTest, thresholds: "snapshots=3" }, 1)).toThrow("threshold of store");
+  expect(() => thresholdsOf({ ...baseTest, on: simulation(), thresholds: "piece-entries=3" }, 1)).toThrow("has none");
 });
 
 test("the snapshots of the boot do not count", async () => {

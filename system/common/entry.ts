@@ -27,7 +27,7 @@ export interface Experiment {
   readonly settings: string;
   /** What the system promises with these settings, in a few words. */
   readonly claim: string;
-  /** Further words for `minos run`. */
+  /** Further arguments for `minos run`. */
   readonly flags?: readonly string[];
   /** The versions to try. Default: all that the machine has. */
   readonly versions?: readonly string[];
@@ -74,13 +74,13 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   describe(release: Release, settings: Chosen<S>): Promise<System>;
 }
 
-/** Reasons for `cannotTake`. */
+/** Reasons for `unsupportedFaults`. */
 export const untriedClock = "no test shows that the system runs with libfaketime";
 export const logOfEtcd = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
 export const clockOfGo = "the system is a Go program, which asks the kernel for the time without libfaketime";
 
 /** The fields that all descriptions of the catalogue begin with: one group, and keys that start absent. */
-export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }: Release) =>
+export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version }: Release) =>
   ({
     name,
     version,
@@ -90,7 +90,7 @@ export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }:
     wipedNodeMayRejoin: false,
     confined: "if-possible",
     groupOfKey: () => 0,
-    cannotTake: { clock: untriedClock },
+    unsupportedFaults: { clock: untriedClock },
   }) satisfies Partial<System>;
 
 /** The kinds of faults after which a failover explains a loss. */

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { warningOfStep } from "./upgrade-path.js";
 
-const path = { lines: ["2.9", "2.10", "2.12"], leastBefore: { "2.12": "2.10.11" }, source: "its guide" };
+const path = { lines: ["2.9", "2.10", "2.12"], minVersionBefore: { "2.12": "2.10.11" }, source: "its guide" };
 const step = (from: string, to: string) => warningOfStep("it", path, from, to);
 
-test("a patch and a step to the next line pass without a word", () => {
+test("a patch and a step to the next line pass without a warning", () => {
   expect([step("2.9.9", "2.9.10"), step("2.9.1", "2.10.0"), step("2.10.11", "2.12.0")].join("")).toBe("");
 });
 

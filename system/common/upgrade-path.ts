@@ -5,7 +5,7 @@ export interface UpgradePath {
   /** The lines of releases in their order, such as `3.5`. A step may not skip one. */
   readonly lines: readonly string[];
   /** By line: the oldest release from which the project advises a step to it. */
-  readonly leastBefore?: Readonly<Record<string, string>>;
+  readonly minVersionBefore?: Readonly<Record<string, string>>;
   /** The address of the page that says so. */
   readonly source: string;
 }
@@ -29,7 +29,7 @@ export function warningOfStep(
     );
   const [left, reached] = [lineOf(from), lineOf(to)];
   if (left === reached) return undefined;
-  const { lines = [], leastBefore = {}, source } = path ?? {};
+  const { lines = [], minVersionBefore = {}, source } = path ?? {};
   const skipped = lines.filter((line) => isOlder(left, line) && isOlder(line, reached));
   if (skipped.length > 0)
     throw new UsageError(
@@ -38,7 +38,7 @@ export function warningOfStep(
     );
   if (!lines.includes(left) || !lines.includes(reached))
     return `Minos does not know whether ${name} supports an upgrade from ${from} to ${to}.`;
-  const least = leastBefore[reached] ?? from;
-  if (!isOlder(from, least)) return undefined;
-  return `${name} advises ${least} or later before an upgrade to ${reached}, and this run comes from ${from} (${source}).`;
+  const min = minVersionBefore[reached] ?? from;
+  if (!isOlder(from, min)) return undefined;
+  return `${name} advises ${min} or later before an upgrade to ${reached}, and this run comes from ${from} (${source}).`;
 }

@@ -6,14 +6,21 @@ import {
   type NodeContext,
   type System,
 } from "../../cluster/index.js";
-import { clockOfGo, logOfEtcd, lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import {
+  clockOfGo,
+  logOfEtcd,
+  lossClasses,
+  defaultFields,
+  type CatalogueEntry,
+  type Release,
+} from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
 import { memberArgs } from "./member.js";
 import { nativeFunctions } from "./native.js";
 import { membership } from "./membership.js";
-import { operations } from "./operations.js";
+import { adminActions } from "./admin-actions.js";
 import { statusReader } from "./status.js";
 import { snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
@@ -22,8 +29,8 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
   const clientOf = settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
-    ...usualFields(entry, release),
-    cannotTake: { clock: clockOfGo, "disk-full": logOfEtcd },
+    ...defaultFields(entry, release),
+    unsupportedFaults: { clock: clockOfGo, "disk-full": logOfEtcd },
     functions: ["get", "put", "cas", ...watchFunctions, ...(settings.client === "lean" ? nativeFunctions : [])],
     // A member's id is a hash of its address, so all members must know it by the same one.
     peerAddressing: "shared",
@@ -59,13 +66,13 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     crashPatterns: [/^(?:panic|fatal error):/, /"level":"(?:panic|fatal)"/],
     electsLeaders: true,
     claimsDurability: settings.fsync === "on",
-    operations,
+    adminActions,
     membership,
     thresholds: thresholdsOf(release.version),
     watchThresholds,
     snapshotLines,
     ...upgrades,
-    refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
+    validateSize: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
     launch: (context) => ({ program, args: argsOf(context, release, settings), environment: {}, files: [] }),
     status: statusReader(),
     connect: async (address) => clientOf(address, settings),

@@ -31,7 +31,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   settings,
   upgradePath: {
     lines: ["3.4", "3.5", "3.6", "3.7"],
-    leastBefore: { "3.6": "3.5.32", "3.7": "3.6.11" },
+    minVersionBefore: { "3.6": "3.5.32", "3.7": "3.6.11" },
     source: "https://etcd.io/docs/v3.7/upgrades/",
   },
   upgrades: [["3.5.37", "3.6.17", newest]],

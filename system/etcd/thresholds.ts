@@ -20,7 +20,8 @@ export const thresholdArgs = (version: string, { thresholds }: NodeContext): rea
   Object.entries(thresholds).flatMap(([name, value]) => {
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;
     if (name !== "compaction-batch-limit") return `--${name}=${value}`;
-    // With the usual 10 ms between tiny batches, a compaction is slower than the writes. Old versions lack the option.
+    // With the default 10 ms between tiny batches, a compaction is slower than the writes. Old versions lack the
+    // option.
     return isOld(version)
       ? `--experimental-${name}=${value}`
       : [`--${name}=${value}`, "--compaction-sleep-interval=1ms"];

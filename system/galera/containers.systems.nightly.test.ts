@@ -15,8 +15,8 @@ await describeAtNight("galera in containers", () => {
       rate_per_s: 50,
       faults: [{ kind: "partition", shape: "custom", mode: "drop", links, at_ms: 1_000, for_ms: 12_000 }],
     });
-    const words = ["run", "--system", "galera", "--on", "docker", ...plan, "--json"];
-    const ended = await minos(words, { cwd: temporaryFolder() });
+    const args = ["run", "--system", "galera", "--on", "docker", ...plan, "--json"];
+    const ended = await minos(args, { cwd: temporaryFolder() });
     expectValid(ended, 1);
     const log = readFileSync(join(String(documentOf(ended)["directory"]), "nodes/n3/log.txt"), "utf8");
     expect(log).toMatch(/Shifting SYNCED -> OPEN[^]*Shifting JOINED -> SYNCED/);

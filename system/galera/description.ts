@@ -1,6 +1,6 @@
 // What Minos may expect of Galera, and how it observes the nodes.
 import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
-import { untriedClock, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { untriedClock, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
 import { asker, sqlClient, sqlFunctions } from "../common/sql.js";
 import { dialect } from "./client.js";
@@ -15,7 +15,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
   const phaseAt = async (address: Address, signal: AbortSignal): Promise<string> =>
     String((await ask(address, "SHOW STATUS LIKE 'wsrep_local_state_comment'", signal))[0]?.[1]);
   return {
-    ...usualFields(entry, release),
+    ...defaultFields(entry, release),
     confined: "never-root",
     functions: sqlFunctions,
     peerAddressing: "shared",
@@ -44,14 +44,14 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       recovery_bound_ms: 90_000,
     },
     documentedWeaknesses: { serializable: [writeSkew], "repeatable-read": [], "read-committed": [readSkew] }[isolation],
-    cannotTake: {
+    unsupportedFaults: {
       clock: untriedClock,
       "disk-full": "Galera's files take 54 MB in a short run, and such a disk has 32 MB",
     },
     crashPatterns: [/ got signal \d+ ;/, /Inconsistency detected/],
     needsSurvivor: true,
     electsLeaders: false,
-    operations: {
+    adminActions: {
       // All nodes rebuild the table at the same place in the order of transactions.
       optimize: {
         on: "any",
@@ -62,7 +62,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
         },
       },
     },
-    refuses: (nodes, replication) => {
+    validateSize: (nodes, replication) => {
       if (process.platform !== "linux") return "Galera listens on 127.0.0.2, which only Linux has by default";
       return nodes === replication ? null : "all nodes of Galera form one group";
     },

@@ -5,9 +5,15 @@ import {
   type DocumentedWeakness,
   type LibraryFlaw,
   type System,
-  type SystemOperation,
+  type AdminAction,
 } from "../../cluster/index.js";
-import { failoverFaults, lostMessageClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import {
+  failoverFaults,
+  lostMessageClasses,
+  defaultFields,
+  type CatalogueEntry,
+  type Release,
+} from "../common/entry.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";
 import { kafkaClient } from "./client.js";
@@ -21,7 +27,7 @@ const bootTimeoutMs = 120_000;
 export function describeKafka(entry: CatalogueEntry, release: Release, settings: KafkaSettings): System {
   const isIdempotent = settings.producer === "kafkajs-idempotent";
   return {
-    ...usualFields(entry, release),
+    ...defaultFields(entry, release),
     functions: ["send", "poll"],
     // The controller tells all followers the same address of their leader.
     peerAddressing: "shared",
@@ -57,14 +63,14 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
     electsLeaders: true,
     onlyLeaderServes: true,
     claimsDurability: settings.acks === "all" && settings.flush === "always",
-    operations: { "move-leader": moveLeader },
+    adminActions: { "move-leader": moveLeader },
     thresholds: {
       "log.roll.ms": [2_000, 10_000],
       "log.index.interval.bytes": [128, 1_024],
       "metadata.log.max.record.bytes.between.snapshots": [1_024, 4_096],
     },
     snapshotLines: { taken: /Successfully wrote snapshot/ },
-    refuses(nodes, replication) {
+    validateSize(nodes, replication) {
       if (isIdempotent && settings.acks !== "all") return "an idempotent producer needs acks=all";
       return nodes === replication ? null : "all brokers hold the one partition";
     },
@@ -89,7 +95,7 @@ async function setUp(brokers: readonly Address[], signal: AbortSignal): Promise<
     });
 }
 
-const moveLeader: SystemOperation = {
+const moveLeader: AdminAction = {
   on: "leader",
   needsPeers: true,
   async perform({ admin, others, signal, untilLeads }) {

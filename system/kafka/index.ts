@@ -28,7 +28,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   packages: ["kafkajs"],
   errors,
   server: {
-    // A link to the server's jar, beside which all others lie.
+    // A link to the server's jar, whose folder holds all the others.
     file: "kafka.jar",
     versionOf: async (link) => /kafka_[\d.]+-([\d.]+)\.jar$/.exec(await realpath(link))?.[1] ?? null,
     debianPackages: ["default-jre-headless", "maven"],

@@ -34,7 +34,7 @@ function openProducer(address: Address, idempotent: boolean) {
   const kafka = new kafkajs.Kafka({
     brokers: [textOf(address)],
     logLevel: kafkajs.logLevel.NOTHING,
-    // An idempotent producer demands retries, so it keeps the default.
+    // An idempotent producer requires retries, so it keeps the default.
     ...(idempotent ? {} : { retry: { retries: 0 } }),
     // The history names one node for each operation, so all connections go to this broker.
     socketFactory({ onConnect }) {

@@ -12,7 +12,7 @@ import {
   failoverFaults,
   lossClasses,
   untriedClock,
-  usualFields,
+  defaultFields,
   type CatalogueEntry,
   type Release,
 } from "../common/entry.js";
@@ -22,7 +22,7 @@ import { hello, runCommand } from "./admin.js";
 import { mongoDbClient } from "./client.js";
 import { collection, database, functions } from "./documents.js";
 import type { MongoDbSettings } from "./index.js";
-import { operations } from "./operations.js";
+import { adminActions } from "./admin-actions.js";
 
 const bootTimeoutMs = 120_000;
 const replicaSet = "minos";
@@ -39,8 +39,8 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
   const path = release.path === null ? null : realpathSync(release.path);
   const program = programOf(entry, { ...release, path }, { command: ["mongod"] });
   return {
-    ...usualFields(entry, release),
-    cannotTake: {
+    ...defaultFields(entry, release),
+    unsupportedFaults: {
       clock: untriedClock,
       "disk-full": "MongoDB's oplog grows to 64 MB, and such a disk has 32 MB",
     },
@@ -78,11 +78,11 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
     electsLeaders: true,
     onlyLeaderServes: true,
     claimsDurability: settings.w === "majority",
-    operations,
+    adminActions,
     // `syncdelay` is the seconds between two checkpoints.
     thresholds: { syncdelay: [1, 5], replBatchLimitOperations: [2, 20], minSnapshotHistoryWindowInSeconds: [1, 5] },
     snapshotLines: { taken: /saving checkpoint snapshot min/ },
-    refuses: (nodes, replication) =>
+    validateSize: (nodes, replication) =>
       nodes === replication && nodes <= 7 ? null : "all nodes form one replica set, in which at most seven vote",
     launch: (context) => ({ program, args: argsOf(context), environment: {}, files: [] }),
     setUp: (clients, signal, first) =>

@@ -5,7 +5,7 @@ import { timedOut, type KnownError } from "../../cluster/index.js";
 export const errors: readonly KnownError[] = [
   {
     name: "not primary",
-    // A primary that steps down amid a write has the same code, with another message.
+    // A primary that steps down during a write has the same code, with another message.
     pattern: /^NotWritablePrimary: (?:not primary|cannot satisfy linearizable read concern on non-primary node)$/,
     outcome: "fail",
     evidence: "A secondary refused the command. The primary did not have the write afterwards.",

@@ -1,13 +1,13 @@
 // A cluster of NATS servers that all hold a replica of one stream.
 import { textOf, watchFunctions, withLimit, type NodeContext, type System } from "../../cluster/index.js";
-import { clockOfGo, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { clockOfGo, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { isOlder } from "../common/upgrade-path.js";
 import { natsClient, operator, setUp, user } from "./client.js";
 import { membership } from "./membership.js";
 import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf } from "./monitoring.js";
-import { operations } from "./operations.js";
+import { adminActions } from "./admin-actions.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 
 const bootTimeoutMs = 45_000;
@@ -18,9 +18,9 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
   const { version } = release;
   const isBefore = (other: string): boolean => isOlder(version, other);
   return {
-    ...usualFields(entry, release),
+    ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "generate", "send", "poll", ...watchFunctions],
-    cannotTake: { clock: clockOfGo, "lone-member": isBefore("2.15") ? needsTwo : null },
+    unsupportedFaults: { clock: clockOfGo, "lone-member": isBefore("2.15") ? needsTwo : null },
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },
     stopSignal: "SIGTERM",
@@ -55,9 +55,9 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     electsLeaders: true,
     claimsDurability: settings.sync_interval === "always",
-    operations,
+    adminActions,
     membership,
-    refuses(nodes, replication) {
+    validateSize(nodes, replication) {
       if (settings.sync_interval === "always" && isBefore("2.10"))
         return `nats ${version} has no sync_interval; choose 2.10 or later with --system-version`;
       return nodes === replication && nodes <= 5 ? null : "nats needs 1 to 5 nodes in one group";

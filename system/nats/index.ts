@@ -18,7 +18,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   upgradePath: {
     // There is no 2.13.
     lines: ["2.9", "2.10", "2.11", "2.12", "2.14", "2.15"],
-    leastBefore: { "2.15": "2.14.7" },
+    minVersionBefore: { "2.15": "2.14.7" },
     source: "https://docs.nats.io/release-notes/",
   },
   upgrades: [["2.10.29", "2.11.17", "2.12.15", "2.14.10", newest]],

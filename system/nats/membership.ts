@@ -6,7 +6,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type { Membership, MemberSite, NodeContext, NodeName } from "../../cluster/index.js";
 import { operator } from "./client.js";
 import { isHealthy, jetStreamAt, serverNameOf } from "./monitoring.js";
-import { connected, request } from "./operations.js";
+import { connected, request } from "./admin-actions.js";
 
 /** A replica is current if it has the others' messages this much later. */
 const lagMs = 100;
@@ -44,11 +44,11 @@ async function currentServers({ nodes, adminOf, signal }: MemberSite): Promise<r
       ({ streams }) => streams,
       () => [],
     );
-  const owed = (await Promise.all(nodes.map(streamsAt))).flat();
+  const expected = (await Promise.all(nodes.map(streamsAt))).flat();
   await elapse(lagMs);
   const checks = nodes.map(async (node) => {
     const own = await streamsAt(node);
-    const hasAll = owed.every(({ name, state }) =>
+    const hasAll = expected.every(({ name, state }) =>
       own.some((one) => one.name === name && one.state.last_seq >= state.last_seq),
     );
     return own.length > 0 && hasAll && (await isHealthy(adminOf(node), signal)) ? [node] : [];

@@ -36,7 +36,7 @@ export async function perform(key: Key, request: ClientRequest, reads: Reads, si
 }
 
 /** A stale server can refuse at once and for ever, which must not become a busy loop. */
-const mostRounds = 8;
+const maxRounds = 8;
 
 /**
  * Replaces the value atomically and returns the old one. It also writes an unchanged value, because
@@ -44,14 +44,14 @@ const mostRounds = 8;
  * so the next round reads again.
  */
 async function exchange(key: Key, change: (value: JsonValue) => JsonValue, signal: AbortSignal): Promise<JsonValue> {
-  for (let round = 0; round < mostRounds; round += 1) {
+  for (let round = 0; round < maxRounds; round += 1) {
     const { value, revision } = await key.get().catch(unchanged);
     signal.throwIfAborted();
     const next = change(value);
     if (await key.update(next, revision)) return value;
     if (next !== value) await proveLost(key, { value: next, revision }, signal);
   }
-  return unchanged(new Error(`the revision changed ${mostRounds} times`));
+  return unchanged(new Error(`the revision changed ${maxRounds} times`));
 }
 
 const askEveryMs = 10;

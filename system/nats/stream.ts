@@ -11,7 +11,7 @@ export const logFunctions: readonly string[] = ["send", "poll"];
 const batch = 64;
 /** Minos supports batches from this release on. It polls an older server message by message. */
 const batchesSince = "2.15";
-const mostRequests = 16;
+const maxRequests = 16;
 const [notFound, endOfBatch] = [404, 204];
 
 export interface Stream {
@@ -49,7 +49,7 @@ export async function performOnLog(stream: Stream, { function: name, key, input 
 async function poll({ name, connection, timeoutMs }: Stream, subject: string, from: number): Promise<readonly Pair[]> {
   const isOld = isOlder(connection.info?.version ?? "", batchesSince);
   const all: Pair[] = [];
-  for (let requests = 0; requests < mostRequests; requests++) {
+  for (let requests = 0; requests < maxRequests; requests++) {
     const last = all.at(-1)?.[0];
     const query = {
       seq: last === undefined ? Math.max(from, 1) : last + 1,

@@ -12,7 +12,7 @@ import {
   logOfEtcd,
   lostTransactionClasses,
   untriedClock,
-  usualFields,
+  defaultFields,
   type CatalogueEntry,
   type Release,
 } from "../common/entry.js";
@@ -23,7 +23,7 @@ import { entry as etcd } from "../etcd/index.js";
 import { dialectOf, driver } from "../postgresql/client.js";
 import { entry as postgresql } from "../postgresql/index.js";
 import { allowedAnomalies, promisedLevels } from "../postgresql/isolation.js";
-import { checkpointLine, maintenance, thresholds } from "../postgresql/operations.js";
+import { checkpointLine, maintenance, thresholds } from "../postgresql/admin-actions.js";
 import { crashPatterns } from "../postgresql/server.js";
 import type { PatroniSettings } from "./index.js";
 import { launch, leaseS } from "./launch.js";
@@ -49,8 +49,8 @@ export async function describePatroni(
   const ask = asker(driver);
   const nodeAt = new Map<unknown, NodeName>();
   return {
-    ...usualFields(entry, release),
-    cannotTake: { clock: untriedClock, "disk-full": logOfEtcd },
+    ...defaultFields(entry, release),
+    unsupportedFaults: { clock: untriedClock, "disk-full": logOfEtcd },
     confined: "never-root",
     functions: sqlFunctions,
     // Each node publishes its addresses in etcd.
@@ -83,10 +83,10 @@ export async function describePatroni(
     electsLeaders: true,
     claimsDurability: standby === "synchronous",
     onlyLeaderServes: true,
-    operations: { ...maintenance(ask, "leader"), switchover: switchover(ask) },
+    adminActions: { ...maintenance(ask, "leader"), switchover: switchover(ask) },
     thresholds,
     snapshotLines: { taken: checkpointLine, received: /replica has been created using basebackup/ },
-    refuses: (nodes, replication) =>
+    validateSize: (nodes, replication) =>
       nodes >= 3 && nodes === replication ? null : "Patroni's etcd needs one group of at least three nodes",
     launch(context) {
       nodeAt.set(textOf(context.addressOf(context.node)), context.node);

@@ -6,7 +6,7 @@ import { password } from "../common/password.js";
 import { shellScript } from "../common/shell-script.js";
 import { memberArgs, urlOf } from "../etcd/member.js";
 import { superuser } from "../postgresql/client.js";
-import { thresholdParameters } from "../postgresql/operations.js";
+import { thresholdParameters } from "../postgresql/admin-actions.js";
 import { initdbOptions, installationOf, parameters } from "../postgresql/server.js";
 import type { PatroniSettings } from "./index.js";
 

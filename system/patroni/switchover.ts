@@ -1,6 +1,6 @@
 // Asks Patroni to hand the primary's role to a standby of its own choice.
 import { setTimeout as elapse } from "node:timers/promises";
-import type { SystemOperation } from "../../cluster/index.js";
+import type { AdminAction } from "../../cluster/index.js";
 import type { Ask } from "../common/sql.js";
 
 /**
@@ -15,7 +15,7 @@ const call = String.raw`echo "user = $API_LOGIN" | curl --config - --silent --no
  */
 const askAgainMs = 3_000;
 
-export const switchover = (ask: Ask): SystemOperation => ({
+export const switchover = (ask: Ask): AdminAction => ({
   on: "leader",
   needsPeers: true,
   async perform({ node, admin, others, signal, untilLeads }) {

@@ -10,7 +10,7 @@ import {
 import {
   lostTransactionClasses,
   untriedClock,
-  usualFields,
+  defaultFields,
   type CatalogueEntry,
   type Release,
 } from "../common/entry.js";
@@ -19,7 +19,7 @@ import { shellScript } from "../common/shell-script.js";
 import { dialectOf, driver, superuser } from "./client.js";
 import type { PostgresqlSettings } from "./index.js";
 import { allowedAnomalies, promisedLevels } from "./isolation.js";
-import { checkpointLine, maintenance, thresholdParameters, thresholds } from "./operations.js";
+import { checkpointLine, maintenance, thresholdParameters, thresholds } from "./admin-actions.js";
 import { crashPatterns, initdbOptions, installationOf, parameters } from "./server.js";
 
 const bootTimeoutMs = 90_000;
@@ -28,7 +28,7 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
   const { isolation, synchronous_commit } = settings;
   const ask = asker(driver);
   return {
-    ...usualFields(entry, release),
+    ...defaultFields(entry, release),
     confined: "never-root",
     functions: sqlFunctions,
     peerAddressing: "per-observer",
@@ -50,14 +50,14 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
       recovery_bound_ms: 30_000,
     },
     documentedWeaknesses: [...allowedAnomalies[isolation], ...(synchronous_commit === "off" ? [lostCommits] : [])],
-    cannotTake: { clock: untriedClock, "damage-file": "a single server has no minority" },
+    unsupportedFaults: { clock: untriedClock, "damage-file": "a single server has no minority" },
     crashPatterns,
     electsLeaders: false,
     claimsDurability: synchronous_commit === "on",
-    operations: maintenance(ask, "any"),
+    adminActions: maintenance(ask, "any"),
     thresholds,
     snapshotLines: { taken: checkpointLine },
-    refuses: (nodes) => (nodes === 1 ? null : "this is a single server; --system patroni has standbys"),
+    validateSize: (nodes) => (nodes === 1 ? null : "this is a single server; --system patroni has standbys"),
     launch: (context) => launch(release.path ?? entry.server.file, settings, context),
     async setUp(clients, signal) {
       for (const address of clients.values())

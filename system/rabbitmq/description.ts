@@ -11,7 +11,7 @@ import {
   type Program,
   type System,
 } from "../../cluster/index.js";
-import { untriedClock, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { untriedClock, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { declareQueue, rabbitMqClient } from "./client.js";
@@ -21,8 +21,8 @@ import { bootExpression, moduleName, moduleSource } from "./node-module.js";
 export function describeRabbitMq(entry: CatalogueEntry, release: Release): System {
   const program = programOf(entry, release, { command: [serverScript], ...hostFiles(release) });
   return {
-    ...usualFields(entry, release),
-    cannotTake: {
+    ...defaultFields(entry, release),
+    unsupportedFaults: {
       clock: untriedClock,
       "disk-full": "RabbitMQ takes no message with less than 50 MB free, and such a disk has 32 MB",
     },
@@ -54,7 +54,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
     crashPatterns: [/^BOOT FAILED/],
     electsLeaders: true,
     claimsDurability: true,
-    operations: {
+    adminActions: {
       "move-leader": {
         on: "leader",
         needsPeers: true,
@@ -65,7 +65,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       },
     },
     thresholds: { wal_max_entries: [200, 1_000], segment_max_entries: [64, 256] },
-    refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
+    validateSize: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
     launch: (context) => launch(program, context),
     async setUp(clients, signal) {
       const [first] = clients.values();

@@ -7,7 +7,7 @@ export const serverScript = "rabbitmq-server";
 
 /**
  * The folder with `sbin` and `plugins`.
- * Debian's command links to a wrapper that needs root. A link to the real script lies beside that.
+ * Debian's command links to a wrapper that needs root. A link to the real script is beside that.
  */
 export function homeOf(path: string): string {
   return dirname(dirname(realpathSync(join(dirname(realpathSync(path)), serverScript))));

@@ -9,13 +9,13 @@ import {
   type NodeName,
   type System,
 } from "../../cluster/index.js";
-import { failoverFaults, lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { failoverFaults, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { functions, openRedis, redisClient } from "./client.js";
 import type { RedisSettings } from "./index.js";
-import { operations } from "./operations.js";
+import { adminActions } from "./admin-actions.js";
 import { Sentinels, service } from "./sentinels.js";
 
 const bootTimeoutMs = 30_000;
@@ -24,7 +24,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
   const program = programOf(entry, release, { command: ["redis-server"] });
   const sentinels = new Sentinels();
   return {
-    ...usualFields(entry, release),
+    ...defaultFields(entry, release),
     functions,
     // Sentinels tell each other and the replicas where the primary is.
     peerAddressing: "shared",
@@ -62,14 +62,14 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     crashPatterns: [/REDIS BUG REPORT START/],
     electsLeaders: true,
     onlyLeaderServes: true,
-    operations,
+    adminActions,
     // In bytes.
     thresholds: { "auto-aof-rewrite-min-size": [16_384, 65_536], "repl-backlog-size": [16_384, 65_536] },
     snapshotLines: {
       taken: /Background (?:AOF rewrite|saving) terminated with success/,
       received: /REPLICA sync: Finished with success/,
     },
-    refuses(nodes, replication) {
+    validateSize(nodes, replication) {
       if (Number.parseInt(release.version, 10) < 7) return "the script for cas needs Redis 7 or later";
       return nodes >= 3 && nodes === replication ? null : "Sentinel needs one group of at least three nodes";
     },
@@ -94,7 +94,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
   };
 }
 
-const wordsOf = ({ host, port }: Address): string => `${host} ${port}`;
+const formatAddress = ({ host, port }: Address): string => `${host} ${port}`;
 
 function configuration({ listenOn, dataDirectory }: NodeContext, portName: string, lines: readonly string[]): string {
   const { host, port } = listenOn(portName);
@@ -114,7 +114,7 @@ function serverConfiguration(context: NodeContext, settings: RedisSettings): str
   return configuration(context, "peer", [
     `replica-announce-ip ${addressOf(node).host}`,
     `replica-announce-port ${addressOf(node).port}`,
-    ...(node === primary ? [] : [`replicaof ${wordsOf(addressOf(primary))}`]),
+    ...(node === primary ? [] : [`replicaof ${formatAddress(addressOf(primary))}`]),
     `masterauth ${password}`,
     "repl-diskless-sync-delay 0",
     "appendonly yes",
@@ -135,13 +135,15 @@ function sentinelConfiguration(context: NodeContext): string {
     "announce-hostnames yes",
     `announce-ip ${addressOf(node, "sentinel").host}`,
     `announce-port ${addressOf(node, "sentinel").port}`,
-    `monitor ${service} ${wordsOf(addressOf(primary))} ${Math.floor(nodes.length / 2) + 1}`,
+    `monitor ${service} ${formatAddress(addressOf(primary))} ${Math.floor(nodes.length / 2) + 1}`,
     `auth-pass ${service} ${password}`,
     `down-after-milliseconds ${service} 2000`,
     `failover-timeout ${service} 2000`,
     // A Sentinel would find these by itself, but that takes up to 10 s.
-    ...replicas.map((one) => `known-replica ${service} ${wordsOf(addressOf(one))}`),
-    ...[...peers.keys()].map((one) => `known-sentinel ${service} ${wordsOf(addressOf(one, "sentinel"))} ${idOf(one)}`),
+    ...replicas.map((one) => `known-replica ${service} ${formatAddress(addressOf(one))}`),
+    ...[...peers.keys()].map(
+      (one) => `known-sentinel ${service} ${formatAddress(addressOf(one, "sentinel"))} ${idOf(one)}`,
+    ),
   ];
   return configuration(
     context,

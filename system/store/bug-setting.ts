@@ -1,10 +1,10 @@
-// The setting `bug` plants a bug in the store. It chooses the build, so no node ever sees it.
-// Its value is the id of a planted bug, or the path of a patch file.
+// The setting `bug` selects a mutant of the store. It chooses the build, so no node ever sees it.
+// Its value is the id of a mutant, or the path of a patch file.
 
 const prefix = "bug=";
 const pairsOf = (settings: string): string[] => settings.split(",").filter((pair) => pair !== "");
 
-/** The bug that `NAME=VALUE,…` plants, or null. A later one wins. */
+/** The bug that `NAME=VALUE,…` selects, or null. A later one wins. */
 export function bugOf(settings = ""): string | null {
   const pair = pairsOf(settings).findLast((one) => one.startsWith(prefix));
   return pair?.slice(prefix.length).replaceAll(/%(?:25|2C|3D)/g, decodeURIComponent) ?? null;

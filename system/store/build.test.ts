@@ -1,4 +1,4 @@
-// Shows that a build depends on its sources alone: not on where they lie, not on what was there
+// Shows that a build depends on its sources alone: not on where they are, not on what was there
 // before, not on who builds at the same time.
 import * as fs from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -29,7 +29,7 @@ async function copySources(name: string): Promise<string> {
 }
 
 describe("a build", () => {
-  it("is the same to the byte wherever its sources lie, and says nothing of the place", async () => {
+  it("is the same to the byte wherever its sources are, and says nothing of the place", async () => {
     const here = await buildSystem({ outDirectory: join(directory, "here") });
     const there = await buildSystem({
       sourceDirectory: await copySources("elsewhere"),
@@ -83,9 +83,9 @@ describe("a build", () => {
 describe("the system under test", () => {
   it("refuses node counts that are not a multiple of the replication degree", async () => {
     const system = await storeSystem(await buildSystem({ outDirectory: join(directory, "sized") }));
-    expect(system.refuses(6, 3)).toBeNull();
-    expect(system.refuses(5, 3)).toBe("5 nodes cannot be divided into groups of 3: give a multiple of 3");
-    expect(system.refuses(3, 0)).toContain("at least 1");
+    expect(system.validateSize(6, 3)).toBeNull();
+    expect(system.validateSize(5, 3)).toBe("5 nodes cannot be divided into groups of 3: give a multiple of 3");
+    expect(system.validateSize(3, 0)).toContain("at least 1");
   });
 
   it("puts a key in the same group whether it is a number or its text", async () => {

@@ -58,7 +58,7 @@ export async function buildSystem(options: BuildOptions): Promise<SystemBuild> {
   const files = { core: "core.js", node: "node.js", client: "client.js", simulation: "simulation.js" } as const;
   const manifest = { name, version, ...files, hash };
   await fs.mkdir(out, { recursive: true });
-  // The bundles are modules wherever the directory lies.
+  // The bundles are modules wherever the directory is.
   await replaceFile(join(out, "package.json"), `{ "type": "module" }\n`);
   for (const [file, text] of bundles) await replaceFile(join(out, file), text);
   await replaceFile(join(out, manifestName), `${JSON.stringify(manifest, null, 2)}\n`);
@@ -123,7 +123,7 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     format: "esm",
     logLevel: "silent",
     sourcemap: false,
-    // A patched copy of the sources lies in a temporary directory, from where packages are not
+    // A patched copy of the sources is in a temporary directory, from where packages are not
     // found.
     alias: { "msgpackr/pack": msgpackrFile() },
     tsconfigRaw: { compilerOptions: { target: "ES2023", verbatimModuleSyntax: true } },
@@ -138,10 +138,10 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
 const copiedCodec = (): string => join(packageInfo().root, "dist", "build", "msgpackr");
 const installedCodec = (): string => join(dirname(createRequire(import.meta.url).resolve("msgpackr")), "..");
 
-/** The plain JavaScript of the codec: the package's usual entry would look for a native addon. */
+/** The plain JavaScript of the codec: the package's default entry would look for a native addon. */
 const msgpackrFile = (): string => join(existsSync(copiedCodec()) ? copiedCodec() : installedCodec(), "index.js");
 
-/** Copies the codec into dist/. Users then build planted bugs without installing msgpackr and its native addon. */
+/** Copies the codec into dist/. Users then build mutants without installing msgpackr and its native addon. */
 export async function copyCodec(): Promise<void> {
   for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "LICENSE"])
     await fs.cp(join(installedCodec(), file), join(copiedCodec(), file));

@@ -59,7 +59,7 @@ export async function storeSystem(
     crashPatterns: [/^FATAL /],
     filesToCollect: ["node.json"],
     wipedNodeMayRejoin: false,
-    refusesWipedNodes: true,
+    rejectsWipedNodes: true,
     dataFiles: ["*.wal", "*.snapshot", "*durable", "node.json"],
     damagePromise: {
       sentence: "A node with a damaged file loses nothing, or refuses to start.",
@@ -77,8 +77,8 @@ export async function storeSystem(
       change: ({ how, node }, { nodes, invoke }) =>
         invoke({ function: `member-${how}`, key: null, input: nodes.indexOf(node) + 1 }),
     },
-    refuses: (nodes, replication, chosen = settings) =>
-      refuseSize(nodes, replication, parseSettings(withBug(chosen, null)).spares),
+    validateSize: (nodes, replication, chosen = settings) =>
+      validateGroups(nodes, replication, parseSettings(withBug(chosen, null)).spares),
     launch: (context) => ({
       program: { kind: "node", directory: build.directory, entry: build.node },
       args: [...nodeArguments(context), ...settingArguments(settings, context)],
@@ -100,10 +100,10 @@ export async function storeSystem(
   };
 }
 
-function refuseSize(nodes: number, replication: number, spares: number): string | null {
+function validateGroups(nodes: number, replication: number, spares: number): string | null {
   if (replication < 1) return "the replication degree must be at least 1";
   if (spares > 0 && (nodes <= spares || (nodes - spares) % replication !== 0))
-    return `${nodes} nodes are not groups of ${replication} and ${spares} to spare: give a multiple of ${replication}, plus ${spares}`;
+    return `${nodes} nodes are not groups of ${replication} and ${spares} on standby: give a multiple of ${replication}, plus ${spares}`;
   if ((nodes - spares) % replication !== 0)
     return `${nodes} nodes cannot be divided into groups of ${replication}: give a multiple of ${replication}`;
   return null;

@@ -6,12 +6,12 @@ import { parseSettings, settingsHelp } from "./runtime/settings.js";
 
 /** Names every setting that it draws, so that a replay file does not depend on the defaults. */
 export function drawSettings({ pick, loadFactor }: SettingsDraw): Readonly<Record<string, string | number>> {
-  const usual = (name: string): string => settingsHelp.find((one) => one.name === name)?.usual ?? "";
+  const defaultOf = (name: string): string => settingsHelp.find((one) => one.name === name)?.usual ?? "";
   // The heaviest runs are there for their long logs, so they log their reads and trim little.
   const reads = loadFactor > 10 ? "log" : pick(["log", "index", "lease"]);
-  const isUsual = loadFactor > 10 || pick([true, false, false, loadFactor > 1]);
+  const isDefault = loadFactor > 10 || pick([true, false, false, loadFactor > 1]);
   const limit = (name: string, small: readonly number[]) => ({
-    [name]: isUsual ? usual(name) : pick([...small, usual(name)]),
+    [name]: isDefault ? defaultOf(name) : pick([...small, defaultOf(name)]),
   });
   return {
     reads,

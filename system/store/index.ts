@@ -8,4 +8,4 @@ export { loadClient, storeSystem } from "./description.js";
 export type { ClientModule } from "./description.js";
 export { applyPatch, patchSchema, type Patch } from "./patch.js";
 export { settingsHelp as storeSettings } from "./runtime/settings.js";
-export { isPatchFile, plantedBug, store, storeBuiltIn, type StoreOptions } from "./store.js";
+export { isPatchFile, findMutant, store, storeBuiltIn, type StoreOptions } from "./store.js";

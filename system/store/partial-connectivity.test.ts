@@ -15,7 +15,7 @@ const cases = Array.from({ length: isNightly ? 20 : 6 }, (_, at) => ({ seed: at 
 /**
  * Links and disks that are far faster than a heartbeat, so that the bound is one on the election.
  */
-const calm = {
+const quiet = {
   latencyNs: 1e6,
   tailChance: 0,
   resetEveryMs: 0,
@@ -41,7 +41,7 @@ class Group {
   constructor(nodes: number, { seed, mode }: (typeof cases)[number]) {
     this.random = createRandom(seed, "partial connectivity");
     this.#mode = mode;
-    this.#world = new World({ seed, nodes, replication: nodes, system: deterministicSystem, pinned: calm });
+    this.#world = new World({ seed, nodes, replication: nodes, system: deterministicSystem, pinned: quiet });
     for (const name of this.#world.names) this.#world.start(name);
     this.#load();
     this.run(800 + this.random.unit() * heartbeatMs);

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as v from "valibot";
-import { processFolder, unknownWord, UsageError, type System } from "../../cluster/index.js";
+import { processFolder, unknownName, UsageError, type System } from "../../cluster/index.js";
 import { maxBytesOf, messageOf, readBounded } from "../../history/index.js";
 import { bugOf, withBug } from "./bug-setting.js";
 import { readBuild, shippedBuild, type SystemBuild } from "./build.js";
@@ -15,7 +15,7 @@ import { upgradesOf } from "./versions.js";
 
 export interface StoreOptions {
   /**
-   * `NAME=VALUE,NAME=VALUE`, as in docs/store.md. `bug=M14` plants a bug of docs/mutants.md, and
+   * `NAME=VALUE,NAME=VALUE`, as in docs/store.md. `bug=M14` selects a mutant of docs/mutants.md, and
    * `bug=FILE.json` applies a patch to the store's sources.
    */
   readonly settings?: string | undefined;
@@ -26,7 +26,7 @@ export interface StoreOptions {
  * Rejects with UsageError for an unknown setting or bug, or for a patch that does not fit.
  */
 export async function store({ settings, ...rest }: StoreOptions = {}): Promise<System> {
-  // Otherwise a misspelt bug would not be planted, and the run would be valid.
+  // Otherwise a misspelt mutant would be ignored, and the run would be valid.
   if (Object.keys(rest).length > 0) throw new UsageError('store() takes only { settings }, such as "bug=M14"');
   const ofNodes = settingsOfNodes(settings);
   const name = bugOf(settings);
@@ -39,7 +39,7 @@ export async function store({ settings, ...rest }: StoreOptions = {}): Promise<S
     ...upgradesOf(build, ofNodes, buildOf),
   });
   if (name === null) return { ...(await systemOf(await buildOf(null))), ...chosen };
-  const { patch, workload } = plantedBug(name);
+  const { patch, workload } = findMutant(name);
   const refuse = (error: unknown): never => {
     // An error of the operating system is not the patch's.
     if (error instanceof Error && "syscall" in error) throw error;
@@ -65,7 +65,7 @@ export async function store({ settings, ...rest }: StoreOptions = {}): Promise<S
   };
 }
 
-/** The store as it was built from other sources, such as those of an old commit. It plants no bug. */
+/** The store as it was built from other sources, such as those of an old commit. It is never a mutant. */
 export async function storeBuiltIn(directory: string, { settings }: StoreOptions): Promise<System> {
   const build = await readBuild(directory);
   // The nodes of old commits refuse every setting.
@@ -74,7 +74,7 @@ export async function storeBuiltIn(directory: string, { settings }: StoreOptions
 }
 
 /** A run is too short for a node's default, and should test snapshots all the same. */
-const usualSettings = "snapshot-every=500";
+const defaultSettings = "snapshot-every=500";
 
 const thresholds = { "snapshot-every": [20, 50, 200], "piece-entries": [2, 8, 64] } as const;
 
@@ -83,31 +83,31 @@ const thresholdsBeside = (chosen = "") =>
   Object.fromEntries(Object.entries(thresholds).filter(([name]) => !`,${chosen}`.includes(`,${name}=`)));
 
 function settingsOfNodes(chosen = ""): string {
-  const settings = withBug(`${usualSettings},${chosen}`, null);
+  const settings = withBug(`${defaultSettings},${chosen}`, null);
   try {
     parseSettings(settings);
   } catch (error) {
-    const usual = settingsHelp.map((setting) => `${setting.name}=${setting.usual}`).join(",");
-    throw new UsageError(`--set: ${messageOf(error)}`, `a node's defaults are ${usual} (docs/store.md)`);
+    const defaults = settingsHelp.map((setting) => `${setting.name}=${setting.usual}`).join(",");
+    throw new UsageError(`--set: ${messageOf(error)}`, `a node's defaults are ${defaults} (docs/store.md)`);
   }
   return settings;
 }
 
-export interface PlantedBug {
+export interface StoreMutant {
   readonly patch: Patch;
   /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */
   readonly workload?: string;
   /** Explains the bug and how a client sees it, or why a control is harmless. */
-  readonly story?: string;
+  readonly description?: string;
 }
 
 /** Whether the name of a bug is the path of a patch file, which is the user's code. */
 export const isPatchFile = (name: string): boolean => name.endsWith(".json");
 
-/** Finds a planted bug by its id, or reads it from a patch file. Throws UsageError. */
-export function plantedBug(name: string): PlantedBug {
+/** Finds a mutant by its id, or reads it from a patch file. Throws UsageError. */
+export function findMutant(name: string): StoreMutant {
   const bug = isPatchFile(name) ? { patch: readPatch(name) } : mutants.get(name);
-  if (bug === undefined) throw unknownWord("planted bug", name, mutants.keys());
+  if (bug === undefined) throw unknownName("mutant", name, mutants.keys());
   return bug;
 }
 

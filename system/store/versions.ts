@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { getText, unknownWord, type Upgradable } from "../../cluster/index.js";
+import { getText, unknownName, type Upgradable } from "../../cluster/index.js";
 import type { SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
 import type { Patch } from "./patch.js";
@@ -21,7 +21,7 @@ const next: readonly Patch[] = [
   },
 ];
 
-/** The planted bug: its log has the two values of a CAS in the other order, and nothing marks the change. */
+/** The deliberate bug: its log has the two values of a CAS in the other order, and nothing marks the change. */
 const incompatible: readonly Patch[] = [
   {
     file: "runtime/command-codec.ts",
@@ -58,7 +58,7 @@ export function upgradesOf(
   return {
     async upgradeTo(version) {
       const patches = laterVersions.get(version);
-      if (patches === undefined) throw unknownWord("version of the store", version, laterVersions.keys());
+      if (patches === undefined) throw unknownName("version of the store", version, laterVersions.keys());
       const build = await buildOf(patches);
       names.set(await hashOfProgram(build), version).set(await hashOfProgram(first), first.version);
       return { ...(await storeSystem(build, settings)), version };

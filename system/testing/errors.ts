@@ -1,5 +1,5 @@
 // Establishes a system's table of errors. Each test provokes one error on the real system, heals
-// the cluster, and looks whether the writes with this error took effect.
+// the cluster, and checks whether the writes with this error took effect.
 import { expect, test } from "vitest";
 import { systemNamed } from "../../plan/index.js";
 import { invokeClient, type Client, type ClientReply, type ClientRequest, type NodeName } from "../../cluster/index.js";
@@ -10,7 +10,7 @@ import { asRegisters } from "../common/as-registers.js";
 import type { CatalogueEntry } from "../common/entry.js";
 import { describeInstalled } from "./installed.js";
 
-/** A healthy cluster of the system's usual size, with a connected client at each node. */
+/** A healthy cluster of the system's default size, with a connected client at each node. */
 export interface ErrorScene {
   readonly bench: BenchCluster;
   readonly cluster: BenchCluster["cluster"];

@@ -1,6 +1,6 @@
 // What Minos must know about ZooKeeper. README.md gives the reasons.
 import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
-import { lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";
 import { zooKeeperClient } from "./client.js";
@@ -17,7 +17,7 @@ const bootTimeoutMs = 60_000;
 
 export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): System {
   return {
-    ...usualFields(entry, release),
+    ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "set-add", "set-get", "generate"],
     peerAddressing: "per-observer",
     ports: { client: 2181, admin: 2181, peer: 2888, election: 3888, behindRelay: 3889 },
@@ -58,8 +58,8 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000] },
     snapshotLines: { taken: /Snapshot taken in /, received: /Getting a snapshot from leader/ },
     membership,
-    cannotTake: {},
-    refuses: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
+    unsupportedFaults: {},
+    validateSize: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
     launch: (context) => launch(entry, release, settings, context),
     async setUp(clients, signal) {
       for (const address of clients.values())

@@ -18,9 +18,9 @@ const artifactsOf = (version: string): readonly string[] => [
 export function installCommand(version: string, folder: string): string {
   const name = "<groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version>";
   const project = `<project><modelVersion>4.0.0</modelVersion>${name}<dependencies>%s</dependencies></project>`;
-  const words = artifactsOf(version).join(" ").replaceAll(":", " ");
+  const coordinates = artifactsOf(version).join(" ").replaceAll(":", " ");
   return (
-    `(cd "$(mktemp -d)" && printf '${project}' a a 1 "$(printf '<dependency>${name}</dependency>' ${words})" >pom.xml && ` +
+    `(cd "$(mktemp -d)" && printf '${project}' a a 1 "$(printf '<dependency>${name}</dependency>' ${coordinates})" >pom.xml && ` +
     `mvn -q -B dependency:copy-dependencies -DexcludeTransitive -Dmdep.stripVersion -DoutputDirectory="${folder}")`
   );
 }

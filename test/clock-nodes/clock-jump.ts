@@ -15,22 +15,22 @@ const here = fileURLToPath(new URL(".", import.meta.url));
 
 /** A command that takes a host and a port, and the files that a container needs for it. */
 export interface Command {
-  readonly words: readonly [string, ...string[]];
+  readonly args: readonly [string, ...string[]];
   readonly needs: readonly string[];
 }
 
 export function python(): Command {
   const facts = "import sys, sysconfig; print(sys.executable); print(sysconfig.get_path('stdlib'))";
   const [path = "", library = ""] = execFileSync("/usr/bin/python3", ["-c", facts], { encoding: "utf8" }).split("\n");
-  return { words: [path, join(here, "node.py")], needs: [library, join(here, "node.py")] };
+  return { args: [path, join(here, "node.py")], needs: [library, join(here, "node.py")] };
 }
 
 export function java(): Command {
   const folder = temporaryFolder();
   execFileSync("javac", ["-d", join(folder, "classes"), join(here, "Node.java")]);
   const path = realpathSync(findProgram("java") ?? expect.fail("java is not installed"));
-  const words = [path, "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", join(folder, "classes"), "Node"] as const;
-  return { words, needs: [join(path, "../../lib"), join(path, "../../conf"), join(folder, "classes")] };
+  const args = [path, "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", join(folder, "classes"), "Node"] as const;
+  return { args, needs: [join(path, "../../lib"), join(path, "../../conf"), join(folder, "classes")] };
 }
 
 /** With cgo the program loads libfaketime, and still does not ask it for the time. */
@@ -38,13 +38,13 @@ export function go(how: "static" | "cgo"): Command {
   const path = join(temporaryFolder(), "go-node");
   const env = { ...process.env, CGO_ENABLED: how === "cgo" ? "1" : "0" };
   execFileSync("go", ["build", "-o", path, join(here, "node.go")], { env });
-  return { words: [path], needs: [] };
+  return { args: [path], needs: [] };
 }
 
 /** Starts the command as a child of a shell script, which gets it as "$@". */
-export const wrapped = ({ words, needs }: Command, script = '"$@"; exit'): Command => ({
-  words: ["/bin/sh", "-c", script, "sh", ...words],
-  needs: [words[0], ...needs],
+export const wrapped = ({ args, needs }: Command, script = '"$@"; exit'): Command => ({
+  args: ["/bin/sh", "-c", script, "sh", ...args],
+  needs: [args[0], ...needs],
 });
 
 async function ask({ host, port }: Address, path: string, signal: AbortSignal): Promise<unknown> {
@@ -52,9 +52,9 @@ async function ask({ host, port }: Address, path: string, signal: AbortSignal): 
   return JSON.parse(decodeURIComponent(await answer.text()));
 }
 
-function systemOf({ words: [path, ...args], needs }: Command, tellsTime: boolean): System {
+function systemOf({ args: [path, ...args], needs }: Command, tellsTime: boolean): System {
   const program: Executable = { kind: "executable", path, needs };
-  const word = (value: JsonValue): string => encodeURIComponent(JSON.stringify(value));
+  const encoded = (value: JsonValue): string => encodeURIComponent(JSON.stringify(value));
   return {
     name: "one-node",
     version: "1",
@@ -69,7 +69,7 @@ function systemOf({ words: [path, ...args], needs }: Command, tellsTime: boolean
     filesToCollect: [],
     wipedNodeMayRejoin: false,
     electsLeaders: false,
-    refuses: () => null,
+    validateSize: () => null,
     groupOfKey: () => 0,
     launch: ({ listen: { client } }) => ({
       program,
@@ -85,7 +85,7 @@ function systemOf({ words: [path, ...args], needs }: Command, tellsTime: boolean
       libraryClient({
         open: async () => ({
           perform: async ({ function: name, key, input }, signal) =>
-            (await ask(address, `${name}/${word(key)}/${word(input)}`, signal)) as JsonValue,
+            (await ask(address, `${name}/${encoded(key)}/${encoded(input)}`, signal)) as JsonValue,
           close: () => undefined,
         }),
       }),

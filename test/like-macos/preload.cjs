@@ -17,7 +17,7 @@ function before(owner, name, hook) {
   });
 }
 
-function refuseLinux(path) {
+function assertNotLinuxPath(path) {
   if (typeof path !== "string" || !/^\/(?:proc|sys|dev\/shm)\b/.test(path)) return;
   note(`reads ${path}`);
   throw Object.assign(new Error(`macOS has no ${path}`), { code: "ENOENT" });
@@ -26,7 +26,7 @@ function refuseLinux(path) {
 Object.defineProperty(process, "platform", { value: "darwin" });
 for (const owner of [fs, fs.promises])
   for (const name of Object.keys(owner))
-    if (/^[a-z]/.test(name) && typeof owner[name] === "function") before(owner, name, refuseLinux);
+    if (/^[a-z]/.test(name) && typeof owner[name] === "function") before(owner, name, assertNotLinuxPath);
 for (const name of ["execFileSync", "execSync", "spawnSync"])
   before(childProcess, name, (file) => note(`blocks on ${basename(file)}`));
 before(childProcess.ChildProcess.prototype, "spawn", ({ file, envPairs }) => {

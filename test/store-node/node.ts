@@ -43,7 +43,7 @@ export interface MaelstromOptions {
 /** The type of messages between nodes. */
 const linkType = "minos";
 /** The limit of writes in one turn. More indicate a loop. */
-const writesMax = 1_000;
+const maxWrites = 1_000;
 
 /** One connection of the system's client to the node beside it, and what it does now. */
 interface Caller {
@@ -235,7 +235,7 @@ export class MaelstromNode {
     const member = this.#member;
     for (let writes = 0; this.#inputs.length > 0; writes += 1) {
       if (member === null) throw new Error("something has come in for a node that is not there yet");
-      if (writes > writesMax) throw new Error(`more than ${writesMax} writes in one turn`);
+      if (writes > maxWrites) throw new Error(`more than ${maxWrites} writes in one turn`);
       const inputs = this.#inputs;
       this.#inputs = [];
       const { sends, write, answers } = member.node.turn(inputs);

@@ -50,10 +50,10 @@ const longestPauseMs = 2_000;
 /** This many duplicate acknowledgements indicate a loss. */
 const repeatedBeforeLoss = 3;
 /** Frames repeated at a time: the peer may have been cut off for long. */
-const repeatedMax = 64;
+const maxRepeated = 64;
 /** Frames that a session holds for a peer that does not acknowledge. */
-const unacknowledgedMax = 5_000;
-const earlyMax = 1_000;
+const maxUnacknowledged = 5_000;
+const maxEarly = 1_000;
 
 export class OrderedLinks {
   readonly #outward = new Map<number, Outward>();
@@ -85,7 +85,7 @@ export class OrderedLinks {
   send(peer: number, text: string, nowMs: number): void {
     const out = this.#outward.get(peer);
     if (out === undefined) throw new Error(`there is no peer ${peer}`);
-    if (out.unacknowledged.length >= unacknowledgedMax) {
+    if (out.unacknowledged.length >= maxUnacknowledged) {
       if (out.up) this.hooks.link(peer, "out", false);
       this.#begin(peer, out, nowMs);
     }
@@ -98,7 +98,7 @@ export class OrderedLinks {
       if (out.unacknowledged.length === 0 || nowMs < out.repeatAtMs) continue;
       out.pauseMs = Math.min(longestPauseMs, out.pauseMs * 2);
       out.repeatAtMs = nowMs + out.pauseMs;
-      for (const { number, text } of out.unacknowledged.slice(0, repeatedMax))
+      for (const { number, text } of out.unacknowledged.slice(0, maxRepeated))
         this.hooks.send(peer, { type: "frame", session: out.session, number, text });
     }
   }
@@ -153,7 +153,7 @@ export class OrderedLinks {
       incoming.early.clear();
       this.hooks.link(peer, "in", true);
     }
-    if (number >= incoming.next && incoming.early.size < earlyMax) incoming.early.set(number, text);
+    if (number >= incoming.next && incoming.early.size < maxEarly) incoming.early.set(number, text);
     for (let due = incoming.early.get(incoming.next); due !== undefined; due = incoming.early.get(incoming.next)) {
       incoming.early.delete(incoming.next);
       incoming.next += 1;

@@ -20,7 +20,7 @@ export async function eventually(holds: () => boolean): Promise<void> {
 }
 
 /** For code that computes until its time is over: each `performance.now()` of this test is `stepMs` later. */
-export function tickAtEachLook(stepMs: number): void {
+export function tickAtEachClockRead(stepMs: number): void {
   const { now } = performance;
   let nowMs = performance.now();
   performance.now = () => (nowMs += stepMs);

@@ -10,7 +10,7 @@ export interface MadeHistory {
   readonly hashes: readonly string[];
 }
 
-export interface HistoryWishes {
+export interface HistoryOptions {
   readonly folder: string;
   readonly commits: number;
   /** Keyed by the position of the commit that adds the bug. */
@@ -21,10 +21,10 @@ export interface HistoryWishes {
 
 const pace = /export const tickMs = \d+;/;
 
-export function makeHistory({ folder, commits, patches, broken }: HistoryWishes): MadeHistory {
-  const git = (...words: readonly string[]): string => {
+export function makeHistory({ folder, commits, patches, broken }: HistoryOptions): MadeHistory {
+  const git = (...args: readonly string[]): string => {
     const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
-    return execFileSync("git", [...who, ...words], { cwd: folder, encoding: "utf8" }).trim();
+    return execFileSync("git", [...who, ...args], { cwd: folder, encoding: "utf8" }).trim();
   };
   const path = (file: string): string => join(folder, "system", "store", file);
   const change = (file: string, from: string | RegExp, to: string): void => {

@@ -1,9 +1,9 @@
-// The nodes in examples/maelstrom/mistakes/, and the words in which a verdict names each mistake.
+// The nodes in examples/maelstrom/mistakes/, and the message with which a verdict names each mistake.
 import { resolve } from "node:path";
 
 export const mistaken = (workload: string): string => resolve(`examples/maelstrom/mistakes/${workload}.mjs`);
 
-export const mistakes: readonly (readonly [workload: string, words: RegExp])[] = [
+export const mistakes: readonly (readonly [workload: string, message: RegExp])[] = [
   ["echo", /the text of an earlier request/],
   ["unique-ids", /Ids must differ between nodes/],
   ["broadcast", /What a fault drops must be sent again/],

@@ -31,6 +31,6 @@ export function manifestOf(text: string) {
   return { job, pod, container: pod.containers[0], campaign: resources.find(({ kind }) => kind === "ConfigMap")?.data };
 }
 
-/** What Kubernetes makes of a word of a command: `$(NAME)` becomes a known variable, `$$` one `$`. */
-export const expandedByKubernetes = (word: string, variables: Readonly<Record<string, string>>): string =>
-  word.replaceAll(/\$\$|\$\(([^)]*)\)/g, (all, name?: string) => (name === undefined ? "$" : (variables[name] ?? all)));
+/** What Kubernetes makes of an argument of a command: `$(NAME)` becomes a known variable, `$$` one `$`. */
+export const expandedByKubernetes = (arg: string, variables: Readonly<Record<string, string>>): string =>
+  arg.replaceAll(/\$\$|\$\(([^)]*)\)/g, (all, name?: string) => (name === undefined ? "$" : (variables[name] ?? all)));

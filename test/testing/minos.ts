@@ -46,9 +46,9 @@ export interface StartOptions {
   readonly uid?: number;
 }
 
-export function startMinos(words: readonly string[], options: StartOptions): Started {
+export function startMinos(args: readonly string[], options: StartOptions): Started {
   const { CI: _ci, ...inherited } = process.env;
-  const child = spawn(process.execPath, [options.program ?? program, ...words], {
+  const child = spawn(process.execPath, [options.program ?? program, ...args], {
     cwd: options.cwd,
     uid: options.uid,
     gid: options.uid,
@@ -77,21 +77,21 @@ export function startMinos(words: readonly string[], options: StartOptions): Sta
     err: () => err,
     errMatches: (pattern) =>
       new Promise((done, fail) => {
-        const look = (): void => {
+        const check = (): void => {
           const match = pattern.exec(err);
           if (match === null) return;
-          listeners.delete(look);
+          listeners.delete(check);
           done(match);
         };
-        listeners.add(look);
-        look();
+        listeners.add(check);
+        check();
         void ended.then(() => fail(new Error(`minos ended before it said ${String(pattern)}; it said:\n${err}`)), fail);
       }),
   };
 }
 
-export function minos(words: readonly string[], options: StartOptions): Promise<Ended> {
-  return startMinos(words, options).ended;
+export function minos(args: readonly string[], options: StartOptions): Promise<Ended> {
+  return startMinos(args, options).ended;
 }
 
 /** The one document of `--json`. */
@@ -114,8 +114,8 @@ export function processesWith(text: string): readonly number[] {
   return readdirSync("/proc").flatMap((name) => {
     if (!/^\d+$/.test(name)) return [];
     try {
-      const words = readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ");
-      return words.includes(text) && Number(name) !== process.pid ? [Number(name)] : [];
+      const commandLine = readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ");
+      return commandLine.includes(text) && Number(name) !== process.pid ? [Number(name)] : [];
     } catch {
       return [];
     }
@@ -123,7 +123,7 @@ export function processesWith(text: string): readonly number[] {
 }
 
 /**
- * Low floors, so that a run gets a verdict on a busy machine. For tests that ignore test strength.
+ * Low minimums, so that a run gets a verdict on a busy machine. For tests that ignore test strength.
  */
 export const patientFloors = {
   max_info_share: 1,
@@ -132,7 +132,7 @@ export const patientFloors = {
   max_runner_lag_ms: 10_000,
 };
 
-/** The options that give a run or a campaign these fields of a plan. The floors are patient by default. */
+/** The options that give a run or a campaign these fields of a plan. The requirements are lenient by default. */
 export function patientPlan(fields: Readonly<Record<string, unknown>> = {}): readonly string[] {
   const file = join(temporaryFolder(), "patient.json");
   writeFileSync(file, JSON.stringify({ floors: patientFloors, ...fields }));

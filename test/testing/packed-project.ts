@@ -10,8 +10,8 @@ import { npmEnvironment } from "./environment.js";
 
 type Tool = keyof typeof manifest.devDependencies;
 
-const npm = (cwd: string, ...words: readonly string[]): string =>
-  execFileSync("npm", [...words, "--ignore-scripts"], { cwd, env: npmEnvironment, encoding: "utf8", stdio: "pipe" });
+const npm = (cwd: string, ...args: readonly string[]): string =>
+  execFileSync("npm", [...args, "--ignore-scripts"], { cwd, env: npmEnvironment, encoding: "utf8", stdio: "pipe" });
 
 function install(project: string, tarball: string, tools: readonly Tool[]): void {
   const pinned = tools.map((name) => `${name}@${manifest.devDependencies[name]}`);

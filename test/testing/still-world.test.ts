@@ -6,13 +6,13 @@ import { expect, test, vi } from "vitest";
 import { inVirtualTime } from "./clock.js";
 
 test("no clock moves and no timer fires while real time passes", async () => {
-  const look = () => [Date.now(), performance.now(), process.hrtime.bigint()];
-  const [before, fired, signal] = [look(), vi.fn<() => void>(), AbortSignal.timeout(1)];
+  const readClocks = () => [Date.now(), performance.now(), process.hrtime.bigint()];
+  const [before, fired, signal] = [readClocks(), vi.fn<() => void>(), AbortSignal.timeout(1)];
   setTimeout(fired, 1);
   void delay(1).then(fired);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
   for (let turn = 0; turn < 2; turn++) await new Promise(setImmediate);
-  expect([look(), fired.mock.calls.length, signal.aborted]).toEqual([before, 0, false]);
+  expect([readClocks(), fired.mock.calls.length, signal.aborted]).toEqual([before, 0, false]);
   await vi.advanceTimersByTimeAsync(1);
   expect([fired.mock.calls.length, signal.aborted]).toEqual([2, true]);
 });

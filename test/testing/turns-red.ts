@@ -1,4 +1,4 @@
-// Tests that `minos ci` fails when a change reintroduces a planted bug. One bug is tried by day, and
+// Tests that `minos ci` fails when a change reintroduces a mutant's bug. One bug is tried by day, and
 // others at night.
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -7,7 +7,7 @@ import { mutants } from "../../system/store/mutants/index.js";
 import { buildSystem } from "../../system/index.js";
 import { minos, temporaryFolder } from "./minos.js";
 
-/** A copy of the package with a bug planted in its system. */
+/** A copy of the package with a deliberate bug in its system. */
 async function packageWithBug(id: string): Promise<string> {
   const root = temporaryFolder();
   for (const name of ["package.json", "dist", "system", "cluster/scripts", "run/scripts"])
@@ -35,7 +35,7 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const cwd = await packageWithBug(id);
       const name = id.toLowerCase();
       const program = join(cwd, "dist", "cli", "main.js");
-      const words = [
+      const args = [
         "ci",
         "--regressions",
         "system/store/regressions",
@@ -47,7 +47,7 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
         "s.json",
       ];
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
-      const ended = await minos(words, { cwd, environment, program });
+      const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
       const [first, sentence, fault, replay, report, bisect] = ended.out.split("\n");
       expect(first).toMatch(new RegExp(`^VIOLATION {2}${violationClass} \\(.+\\) in ${name}: .*\\.$`));

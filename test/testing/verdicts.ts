@@ -7,7 +7,7 @@ import { mutants } from "../../system/store/mutants/index.js";
 import { documentOf, patientPlan, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 
-/** At night the default plan, with its floors except for lag. By day a short one, with one group and a light load. */
+/** At night the default plan, with its requirements except for lag. By day a short one, with one group and a light load. */
 export function defaultCampaign(): readonly string[] {
   const faults = [
     {
@@ -30,19 +30,19 @@ export function defaultCampaign(): readonly string[] {
 /** The least number of faults that `defaultCampaign` confirms. */
 export const defaultFaults = isNightly ? 4 : 2;
 
-export function expectValid(ended: Ended, atLeastFaults: number): void {
+export function expectValid(ended: Ended, minFaults: number): void {
   const document = documentOf(ended);
   expect(document, ended.err).toMatchObject({ valid: true, violations: [], unknown: [], left_behind: [] });
   expect(ended.code).toBe(0);
   const faults = strengthOf(document).find(({ id }) => id === "confirmed_faults");
-  expect(faults?.value ?? 0).toBeGreaterThanOrEqual(atLeastFaults);
+  expect(faults?.value ?? 0).toBeGreaterThanOrEqual(minFaults);
 }
 
 /**
- * The first violation must have the planted bug's class. Each one of that class must name
+ * The first violation must have the mutant's class. Each one of that class must name
  * operations.
  */
-export function expectConvicted(ended: Ended, id: string): void {
+export function expectDetected(ended: Ended, id: string): void {
   const document = documentOf(ended);
   expect(document["valid"], ended.err).toBe(false);
   expect(ended.code).toBe(1);
@@ -52,8 +52,8 @@ export function expectConvicted(ended: Ended, id: string): void {
   }[];
   const own = mutants.get(id)?.classes ?? [];
   expect(own, JSON.stringify(violations)).toContain(violations[0]?.class);
-  const convicting = violations.filter((violation) => own.includes(violation.class));
-  for (const { operations } of convicting) expect(operations.length).toBeGreaterThan(0);
+  const detecting = violations.filter((violation) => own.includes(violation.class));
+  for (const { operations } of detecting) expect(operations.length).toBeGreaterThan(0);
 }
 
 /** A scenario holds; the third one kills a node, whose death is in the record, by signal. */

@@ -49,7 +49,7 @@ export interface Case {
   /** The time from the beginning of the phase to the interruption. */
   readonly delayMs: number;
   /** The arguments of `minos`, in a folder that holds its plan as plan.yaml. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
 export const isSignal = (one: Interruption): one is (typeof signals)[number] => one.startsWith("SIG");
@@ -74,9 +74,9 @@ export function planOf({ seed, subject }: Pick<Case, "seed" | "subject">): strin
 
 const inRepository = (path: string): string => join(packageInfo().root, path);
 
-/** The compose file lies beside the folders of the cases. */
+/** The compose file is beside the folders of the cases. */
 export const composeFolder = "project";
-export const composeWords = [
+export const composeArgs = [
   "--compose",
   `../${composeFolder}/compose.json`,
   "--client",
@@ -109,13 +109,13 @@ export function drawCase(seed: number): Case {
     program: `${hunt} --shrink-time 3s --runs ${isEndless ? 100_000 : 20}`,
     serve: "serve --port 0",
   }[subject];
-  const words = [...command.split(" "), ...testedWords(subject, hasBug)];
-  return { seed, subject, interruption, on, hasBug, phase, delayMs, words };
+  const args = [...command.split(" "), ...testedArgs(subject, hasBug)];
+  return { seed, subject, interruption, on, hasBug, phase, delayMs, args };
 }
 
 /** The options that name code. Their values may hold spaces. */
-function testedWords(subject: Subject, hasBug: boolean): readonly string[] {
-  if (subject === "compose") return composeWords;
+function testedArgs(subject: Subject, hasBug: boolean): readonly string[] {
+  if (subject === "compose") return composeArgs;
   if (subject === "client") return ["--client", `python3 ${inRepository("examples/etcd-client.py")}`];
   if (subject === "program")
     return ["--program", inRepository(`examples/maelstrom/${hasBug ? "mistakes/lin-kv.mjs" : "raft/raft.cjs"}`)];

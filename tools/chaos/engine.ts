@@ -23,8 +23,8 @@ export class Engine {
   /** Resolves when the engine answers. Does nothing if it runs. */
   async start(): Promise<void> {
     if (this.#daemon?.end() === null) return;
-    const words = ["--config-file=daemon.json", `--data-root=${this.#folder}/data`, `--host=${this.address}`];
-    const daemon = start("dockerd", [...words, "--cgroup-parent=/"], this.#folder);
+    const args = ["--config-file=daemon.json", `--data-root=${this.#folder}/data`, `--host=${this.address}`];
+    const daemon = start("dockerd", [...args, "--cgroup-parent=/"], this.#folder);
     this.#daemon = daemon;
     await until(async () => daemon.end() !== null || (await this.#answers()));
     if (!(await this.#answers())) throw new Error(`dockerd does not start: ${daemon.output().slice(-400)}`);

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { serveStore } from "../../campaign/index.js";
+import { serveResults } from "../../campaign/index.js";
 import { minos, temporaryFolder } from "../../test/testing/minos.js";
 import { brokenLists, brokenPages, historiesIn, leftovers, unjudged } from "./inspect.js";
 import { killAllIn, start } from "./processes.js";
@@ -24,18 +24,18 @@ test("a process, a temporary file, a record and a draft are leftovers of their o
 
 test("a list that lacks a run, and a history that cannot be judged, are problems", async () => {
   const cwd = temporaryFolder();
-  const store = join(cwd, "store");
+  const resultsFolder = join(cwd, "store");
   await minos("run --on simulation --nodes 3 --keys 1 --rate 30 --time-limit 2s --nemesis none --seed 1".split(" "), {
     cwd,
   });
-  const noExcuse = { hasBug: false, damaged: null };
-  expect([...(await brokenLists(store)), ...(await unjudged(store, noExcuse))]).toEqual([]);
+  const noExemptions = { hasBug: false, damaged: null };
+  expect([...(await brokenLists(resultsFolder)), ...(await unjudged(resultsFolder, noExemptions))]).toEqual([]);
 
-  const empty = await serveStore({ store: temporaryFolder(), port: 0, onError: () => undefined });
+  const empty = await serveResults({ resultsFolder: temporaryFolder(), port: 0, onError: () => undefined });
   onTestFinished(() => empty.close());
-  expect((await brokenPages(empty.url, store)).join()).toMatch(/the list lacks register.*status 404/);
+  expect((await brokenPages(empty.url, resultsFolder)).join()).toMatch(/the list lacks register.*status 404/);
 
-  const [history = ""] = historiesIn(store);
+  const [history = ""] = historiesIn(resultsFolder);
   writeFileSync(history, readFileSync(history, "utf8").replace("\n", "\nno event\n"));
-  expect((await unjudged(store, noExcuse)).join()).toMatch(/minos check \S+ ends with 2/);
+  expect((await unjudged(resultsFolder, noExemptions)).join()).toMatch(/minos check \S+ ends with 2/);
 });

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { PassThrough } from "node:stream";
-import { serveStore } from "../../campaign/index.js";
+import { serveResults } from "../../campaign/index.js";
 import { exitCodes } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { commands } from "../../cli/all-commands.js";
@@ -12,7 +12,7 @@ import { createTerminal } from "../../cli/terminal.js";
 import { isDraft, pathsIn } from "./files.js";
 import { commandOf, patienceMs, processesIn } from "./processes.js";
 
-/** Processes, temporary files, and unfinished files in the store. */
+/** Processes, temporary files, and unfinished files in the results folder. */
 export function leftovers(folder: string): readonly string[] {
   const below = (name: string) => pathsIn(join(folder, name)).map((path) => relative(folder, path));
   // All runs of a user share these folders, so they stay.
@@ -31,31 +31,31 @@ export function leftovers(folder: string): readonly string[] {
 export const isNodeData = (path: string): boolean => /\/nodes\/[^/]+\/data\//.test(path);
 
 /** Runs a command in this process, which saves most of its cost. */
-async function minos(...words: readonly string[]): Promise<{ readonly code: number; readonly text: string }> {
-  const json = wantsJson(words);
+async function minos(...args: readonly string[]): Promise<{ readonly code: number; readonly text: string }> {
+  const json = wantsJson(args);
   let text = "";
   const say = (more: string): void => void (text += more);
   const output = new Output(new PassThrough({ encoding: "utf8" }).on("data", say));
   const terminal = { ...createTerminal(json, { output }), err: json ? () => undefined : say, status: () => undefined };
-  const code = await runCli(commands, words, terminal);
+  const code = await runCli(commands, args, terminal);
   await output.flushed();
   return { code, text };
 }
 
-export const historiesIn = (store: string): readonly string[] =>
-  pathsIn(store).filter((path) => basename(path) === "history.jsonl");
+export const historiesIn = (resultsFolder: string): readonly string[] =>
+  pathsIn(resultsFolder).filter((path) => basename(path) === "history.jsonl");
 
-export interface Excuses {
-  /** With a planted bug, a violation is a right answer. */
+export interface Exemptions {
+  /** With a mutant, a violation is a right answer. */
   readonly hasBug: boolean;
   /** The file that the case damaged. A command may refuse it by its name. */
   readonly damaged: string | null;
 }
 
 /** Judges each history, builds its report, and reads the logs of real nodes. */
-export async function unjudged(store: string, { hasBug, damaged }: Excuses): Promise<readonly string[]> {
+export async function unjudged(resultsFolder: string, { hasBug, damaged }: Exemptions): Promise<readonly string[]> {
   const problems: string[] = [];
-  for (const history of historiesIn(store)) {
+  for (const history of historiesIn(resultsFolder)) {
     const run = dirname(history);
     const { code, text } = await minos("check", run, "--json");
     const [verdict] = (JSON.parse(text) as { readonly results?: readonly Partial<Verdict>[] }).results ?? [];
@@ -68,14 +68,15 @@ export async function unjudged(store: string, { hasBug, damaged }: Excuses): Pro
       code === exitCodes.violation
         ? hasBug
         : hasLooked === true || (code === exitCodes.unknown && (history === damaged || !hasAnswer(history)));
-    if (!isRight) problems.push(`minos check ${relative(store, run)} ends with ${code}: ${verdict?.summary ?? text}`);
+    if (!isRight)
+      problems.push(`minos check ${relative(resultsFolder, run)} ends with ${code}: ${verdict?.summary ?? text}`);
     for (const command of existsSync(join(run, "nodes/n1/log-times.jsonl")) ? ["report", "logs"] : ["report"]) {
       const answer = await minos(command, run);
       const isRefused = answer.code === exitCodes.usage || answer.code === exitCodes.unknown;
       const namesDamage = damaged?.startsWith(run) === true && answer.text.includes(basename(damaged));
       if (answer.code !== exitCodes.valid && !(isRefused && (namesDamage || !hasAnswer(history))))
         problems.push(
-          `minos ${command} ${relative(store, run)} ends with ${answer.code}: ${answer.text.slice(0, 300)}`,
+          `minos ${command} ${relative(resultsFolder, run)} ends with ${answer.code}: ${answer.text.slice(0, 300)}`,
         );
     }
   }
@@ -85,25 +86,29 @@ export async function unjudged(store: string, { hasBug, damaged }: Excuses): Pro
 const hasAnswer = (history: string): boolean => /"type":"ok".*\n/.test(readFileSync(history, "utf8"));
 
 /** Tries every command and page that lists runs. */
-export async function brokenLists(store: string): Promise<readonly string[]> {
-  if (!existsSync(store)) return [];
+export async function brokenLists(resultsFolder: string): Promise<readonly string[]> {
+  if (!existsSync(resultsFolder)) return [];
   const problems: string[] = [];
-  for (const words of [["triage"], ["clean", "--older", "1ms", "--dry-run"]]) {
-    const { code, text } = await minos(...words, "--results", store);
-    if (code > exitCodes.unknown) problems.push(`minos ${words.join(" ")} ends with ${code}: ${text.slice(0, 300)}`);
+  for (const args of [["triage"], ["clean", "--older", "1ms", "--dry-run"]]) {
+    const { code, text } = await minos(...args, "--results", resultsFolder);
+    if (code > exitCodes.unknown) problems.push(`minos ${args.join(" ")} ends with ${code}: ${text.slice(0, 300)}`);
   }
-  const server = await serveStore({ store, port: 0, onError: (error) => problems.push(`serve: ${String(error)}`) });
+  const server = await serveResults({
+    resultsFolder,
+    port: 0,
+    onError: (error) => problems.push(`serve: ${String(error)}`),
+  });
   try {
-    return [...(await brokenPages(server.url, store)), ...problems];
+    return [...(await brokenPages(server.url, resultsFolder)), ...problems];
   } finally {
     await server.close();
   }
 }
 
 /** Loads the lists of a server, and the page of each run. */
-export async function brokenPages(url: string, store: string): Promise<readonly string[]> {
+export async function brokenPages(url: string, resultsFolder: string): Promise<readonly string[]> {
   const problems: string[] = [];
-  const runs = historiesIn(store).map((history) => relative(store, dirname(history)));
+  const runs = historiesIn(resultsFolder).map((history) => relative(resultsFolder, dirname(history)));
   const lists = ["", "campaigns", "violations"];
   for (const page of [...lists, ...runs.map((run) => `runs/${run}`)]) {
     try {

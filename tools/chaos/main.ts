@@ -17,8 +17,8 @@ import { performAll, summaryOf } from "./series.js";
 const help = `
 Each case starts a run, a campaign, a hunt in the store or in a program, or a server.
 Some runs have a compose file, a client in Python, or crash points.
-It uses the built Minos (npm run build), with its own store and temporary folder.
-A signal, a full disk, a stopped engine or a damaged file strikes it.
+It uses the built Minos (npm run build), with its own results folder and temporary folder.
+A signal, a full disk, a stopped engine or a damaged file interrupts it.
 Afterwards nothing may run or be left, every history must be judged, and every list must work.
 Only after SIGKILL or a stopped engine does "minos clean" run first.
 
@@ -45,12 +45,12 @@ const isolation = [
 async function supervise(): Promise<number> {
   if (process.platform !== "linux") throw new UsageError("it needs Linux, because it looks for leftovers in /proc");
   const root = mkdtempSync(join(tmpdir(), "chaos-"));
-  const words = [...process.execArgv, ...process.argv.slice(1)];
+  const args = [...process.execArgv, ...process.argv.slice(1)];
   const options = { stdio: "inherit", env: { ...process.env, MINOS_CHAOS_ROOT: `${root}/` } } as const;
   const child =
     spawnSync("unshare", [...isolation, "true"]).status === 0
-      ? spawn("unshare", [...isolation, process.execPath, ...words], options)
-      : spawn(process.execPath, words, options);
+      ? spawn("unshare", [...isolation, process.execPath, ...args], options)
+      : spawn(process.execPath, args, options);
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill("SIGKILL"));
   await once(child, "exit");
   await killAllIn(root);
@@ -59,14 +59,14 @@ async function supervise(): Promise<number> {
 }
 
 async function work(root: string): Promise<number> {
-  const words = program.opts<{ count: number; seed?: number; parallel: number; json?: true }>();
-  const { count, seed = randomInt(1e9), parallel } = words;
+  const flags = program.opts<{ count: number; seed?: number; parallel: number; json?: true }>();
+  const { count, seed = randomInt(1e9), parallel } = flags;
   console.error(`${count} cases from seed ${seed}, ${parallel} at a time`);
   const drawn = Array.from({ length: count }, (_, index) => drawCase(seed + index));
   const cases = await performAll(drawn, { root, parallel, isIsolated: "MINOS_CHAOS_ISOLATED" in process.env });
   const passed = cases.filter(({ status }) => status === "passed").length;
-  if (words.json) console.log(JSON.stringify({ seed, count, passed, cases }, null, 2));
-  console[words.json ? "error" : "log"](summaryOf(cases));
+  if (flags.json) console.log(JSON.stringify({ seed, count, passed, cases }, null, 2));
+  console[flags.json ? "error" : "log"](summaryOf(cases));
   if (cases.some(({ status }) => status === "failed")) return exitCodes.violation;
   return passed === count ? exitCodes.valid : exitCodes.unknown;
 }

@@ -12,15 +12,15 @@ import { commandOf, killAllIn, linesOf, processesIn, send, startMinos, until, ty
 export interface Stage {
   /** The case makes this folder, and removes it. */
   readonly folder: string;
-  /** A store with a finished campaign. */
+  /** A results folder with a finished campaign. */
   readonly example: string;
   /** No other case uses it meanwhile. */
   readonly engine: Engine | null;
 }
 
 export interface Outcome {
-  /** What struck the living subject, and when; null if nothing did. */
-  readonly struck: string | null;
+  /** What hit the living subject, and when; null if nothing did. */
+  readonly injected: string | null;
   readonly problems: readonly string[];
   /** How many stored histories were inspected. */
   readonly histories: number;
@@ -45,7 +45,7 @@ export async function perform(drawn: Case, stage: Stage): Promise<Outcome> {
       await linesOf("mount", "-t", "tmpfs", "-o", `size=${diskMiBOf(drawn.subject)}m,mode=700`, "tmpfs", folder);
     try {
       const outcome = await attempt({ ...drawn, ...earlier }, stage);
-      if (outcome.struck !== null || outcome.problems.length > 0) return outcome;
+      if (outcome.injected !== null || outcome.problems.length > 0) return outcome;
     } finally {
       await killAllIn(folder);
       if (hasDisk) await linesOf("umount", "--lazy", folder);
@@ -58,25 +58,26 @@ export async function perform(drawn: Case, stage: Stage): Promise<Outcome> {
 async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
   const { folder, engine } = stage;
   const { interruption, hasBug } = drawn;
-  const store = join(folder, "store");
+  const resultsFolder = join(folder, "store");
   furnish(folder, drawn);
   if (drawn.subject === "serve" || interruption === "damaged file")
-    cpSync(stage.example, store, { recursive: true, verbatimSymlinks: true });
-  const old = new Set(pathsIn(store));
-  const subject = startMinos(drawn.words, folder, engine?.address);
+    cpSync(stage.example, resultsFolder, { recursive: true, verbatimSymlinks: true });
+  const old = new Set(pathsIn(resultsFolder));
+  const subject = startMinos(drawn.args, folder, engine?.address);
   const isOver = (): boolean => subject.end() !== null;
   const url = (): string | undefined => phases.serving.exec(subject.output())?.[0];
-  const browse = () => brokenPages(url() ?? "", store);
+  const browse = () => brokenPages(url() ?? "", resultsFolder);
   const sign = phases[drawn.phase];
   const hasBegun = (): boolean =>
-    sign.test(subject.output()) || pathsIn(store).some((path) => sign.test(path) && !old.has(path) && hasContent(path));
+    sign.test(subject.output()) ||
+    pathsIn(resultsFolder).some((path) => sign.test(path) && !old.has(path) && hasContent(path));
 
   const problems: string[] = [];
   if (!(await until(() => isOver() || hasBegun()))) problems.push(`it does not reach the phase ${drawn.phase}`);
   // A visitor keeps a server busy, so that the interruption meets open requests.
   const visitor = drawn.phase === "serving" && until(() => browse().then(isOver), drawn.delayMs);
   await until(isOver, drawn.delayMs);
-  const blow = isOver() || commandOf(subject.pid) === "" ? null : await strike(drawn, subject, stage, old);
+  const blow = isOver() || commandOf(subject.pid) === "" ? null : await inject(drawn, subject, stage, old);
   await visitor;
   if (drawn.subject === "serve" && !isSignal(interruption)) {
     await until(() => isOver() || url() !== undefined);
@@ -100,15 +101,21 @@ async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
   problems.push(
     ...((await engine?.sweep()) ?? []).map((name) => `left behind: ${name}`),
     // The lists come first, because a new report repairs a run.
-    ...(await brokenLists(store)),
-    ...(await unjudged(store, { hasBug, damaged: blow?.damaged ?? null })),
+    ...(await brokenLists(resultsFolder)),
+    ...(await unjudged(resultsFolder, { hasBug, damaged: blow?.damaged ?? null })),
   );
-  const struck = blow && `${blow.what}, ${drawn.delayMs} ms into ${drawn.phase}`;
-  return { struck, problems, histories: historiesIn(store).length, end: subject.end(), output: subject.output() };
+  const injected = blow && `${blow.what}, ${drawn.delayMs} ms into ${drawn.phase}`;
+  return {
+    injected,
+    problems,
+    histories: historiesIn(resultsFolder).length,
+    end: subject.end(),
+    output: subject.output(),
+  };
 }
 
 /** Interrupts a living subject. `old` holds the files that it did not write. */
-async function strike(
+async function inject(
   { seed, subject, interruption }: Case,
   { pid }: Started,
   { folder, engine }: Stage,
@@ -134,9 +141,9 @@ async function strike(
   return { what: interruption };
 }
 
-/** No interruption excuses an accusation, and no signal excuses a crash. */
-function rightEnds({ interruption, hasBug }: Case, isStruck: boolean): readonly Outcome["end"][] {
+/** No interruption justifies an accusation, and no signal justifies a crash. */
+function rightEnds({ interruption, hasBug }: Case, wasInjected: boolean): readonly Outcome["end"][] {
   const verdicts = [exitCodes.valid, exitCodes.unknown, ...(hasBug ? [exitCodes.violation] : [])];
-  if (!isStruck) return verdicts;
+  if (!wasInjected) return verdicts;
   return [...verdicts, ...(isSignal(interruption) ? [interruption] : [exitCodes.usage, exitCodes.crash])];
 }

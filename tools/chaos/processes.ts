@@ -19,8 +19,8 @@ export async function until(holds: () => boolean | Promise<boolean>, limitMs = p
 }
 
 /** Runs a program and returns its lines. Rejects if it fails. */
-export async function linesOf(program: string, ...words: readonly string[]): Promise<readonly string[]> {
-  const { stdout } = await promisify(execFile)(program, words, { timeout: patienceMs });
+export async function linesOf(program: string, ...args: readonly string[]): Promise<readonly string[]> {
+  const { stdout } = await promisify(execFile)(program, args, { timeout: patienceMs });
   return stdout.split("\n").filter(Boolean);
 }
 
@@ -33,9 +33,9 @@ export interface Started {
 }
 
 /** Starts a program in a process group of its own. */
-export function start(program: string, words: readonly string[], cwd: string, more: NodeJS.ProcessEnv = {}): Started {
+export function start(program: string, args: readonly string[], cwd: string, more: NodeJS.ProcessEnv = {}): Started {
   const env = { ...process.env, NO_COLOR: "1", ...more };
-  const child = spawn(program, words, { cwd, env, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, args, { cwd, env, detached: true, stdio: ["ignore", "pipe", "pipe"] });
   if (child.pid === undefined) throw new Error(`${program} cannot be started`);
   let output = "";
   for (const stream of [child.stdout, child.stderr])
@@ -43,10 +43,10 @@ export function start(program: string, words: readonly string[], cwd: string, mo
   return { pid: child.pid, output: () => output, end: () => child.exitCode ?? child.signalCode };
 }
 
-/** Starts the built `minos` with `store` and `tmp` in a folder. Without `engine`, it finds none. */
-export function startMinos(words: readonly string[], folder: string, engine = `unix://${folder}/none`): Started {
+/** Starts the built `minos` with `resultsFolder` and `tmp` in a folder. Without `engine`, it finds none. */
+export function startMinos(args: readonly string[], folder: string, engine = `unix://${folder}/none`): Started {
   const main = join(import.meta.dirname, "../../dist/cli/main.js");
-  return start(process.execPath, [main, ...words], folder, { TMPDIR: join(folder, "tmp"), DOCKER_HOST: engine });
+  return start(process.execPath, [main, ...args], folder, { TMPDIR: join(folder, "tmp"), DOCKER_HOST: engine });
 }
 
 function factOf(pid: number, name: "cmdline" | "environ"): string {

@@ -5,7 +5,7 @@ import { findProgram, messageOf, nodeNames } from "../../cluster/index.js";
 import { writeProject } from "../../docker/compose/testing/tiny-project.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { table } from "../table.js";
-import { composeFolder, composeWords, interruptions, subjects, type Case, type Subject } from "./cases.js";
+import { composeFolder, composeArgs, interruptions, subjects, type Case, type Subject } from "./cases.js";
 import { Engine } from "./engine.js";
 import { furnish, perform, type Outcome } from "./perform.js";
 import { startMinos, until } from "./processes.js";
@@ -22,7 +22,7 @@ export interface SeriesOptions {
 }
 
 const needsIsolation = "a small disk and a second engine need namespaces: run as root, with unshare, mount and ip";
-const nothing = { struck: null, histories: 0, end: null, output: "" };
+const nothing = { injected: null, histories: 0, end: null, output: "" };
 
 /** Prints each result to standard error as it comes. */
 export async function performAll(cases: readonly Case[], options: SeriesOptions): Promise<readonly Result[]> {
@@ -76,21 +76,21 @@ async function warmUp(engine: Engine, root: string): Promise<void> {
   mkdirSync(join(root, composeFolder));
   const quick = { "x-minos": { election_timeout: "200ms" } };
   await writeProject(join(root, composeFolder), tinySystem(), nodeNames(3), quick);
-  await undisturbed("compose", ["run", ...composeWords], join(root, "warm-up"), engine.address);
+  await undisturbed("compose", ["run", ...composeArgs], join(root, "warm-up"), engine.address);
   await engine.keepImages();
 }
 
-async function undisturbed(subject: Subject, words: readonly string[], folder: string, engine?: string): Promise<void> {
+async function undisturbed(subject: Subject, args: readonly string[], folder: string, engine?: string): Promise<void> {
   furnish(folder, { seed: 0, subject });
-  const { end, output } = startMinos([...words, "--plan", "plan.yaml", "--time-limit", "2s"], folder, engine);
+  const { end, output } = startMinos([...args, "--plan", "plan.yaml", "--time-limit", "2s"], folder, engine);
   await until(() => end() !== null, 600_000);
-  if (end() !== 0 && end() !== 2) throw new Error(`minos ${words.join(" ")} fails without interruption:\n${output()}`);
+  if (end() !== 0 && end() !== 2) throw new Error(`minos ${args.join(" ")} fails without interruption:\n${output()}`);
 }
 
-function describe({ status, seed, subject, on, interruption, struck, problems, output }: Result): string {
-  const title = `${status}  seed ${seed}  ${subject}${on === null ? "" : ` on ${on}`}: ${struck ?? interruption}`;
+function describe({ status, seed, subject, on, interruption, injected, problems, output }: Result): string {
+  const title = `${status}  seed ${seed}  ${subject}${on === null ? "" : ` on ${on}`}: ${injected ?? interruption}`;
   const said = output.split("\n").filter(Boolean).slice(-6);
-  const more = [...said.map((line) => `> ${line}`), `again: npm run chaos -- --count 1 --seed ${seed}`];
+  const more = [...said.map((line) => `> ${line}`), `rerun: npm run chaos -- --count 1 --seed ${seed}`];
   return [title, ...problems, ...(status === "failed" ? more : [])].join("\n    ");
 }
 
@@ -104,14 +104,14 @@ export function summaryOf(results: readonly Result[]): string {
       share(results.filter((one) => one.subject === name && one.interruption === interruption)),
     ),
   ]);
-  const struck = results.filter((one) => one.struck !== null).length;
+  const injected = results.filter((one) => one.injected !== null).length;
   const histories = results.reduce((sum, one) => sum + one.histories, 0);
   const failed = results.filter(({ status }) => status === "failed").map(({ seed }) => seed);
   const obstacles = results.filter(({ status }) => status === "not run").flatMap(({ problems }) => problems);
   return [
     table(["", ...subjects], rows),
     "",
-    `${share(results)} passed; ${struck} struck a living process; ${histories} histories inspected`,
+    `${share(results)} passed; ${injected} hit a living process; ${histories} histories inspected`,
     ...(failed.length > 0 ? [`failed seeds: ${failed.join(", ")}`] : []),
     ...[...new Set(obstacles)].map((why) => `${obstacles.filter((one) => one === why).length} not run: ${why}`),
   ].join("\n");

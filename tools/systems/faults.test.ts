@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { drawSchedule, faults } from "../../nemesis/index.js";
-import { catalogue, faultRefusalsOf } from "../../system/index.js";
+import { catalogue, faultSupportOf } from "../../system/index.js";
 import { equippedBackends } from "../fault-table.js";
 import { limitsOf } from "./faults.js";
 
@@ -8,7 +8,7 @@ test.for(await catalogue())("`--nemesis KIND` is drawn or refused for $name as i
   for (const on of ["local", "docker"] as const) {
     const limits = { ...(await limitsOf(entry, equippedBackends[on])), timeLimitMs: 90_000 };
     for (const kind of limits.kinds.keys()) {
-      const refusal = faultRefusalsOf(entry.name)[kind]?.[on];
+      const refusal = faultSupportOf(entry.name)[kind]?.[on];
       const draw = () => drawSchedule(faults(kind), 1, limits).faults.map((fault) => fault.kind);
       if (refusal !== null) expect(draw, `${kind} on ${on}`).toThrow(refusal ?? "a row in the table");
       else if (kind === "upgrade-node")

@@ -3,26 +3,26 @@
 import type { Backend, System } from "../../cluster/index.js";
 import { whyUnable, type ScheduleLimits } from "../../nemesis/index.js";
 import { scheduleLimits } from "../../run/index.js";
-import { catalogue, type CatalogueEntry, type FaultRefusals } from "../../system/index.js";
+import { catalogue, type CatalogueEntry, type FaultSupport } from "../../system/index.js";
 import { equippedBackends } from "../fault-table.js";
 import { table } from "../table.js";
 
-/** The system with its usual settings. Its server need not be installed. */
-export function describedUsually(entry: CatalogueEntry): Promise<System> {
+/** The system with its default settings. Its server need not be installed. */
+export function describedWithDefaults(entry: CatalogueEntry): Promise<System> {
   const settings = Object.entries(entry.settings).map(([name, { values }]) => [name, values[0]] as const);
   return entry.describe({ version: entry.server.pinnedVersion, path: null }, Object.fromEntries(settings));
 }
 
-/** The limits of a long run of the system, with its usual settings and size. */
+/** The limits of a long run of the system, with its default settings and size. */
 export async function limitsOf(entry: CatalogueEntry, on: Backend): Promise<ScheduleLimits> {
-  const described = await describedUsually(entry);
+  const described = await describedWithDefaults(entry);
   const { nodes = 3, replication = nodes, operation_timeout_ms = 500 } = described.defaults ?? {};
-  // Equal reasons of several systems then have equal words.
+  // Equal reasons of several systems then have equal texts.
   const system = { ...described, name: "the system" };
   return scheduleLimits({ system, on, plan: { nodes, replication, operation_timeout_ms, time_limit_ms: 600_000 } });
 }
 
-async function refusalsOf(entry: CatalogueEntry): Promise<FaultRefusals> {
+async function supportOf(entry: CatalogueEntry): Promise<FaultSupport> {
   const [local, docker] = [
     await limitsOf(entry, equippedBackends.local),
     await limitsOf(entry, equippedBackends.docker),
@@ -33,33 +33,33 @@ async function refusalsOf(entry: CatalogueEntry): Promise<FaultRefusals> {
   return Object.fromEntries(rows);
 }
 
-export const refusals: readonly (readonly [system: string, FaultRefusals])[] = await Promise.all(
-  (await catalogue()).map(async (entry) => [entry.name, await refusalsOf(entry)] as const),
+export const supportBySystem: readonly (readonly [system: string, FaultSupport])[] = await Promise.all(
+  (await catalogue()).map(async (entry) => [entry.name, await supportOf(entry)] as const),
 );
 
 /** The text of system/faults.json, with one line for each kind. */
 export function faultsJson(): string {
-  const linesOf = (kinds: FaultRefusals) =>
+  const linesOf = (kinds: FaultSupport) =>
     Object.entries(kinds).map(([kind, cell]) => `    "${kind}": ${JSON.stringify(cell)}`);
-  return `{\n${refusals.map(([name, kinds]) => `  "${name}": {\n${linesOf(kinds).join(",\n")}\n  }`).join(",\n")}\n}\n`;
+  return `{\n${supportBySystem.map(([name, kinds]) => `  "${name}": {\n${linesOf(kinds).join(",\n")}\n  }`).join(",\n")}\n}\n`;
 }
 
 /** The table for docs/systems.md, with the numbered reasons below it. */
 export function faultsBySystem(): string {
   const reasons: string[] = [];
   const numberOf = (reason: string): number => reasons.indexOf(reason) + 1 || reasons.push(reason);
-  const cellOf = ({ local, docker }: FaultRefusals[string]): string => {
+  const cellOf = ({ local, docker }: FaultSupport[string]): string => {
     const numbers = [...new Set([local, docker])].flatMap((reason) => (reason === null ? [] : numberOf(reason)));
-    const word = local === null ? (docker === null ? "yes" : "local") : docker === null ? "docker" : "no";
-    return numbers.length === 0 ? word : `${word} (${numbers.join(", ")})`;
+    const label = local === null ? (docker === null ? "yes" : "local") : docker === null ? "docker" : "no";
+    return numbers.length === 0 ? label : `${label} (${numbers.join(", ")})`;
   };
-  const kinds = Object.keys(refusals[0]?.[1] ?? {});
-  const cellsOf = (kind: string) => refusals.flatMap(([, all]) => all[kind] ?? []);
+  const kinds = Object.keys(supportBySystem[0]?.[1] ?? {});
+  const cellsOf = (kind: string) => supportBySystem.flatMap(([, all]) => all[kind] ?? []);
   const rows = kinds.map((kind) => [`\`${kind}\``, ...cellsOf(kind).map(cellOf)]);
   const nowhere = kinds.filter((kind) => cellsOf(kind).every(({ local, docker }) => local !== null && docker !== null));
   return [
     `None of these systems takes ${nowhere.length} of the ${kinds.length} kinds: \`${nowhere.join("`, `")}\`.`,
-    table(["kind", ...refusals.map(([name]) => name)], rows),
+    table(["kind", ...supportBySystem.map(([name]) => name)], rows),
     reasons.map((reason, at) => `${at + 1}. ${reason}`).join("\n"),
   ].join("\n\n");
 }

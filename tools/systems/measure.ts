@@ -11,13 +11,13 @@ import { messageOf } from "../../history/index.js";
 import type { SyncedCopies } from "../../run/synced-copies/index.js";
 import { catalogue, installedReleases, type CatalogueEntry, type Experiment } from "../../system/index.js";
 import { machineName } from "../real-rates.js";
-import { describedUsually } from "./faults.js";
+import { describedWithDefaults } from "./faults.js";
 import { systemsPage } from "./pages.js";
 import type { PowerCutRow } from "./power-cuts.js";
-import { keepResult, nameOf, readResults, wordsOf, type RunFigures, type Subject } from "./results.js";
+import { keepResult, nameOf, readResults, argsOf, type RunFigures, type Subject } from "./results.js";
 
 /** Twelve long runs make an hour. Each seed draws another schedule. */
-const usualSeeds = { runs: "1..10", docker: "1..3", upgrades: "1..3", long: "1..12", power: "1", synced: "1" };
+const defaultSeeds = { runs: "1..10", docker: "1..3", upgrades: "1..3", long: "1..12", power: "1", synced: "1" };
 const syncedFlags = ["--synced-copies", "--time-limit 6s"];
 const longFlags = ["--nemesis all", "--time-limit 5m", "--rate 40"];
 
@@ -29,7 +29,11 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
     console.error(`left out: ${entry.name} ${version} is not installed; see minos systems ${entry.name}`);
     return false;
   };
-  const rows = (table: Subject["table"], usual: readonly string[], { versions = usual, ...rest }: Experiment) =>
+  const rows = (
+    table: Subject["table"],
+    defaultVersions: readonly string[],
+    { versions = defaultVersions, ...rest }: Experiment,
+  ) =>
     versions
       .filter(isInstalled)
       .map((version): Subject => ({ table, system: entry.name, version, flags: [], ...rest }));
@@ -37,7 +41,7 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
   const [strongest] = entry.experiments;
   const [safest, lossy] = [entry.durability.slice(0, 1), entry.durability.slice(1)];
   // The preset `all` needs three nodes, and takes all of them down.
-  const { needsSurvivor = false, defaults } = await describedUsually(entry);
+  const { needsSurvivor = false, defaults } = await describedWithDefaults(entry);
   const takesAll = !needsSurvivor && defaults?.nodes !== 1;
   const control = { claim: "control: flushed before each cut", flags: ["--cuts 5", "--control"] };
   return [
@@ -65,9 +69,9 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
 }
 
 /** Runs Node.js and parses what it prints. A verdict's exit code is not a failure. */
-function documentOf<T>(words: readonly string[]): Promise<T> {
+function documentOf<T>(args: readonly string[]): Promise<T> {
   return new Promise<string>((resolve, reject) => {
-    execFile(process.execPath, words, { maxBuffer: 1 << 28 }, (error, out, err) => {
+    execFile(process.execPath, args, { maxBuffer: 1 << 28 }, (error, out, err) => {
       if (out !== "" && (error === null || error.code === 1 || error.code === 2)) resolve(out);
       else reject(new Error(`${out}${err.slice(-2_000)}`));
     });
@@ -80,9 +84,9 @@ function lastFaultS(directory: string): number {
   return last === undefined ? 0 : Math.floor((JSON.parse(last) as { readonly time: number }).time / 1e9);
 }
 
-async function measureRun(words: readonly string[]): Promise<RunFigures> {
+async function measureRun(args: readonly string[]): Promise<RunFigures> {
   const beganMs = performance.now();
-  const command = ["dist/cli/main.js", "run", ...words, "--json"];
+  const command = ["dist/cli/main.js", "run", ...args, "--json"];
   const { valid, violations, unknown, counts, strength, directory, synced_copies } = await documentOf<
     Verdict & { readonly directory: string; readonly synced_copies?: SyncedCopies }
   >(command);
@@ -113,14 +117,14 @@ function crashedRun(error: unknown): RunFigures {
 }
 
 async function measure(subject: Subject, seed: number): Promise<void> {
-  const words = [...wordsOf(subject), "--seed", String(seed)];
+  const args = [...argsOf(subject), "--seed", String(seed)];
   const figures =
     subject.table === "power"
-      ? await documentOf<PowerCutRow>(["--import", "tsx", "tools/systems/power-cuts.ts", ...words]).then(
+      ? await documentOf<PowerCutRow>(["--import", "tsx", "tools/systems/power-cuts.ts", ...args]).then(
           (cuts) => ({ cuts }),
           (error: unknown) => ({ run: crashedRun(error) }),
         )
-      : { run: await measureRun(words).catch(crashedRun) };
+      : { run: await measureRun(args).catch(crashedRun) };
   keepResult({ ...subject, seed, date: new Date().toISOString().slice(0, 10), machine: machineName(), ...figures });
   writeFileSync("docs/systems.md", systemsPage());
   console.log(`${nameOf(subject)} --seed ${seed}: ${JSON.stringify(figures)}`);
@@ -148,7 +152,7 @@ if (subjects.length === 0) program.error("no row matches; --list prints all rows
 
 const known = options.resume ? readResults() : [];
 const waiting = subjects
-  .flatMap((subject) => parseSeeds(options.seeds ?? usualSeeds[subject.table]).map((seed) => ({ subject, seed })))
+  .flatMap((subject) => parseSeeds(options.seeds ?? defaultSeeds[subject.table]).map((seed) => ({ subject, seed })))
   .filter(({ subject, seed }) => !known.some((one) => nameOf(one) === nameOf(subject) && one.seed === seed))
   // An interrupted measurement then has some seeds of every row.
   .toSorted((one, other) => one.seed - other.seed);

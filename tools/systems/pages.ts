@@ -4,7 +4,7 @@ import type { CatalogueEntry } from "../../system/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
 import { faultsBySystem } from "./faults.js";
-import { nameOf, readResults, wordsOf, type Result, type RunFigures, type Subject } from "./results.js";
+import { nameOf, readResults, argsOf, type Result, type RunFigures, type Subject } from "./results.js";
 
 export function readmeOf({ name, errors }: CatalogueEntry): string {
   const rows = errors.map((error) => [error.name, `\`${error.outcome}\``, error.evidence]);
@@ -14,7 +14,7 @@ export function readmeOf({ name, errors }: CatalogueEntry): string {
 const distinct = (texts: readonly string[]): string => [...new Set(texts)].join(", ");
 const count = (value: number): string => value.toLocaleString("en");
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
-const commandOf = (subject: Subject): string => `\`${wordsOf(subject).join(" ")}\``;
+const commandOf = (subject: Subject): string => `\`${argsOf(subject).join(" ")}\``;
 
 const subjectCells = ({ system, version, settings, claim }: Subject): readonly string[] => [
   `${system} ${version}`,

@@ -29,7 +29,7 @@ import {
   limitsOf,
   type Fault,
 } from "../../nemesis/index.js";
-import { Ledger } from "./ledger.js";
+import { WriteTracker } from "./write-tracker.js";
 
 export interface PowerCutOptions {
   readonly cuts: number;
@@ -65,7 +65,7 @@ const statusTimeoutMs = 2_000;
 /** Three nodes, unless the system is a single server. */
 const groupOf = (system: System): GroupLayout => ({
   group: 0,
-  members: nodeNames(system.refuses(3, 3) === null ? 3 : 1),
+  members: nodeNames(system.validateSize(3, 3) === null ? 3 : 1),
 });
 
 /** Rejects if the machine fails. It tries at most twice the cuts, so read `confirmedCuts`. */
@@ -84,12 +84,12 @@ export async function measurePowerCuts(system: System, options: PowerCutOptions)
       directory,
       prepare: ["power-cut"],
     });
-    const trial = new Trial(system, cluster, options, row);
+    const attempt = new Attempt(system, cluster, options, row);
     await cluster.boot(never);
     faults ??= drawCuts(system, capabilitiesOf(cluster, system), options);
     let isClean: boolean;
     try {
-      isClean = await trial.perform(faults);
+      isClean = await attempt.perform(faults);
     } finally {
       await cluster.teardown();
     }
@@ -120,8 +120,8 @@ function ofOneNode(fault: Fault): readonly Fault[] {
 }
 
 /** The cuts of one cluster. It adds its counts to `row`. */
-class Trial {
-  readonly #ledger: Ledger;
+class Attempt {
+  readonly #tracker: WriteTracker;
   readonly #patienceMs: number;
   readonly #group: GroupLayout;
   #failure: string | null = null;
@@ -134,7 +134,7 @@ class Trial {
   ) {
     this.#group = groupOf(system);
     this.#patienceMs = Math.max(20_000, system.defaults?.recovery_bound_ms ?? 0);
-    this.#ledger = new Ledger({ system: asRegisters(system), cluster, patienceMs: this.#patienceMs });
+    this.#tracker = new WriteTracker({ system: asRegisters(system), cluster, patienceMs: this.#patienceMs });
     cluster.onEvent((event) => {
       if (event.type === "proxy-died" || (event.type === "error" && event.endsRun)) this.#failure ??= event.detail;
     });
@@ -143,34 +143,34 @@ class Trial {
   /** Takes cuts from the list until the cluster breaks. Returns whether all went well. */
   async perform(faults: Fault[]): Promise<boolean> {
     const { row, options } = this;
-    const ledger = this.#ledger;
+    const tracker = this.#tracker;
     const nodes = this.#group.members;
     let readers: Readers | null = null;
     let isWhole = true;
     while (isWhole && row.confirmedCuts < options.cuts) {
       const fault = faults.shift();
       if (fault === undefined) break;
-      readers = await ledger.whileWriting(() => this.#cut(fault));
-      if (readers !== null) await ledger.check(readers);
+      readers = await tracker.whileWriting(() => this.#cut(fault));
+      if (readers !== null) await tracker.check(readers);
       if (this.#failure !== null) throw new Error(this.#failure);
-      if (ledger.acknowledged === 0) throw new Error(`${this.system.name} acknowledged no write`);
+      if (tracker.acknowledged === 0) throw new Error(`${this.system.name} acknowledged no write`);
       const isBack = await this.#until(async () => ((await this.#ready()).length === nodes.length ? true : null));
       if (isBack === null) row.nodesNotBack += nodes.length - (await this.#ready()).length;
       // If one node does not serve, the cut of another would take the majority.
-      const lacksSurvivor = this.system.needsSurvivor === true && ledger.idsOf("unread").length > 0;
+      const lacksSurvivor = this.system.needsSurvivor === true && tracker.idsOf("unread").length > 0;
       isWhole = readers !== null && isBack !== null && !lacksSurvivor;
-      const lost = row.lost + ledger.idsOf("lost").length;
+      const lost = row.lost + tracker.idsOf("lost").length;
       options.log?.(
-        `${row.confirmedCuts} cuts, ${lost} of ${row.acknowledged + ledger.acknowledged} lost: ${JSON.stringify(fault)}`,
+        `${row.confirmedCuts} cuts, ${lost} of ${row.acknowledged + tracker.acknowledged} lost: ${JSON.stringify(fault)}`,
       );
     }
-    ledger.doubt();
-    if (readers !== null) await ledger.check((await this.#readers()) ?? readers);
-    row.acknowledged += ledger.acknowledged;
-    row.lost += ledger.idsOf("lost").length;
-    row.unreadable += ledger.idsOf("unread").length;
+    tracker.markUncertain();
+    if (readers !== null) await tracker.check((await this.#readers()) ?? readers);
+    row.acknowledged += tracker.acknowledged;
+    row.lost += tracker.idsOf("lost").length;
+    row.unreadable += tracker.idsOf("unread").length;
     if (!isWhole) row.brokenClusters += 1;
-    return isWhole && ledger.idsOf("found").length === ledger.acknowledged;
+    return isWhole && tracker.idsOf("found").length === tracker.acknowledged;
   }
 
   /** Returns the readers after the cut, or null if the system does not serve. */
@@ -197,13 +197,13 @@ class Trial {
 
   /** Waits for more acknowledgements, and returns the readers. */
   #untilServing(writes: number): Promise<Readers | null> {
-    const enough = this.#ledger.acknowledged + writes;
-    return this.#until(async () => (this.#ledger.acknowledged < enough ? null : this.#readers()));
+    const enough = this.#tracker.acknowledged + writes;
+    return this.#until(async () => (this.#tracker.acknowledged < enough ? null : this.#readers()));
   }
 
-  async #until<T>(look: () => Promise<T | null>): Promise<T | null> {
+  async #until<T>(probe: () => Promise<T | null>): Promise<T | null> {
     for (const giveUpMs = performance.now() + this.#patienceMs; performance.now() < giveUpMs; await elapse(pollMs)) {
-      const found = await look();
+      const found = await probe();
       if (found !== null) return found;
     }
     return null;

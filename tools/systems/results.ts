@@ -14,7 +14,7 @@ export interface Subject {
   readonly version: string;
   readonly settings: string;
   readonly claim: string;
-  /** Further words of the command. */
+  /** Further arguments of the command. */
   readonly flags: readonly string[];
 }
 
@@ -42,15 +42,15 @@ export type Result = Subject & {
 };
 
 /** The options that choose the subject. */
-export const wordsOf = ({ system, version, settings, flags }: Subject): readonly string[] =>
+export const argsOf = ({ system, version, settings, flags }: Subject): readonly string[] =>
   [
     `--system ${system}`,
     ...(system === "store" ? [] : [`--system-version ${version}`]),
     ...(settings === "" ? [] : [`--set ${settings}`]),
     ...flags,
-  ].flatMap((words) => words.split(" "));
+  ].flatMap((args) => args.split(" "));
 
-export const nameOf = (subject: Subject): string => `${subject.table} ${wordsOf(subject).join(" ")}`;
+export const nameOf = (subject: Subject): string => `${subject.table} ${argsOf(subject).join(" ")}`;
 const idOf = (result: Result): string => `${nameOf(result)}  ${result.seed}`;
 
 export function readResults(): readonly Result[] {

@@ -9,15 +9,15 @@ type Part = Kind | "checks" | "releases";
 
 const suites = {
   test: { called: "npm test", does: "Checks and tests without a real clock.", parts: ["checks", "unit"] },
-  real: { called: "npm run test:real", does: "Tests on real clusters. Run them on a calm machine.", parts: realKinds },
+  real: { called: "npm run test:real", does: "Tests on real clusters. Run them on an idle machine.", parts: realKinds },
   nightly: {
     called: "npm run nightly",
-    does: "All tests, with ten times the generated cases. Run them on a calm machine.",
+    does: "All tests, with ten times the generated cases. Run them on an idle machine.",
     parts: [...kinds, "releases"],
   },
 } as const satisfies Record<string, { called: string; does: string; parts: readonly Part[] }>;
 
-const [name = "", ...words] = process.argv.slice(2);
+const [name = "", ...args] = process.argv.slice(2);
 if (!Object.hasOwn(suites, name)) throw new Error(`the first argument is one of ${Object.keys(suites).join(", ")}`);
 const suite = suites[name as keyof typeof suites];
 const known: readonly Part[] = suite.parts;
@@ -25,10 +25,10 @@ const known: readonly Part[] = suite.parts;
 const command = new Command(`${suite.called} --`)
   .description(suite.does)
   .argument("[part...|path...]", `only these parts (${known.join(", ")}), or the tests in these files and folders`)
-  .parse(words, { from: "user" });
+  .parse(args, { from: "user" });
 const named = known.filter((part) => command.args.includes(part));
 // `local` and `docker` are parts; `cluster/local/` and `docker/` are folders.
-const paths = command.args.filter((word) => !known.some((part) => part === word));
+const paths = command.args.filter((arg) => !known.some((part) => part === arg));
 for (const path of paths)
   if (!existsSync(path))
     command.error(`"${path}" is neither a part (${known.join(", ")}) nor a file or folder`, { exitCode: 254 });

@@ -20,8 +20,8 @@ const program = new Command("npm run yardstick --")
 const options = program.opts<{ list?: true; runs?: string }>();
 if (!/^[1-9]\d?$/.test(options.runs ?? "1")) program.error("--runs: expected a number from 1 to 99");
 
-const named = (word: string): readonly Row[] => rows.filter(({ name, table }) => name === word || table === word);
-for (const word of program.args) if (named(word).length === 0) program.error(`no row ${word}; --list prints all rows`);
+const named = (arg: string): readonly Row[] => rows.filter(({ name, table }) => name === arg || table === arg);
+for (const arg of program.args) if (named(arg).length === 0) program.error(`no row ${arg}; --list prints all rows`);
 const chosen = new Set(program.args.length === 0 ? rows : program.args.flatMap(named));
 const resultsOf = ({ name }: Row) => readResults().filter(({ row }) => row === name);
 const doneOf = (row: Row): number => resultsOf(row).length;
@@ -33,8 +33,8 @@ process.on("SIGINT", () => stop.abort());
 
 async function measure(row: Row): Promise<void> {
   console.error(`${row.name} lacks ${missingIn(row)}: minos run ${optionsOf(row)}`);
-  const words = [...optionsOf(row).split(" "), "--results", `store/yardstick/${row.name}`];
-  for await (const [, run] of batch([{ words }], { workers: 1, signal: stop.signal })) {
+  const args = [...optionsOf(row).split(" "), "--results", `store/yardstick/${row.name}`];
+  for await (const [, run] of batch([{ args }], { workers: 1, signal: stop.signal })) {
     if (stop.signal.aborted) return;
     const directory = run.valid !== undefined && typeof run.directory === "string" ? run.directory : undefined;
     console.error(`  ${run.summary}\n  ${directory ?? run.error?.hint ?? ""}`);

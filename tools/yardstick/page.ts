@@ -6,9 +6,9 @@ import { lackOf, readResults, type Result } from "./results.js";
 import { controlOf, optionsOf, rows, type Row } from "./rows.js";
 
 function verdictsOf(results: readonly Result[]): string {
-  const wordsOf = ({ valid, found }: Result): string =>
+  const labelOf = ({ valid, found }: Result): string =>
     valid === true ? "valid" : `${valid === false ? "violated" : "unknown"} (${found.join(", ")})`;
-  return [...grouped(results, wordsOf)].map(([words, { length }]) => `${length} ${words}`).join("; ");
+  return [...grouped(results, labelOf)].map(([label, { length }]) => `${length} ${label}`).join("; ");
 }
 
 /** The runs that showed the row's bug in time. */
@@ -110,7 +110,7 @@ A violation counts as a find only if it has the bug's symptom:
 
 ${table(
   ["bug", "symptom", "within"],
-  bugs.map(({ name, bug }) => [name, bug.symptom.words, `${bug.withinS / 60} min`]),
+  bugs.map(({ name, bug }) => [name, bug.symptom.description, `${bug.withinS / 60} min`]),
 )}
 
 ## Fixed versions
@@ -131,7 +131,7 @@ ${counts("long")}
 
 ## Changes of members
 
-Each run replaces the leader, shrinks the group to one member, and strikes amid a change.
+Each run replaces the leader, shrinks the group to one member, and injects a fault during a change.
 
 ${counts("members")}
 

@@ -43,7 +43,7 @@ export const readResults = (): readonly Result[] => (existsSync(file) ? (readJso
 export const keepResult = (result: Result): void => appendFileSync(file, jsonLines([result]));
 
 /** A system that never boots must not be tried for ever. */
-const mostRuns = 60;
+const maxRuns = 60;
 
 /** What a row still lacks, such as "2 of 3 runs"; null if it is complete. `results` are its own. */
 export function lackOf(
@@ -51,7 +51,7 @@ export function lackOf(
   results: readonly Outcome[],
 ): string | null {
   const minutesLeft = Math.round(results.reduce((left, { underFaultsS }) => left - underFaultsS / 60, minutes));
-  if (minutesLeft > 0 && results.length < mostRuns) return `${minutesLeft} min`;
+  if (minutesLeft > 0 && results.length < maxRuns) return `${minutesLeft} min`;
   return results.length < runs ? `${runs - results.length} of ${runs} runs` : null;
 }
 
@@ -84,7 +84,7 @@ export function outcomeOf({ bug, table }: Row, path: string): Outcome {
     log: readFileSync(join(path, "nodes", name, "log.txt"), "utf8"),
     samples: readJsonLines(join(path, "nodes", name, "status.jsonl")) as readonly StatusSample[],
   }));
-  const isTheBug = valid === false && (bug?.symptom.isShown({ verdict, faults, nodes }) ?? false);
+  const isTheBug = valid === false && (bug?.symptom.isReproduced({ verdict, faults, nodes }) ?? false);
   const classes = [...new Set(violations.map((one) => one.class))];
   const hasStopped =
     // A damaged or removed node may end without any violation.

@@ -10,7 +10,7 @@ export interface Row {
   readonly nemesis?: string;
   /** Further options of `minos run`. */
   readonly flags?: string;
-  /** A word for its preset and flags. It ends the name of its control, which all bugs with these options share. */
+  /** A label for its preset and flags. It ends the name of its control, which all bugs with these options share. */
   readonly variant?: string;
   readonly runs: number;
   /** A violation ends a run early, so the row gets further runs until it was under faults for this long. */

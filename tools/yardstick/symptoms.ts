@@ -16,8 +16,8 @@ export interface Evidence {
 }
 
 export interface Symptom {
-  readonly words: string;
-  isShown(evidence: Evidence): boolean;
+  readonly description: string;
+  isReproduced(evidence: Evidence): boolean;
 }
 
 const has = ({ verdict }: Evidence, classes: RegExp): boolean =>
@@ -26,7 +26,7 @@ const has = ({ verdict }: Evidence, classes: RegExp): boolean =>
 const loss = /^(?:lost write|stale read|dirty read|forked CAS|incompatible orders|lost update|G.*)$/;
 const logs = ({ nodes }: Evidence, line: RegExp): boolean => nodes.some(({ log }) => line.test(log));
 
-/** The members that were asked to defragment in a strike. */
+/** The members that were asked to defragment during a fault at a crash point. */
 const defragmented = ({ faults }: Evidence): readonly string[] =>
   faults.flatMap(({ spec, targets }) => (fieldOf(spec, "operation") === "defragment" ? targets : []));
 
@@ -42,21 +42,22 @@ function isAhead({ samples }: Node, other: Node): boolean {
 
 // A later cas can make up for one skipped revision, so the last revisions do not tell.
 export const skippedWrite: Symptom = {
-  words: "members have different data at one revision, before any strike in a defragmentation",
-  isShown: (seen) => has(seen, /^replica divergence$/) && defragmented(seen).length === 0,
+  description: "members have different data at one revision, before any fault during a defragmentation",
+  isReproduced: (seen) => has(seen, /^replica divergence$/) && defragmented(seen).length === 0,
 };
 
 export const appliedTwice: Symptom = {
-  words: "members differ, and one that was struck in a defragmentation stays at a higher revision than another",
-  isShown(seen) {
-    const struck = seen.nodes.filter(({ name }) => defragmented(seen).includes(name));
-    return has(seen, /^replica divergence$/) && struck.some((one) => seen.nodes.some((other) => isAhead(one, other)));
+  description:
+    "members differ, and one that had a fault during a defragmentation stays at a higher revision than another",
+  isReproduced(seen) {
+    const targets = seen.nodes.filter(({ name }) => defragmented(seen).includes(name));
+    return has(seen, /^replica divergence$/) && targets.some((one) => seen.nodes.some((other) => isAhead(one, other)));
   },
 };
 
 export const answerBeforeLog: Symptom = {
-  words: "the only member loses an acknowledged write, and was not struck in a defragmentation",
-  isShown: (seen) => seen.nodes.length === 1 && has(seen, loss) && defragmented(seen).length === 0,
+  description: "the only member loses an acknowledged write, and had no fault during a defragmentation",
+  isReproduced: (seen) => seen.nodes.length === 1 && has(seen, loss) && defragmented(seen).length === 0,
 };
 
 /** The watchers that show a violation of this class: the log of each one's node, and the change that it has missed. */
@@ -69,20 +70,20 @@ function watchers({ verdict, nodes }: Evidence, name: Verdict["violations"][numb
 }
 
 export const replayAfterSnapshot: Symptom = {
-  words: "a watcher goes back in time, on a member that has got a snapshot",
-  isShown: (seen) => watchers(seen, "watch goes back").some(({ log }) => log.includes('"applied snapshot"')),
+  description: "a watcher goes back in time, on a member that has got a snapshot",
+  isReproduced: (seen) => watchers(seen, "watch goes back").some(({ log }) => log.includes('"applied snapshot"')),
 };
 
 export const revisionCompactedAway: Symptom = {
-  words: "a member restarts below the revision of its own compaction, and revisions then fall or differ",
-  isShown: (seen) =>
+  description: "a member restarts below the revision of its own compaction, and revisions then fall or differ",
+  isReproduced: (seen) =>
     has(seen, /^(?:revision conflict|revision falls|duplicated write|replica divergence)$/) &&
     logs(seen, /compaction encountered error.*future revision/),
 };
 
 export const deleteCompactedAway: Symptom = {
-  words: "a watcher misses a delete, and its member has compacted at exactly that revision",
-  isShown: (seen) =>
+  description: "a watcher misses a delete, and its member has compacted at exactly that revision",
+  isReproduced: (seen) =>
     watchers(seen, "missed event").some(({ log, missed }) => {
       // The cell of a put shows `key = value`, and its title has the revision.
       const revision = missed?.text.includes("=") === false ? /\d+/.exec(missed.title ?? "")?.[0] : undefined;
@@ -91,35 +92,37 @@ export const deleteCompactedAway: Symptom = {
 };
 
 export const twoUpdates: Symptom = {
-  words: "competing updates lose a write before the first fault",
-  isShown: (seen) => has(seen, loss) && seen.faults.length === 0,
+  description: "competing updates lose a write before the first fault",
+  isReproduced: (seen) => has(seen, loss) && seen.faults.length === 0,
 };
 
 export const streamGone: Symptom = {
-  words: 'after kills, the servers answer "stream not found" until the end',
-  isShown: ({ verdict }) =>
+  description: 'after kills, the servers answer "stream not found" until the end',
+  isReproduced: ({ verdict }) =>
     verdict.violations.some((one) => one.class === "unavailable" && one.sentence.includes("stream not found")),
 };
 
 export const lostWithMembers: Symptom = {
-  words: "an acknowledged record is lost, or another takes its offset, within two faults of the removal of a server",
-  isShown: (seen) =>
+  description:
+    "an acknowledged record is lost, or another takes its offset, within two faults of the removal of a server",
+  isReproduced: (seen) =>
     has(seen, /^(?:lost write|duplicate offset)$/) &&
     seen.faults.slice(-2).some(({ kind }) => kind.startsWith("member-")),
 };
 
 export const epochBeforeLog: Symptom = {
-  words: "a follower dies while it catches up, another server then truncates its log, and committed writes are lost",
-  isShown: (seen) =>
+  description:
+    "a follower dies while it catches up, another server then truncates its log, and committed writes are lost",
+  isReproduced: (seen) =>
     has(seen, loss) &&
     seen.faults.slice(-2).some(({ spec }) => fieldOf(spec, "starting") === true) &&
     logs(seen, /Truncating log to get in sync/),
 };
 
 export const leadTakenBack: Symptom = {
-  words:
+  description:
     "a primary returns after its lease, and its healthy successor loses the lock; commits are lost, or no standby can follow",
-  isShown(seen) {
+  isReproduced(seen) {
     const absence = seen.faults.findLast(({ kind }) => ["pause", "partition", "late-answers"].includes(kind));
     // The first link of such a cut begins at the leader.
     const away = absence?.targets[0]?.split(">")[0];
@@ -134,13 +137,14 @@ const damagedIn = ({ faults }: Evidence, part: string): readonly string[] =>
   faults.flatMap(({ spec, targets }) => (JSON.stringify(fieldOf(spec, "file") ?? "").includes(part) ? targets : []));
 
 export const lostWithBlock: Symptom = {
-  words: "acknowledged records are missing after damage to a `.blk` file, and no server has deleted a stream",
-  isShown: (seen) => has(seen, loss) && damagedIn(seen, ".blk").length > 0 && !logs(seen, /Detected orphaned stream/),
+  description: "acknowledged records are missing after damage to a `.blk` file, and no server has deleted a stream",
+  isReproduced: (seen) =>
+    has(seen, loss) && damagedIn(seen, ".blk").length > 0 && !logs(seen, /Detected orphaned stream/),
 };
 
 export const orphanedStream: Symptom = {
-  words: "a server reports a corrupt snapshot and deletes a stream as orphaned; records or the service are lost",
-  isShown: (seen) =>
+  description: "a server reports a corrupt snapshot and deletes a stream as orphaned; records or the service are lost",
+  isReproduced: (seen) =>
     has(seen, /^(?:lost write|unavailable)$/) &&
     seen.nodes.some(({ log }) => /Snapshot corrupt[^]*Detected orphaned stream/.test(log)),
 };

@@ -105,7 +105,7 @@ const opened = (one: Operation): Operation => ({
   returnEvent: null,
 });
 
-test("it convicts exactly the histories that no log explains, and the named operations alone prove it", () => {
+test("it rejects exactly the histories that no log explains, and the named operations alone prove it", () => {
   const seen = new Set<unknown>();
   for (let seed = 0; seed < cases(20_000, 600); seed++) {
     const operations = historyOf(createRandom(seed, "log"));
@@ -122,7 +122,7 @@ test("it convicts exactly the histories that no log explains, and the named oper
   expect(seen.size).toBe(12);
 });
 
-test("it convicts a growing history as soon as no log explains it", () => {
+test("it rejects a growing history as soon as no log explains it", () => {
   for (let seed = 0; seed < cases(5_000, 150); seed++) {
     const [whole, soFar] = [historyOf(createRandom(seed, "log")), [] as Operation[]];
     for (let nowNs = seed % 2; nowNs <= lastNs; nowNs += 2) {

@@ -1,6 +1,6 @@
 // The checker of logs with offsets. The anomalies are those of "Jepsen: Redpanda 21.10.1" (2022).
 import {
-  doubt,
+  unknownReason,
   getOrCreate,
   resultOf,
   sequencesOf,
@@ -16,16 +16,17 @@ import { offsetLogName as name } from "./mistakes.js";
 
 export function checkOffsetLog(run: Recorded): CheckerResult {
   const logs = new Logs(sequencesOf(run).operations).catchUp();
-  if (logs.problem !== null) return resultOf(name, [], undefined, [doubt("answers-malformed", logs.problem)]);
+  if (logs.problem !== null) return resultOf(name, [], undefined, [unknownReason("answers-malformed", logs.problem)]);
   judgeCommits(logs);
   const isConsistent = logs.violations.length === 0;
-  const doubts = [...judgeCoverage(logs, run)];
+  const unknownReasons = [...judgeCoverage(logs, run)];
   const shown = logs.all.map(({ records }) => records.filter((one) => one.isAcknowledged && isPolled(one)).length);
   const total = shown.reduce((sum, count) => sum + count, 0);
   const read = shown.filter((count) => count > 0).length;
-  if (total === 0 && doubts.length === 0) doubts.push(doubt("no-observation", "no send was acknowledged"));
+  if (total === 0 && unknownReasons.length === 0)
+    unknownReasons.push(unknownReason("no-observation", "no send was acknowledged"));
   return {
-    ...resultOf(name, logs.violations, undefined, isConsistent ? doubts : []),
+    ...resultOf(name, logs.violations, undefined, isConsistent ? unknownReasons : []),
     sentence: `Polls showed ${total} acknowledged ${total === 1 ? "message" : "messages"} in ${read} ${read === 1 ? "log" : "logs"}.`,
     // Without a contradiction, the violation rests on a time limit.
     ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true } : {}),

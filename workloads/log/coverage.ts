@@ -1,7 +1,7 @@
-// Whether the polls have shown all that they owe. A poll may be stale or short, so a message that
+// Whether the polls have shown all that they must. A poll may be stale or short, so a message that
 // they do not reach is lost only if they still end before it after a long time.
 import {
-  doubt,
+  unknownReason,
   grouped,
   sequencesOf,
   show,
@@ -37,7 +37,7 @@ interface Ending {
   readonly stretches: ReadonlyMap<Log, readonly Stretch[]>;
 }
 
-/** Returns the doubts, and adds a lost message to the mistakes. */
+/** Returns the unknown reasons, and adds a lost message to the mistakes. */
 export function judgeCoverage(logs: Logs, run: Recorded): readonly UnknownReason[] {
   const { operations, others } = sequencesOf(run);
   const beganNs = startOfPhase(others, "final-read") ?? Infinity;
@@ -74,21 +74,21 @@ function throughEachNode(ending: Ending, run: Recorded): readonly UnknownReason[
   const hadTime = run.isUnsettled !== true && (run.interrupted ?? null) === null;
   const gaps = ending.logs.all.flatMap((log) => {
     const all = ending.stretches.get(log) ?? [];
-    const owed = log.records.filter(({ isAcknowledged, by }) => isAcknowledged || by < ending.first);
-    const unseen = firstOutside(all, owed);
+    const required = log.records.filter(({ isAcknowledged, by }) => isAcknowledged || by < ending.first);
+    const unseen = firstOutside(all, required);
     if (unseen !== undefined && hadTime) {
       const seenNs = ending.operations.at(unseen.by)?.returnNs ?? Infinity;
       judgeUnseen(ending.logs, unseen, all, Math.max(ending.beganNs, seenNs));
     }
     return readers.flatMap((node) => {
       const own = all.filter(({ poll }) => node === null || poll.node === node);
-      const record = firstOutside(own, owed);
+      const record = firstOutside(own, required);
       return record === undefined ? [] : { log, node, own, record };
     });
   });
   return gaps.slice(0, 1).map(({ log, node, own, record }) => {
     const [through, error] = [node === null ? "" : ` through ${node}`, withCommonestError(own.map(({ poll }) => poll))];
-    return doubt("final-reads-missing", `the final polls${through} do not reach ${named(log, record)}${error}`);
+    return unknownReason("final-reads-missing", `the final polls${through} do not reach ${named(log, record)}${error}`);
   });
 }
 

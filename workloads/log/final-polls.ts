@@ -6,7 +6,7 @@ import { isOffset, offsetAfter, pollOf } from "./operations.js";
 
 const retryAfterMs = 100;
 /** A log that has lost its tail may need several messages to grow beyond it. */
-const mostLastMessages = 100;
+const maxLastMessages = 100;
 
 interface End {
   readonly key: JsonValue;
@@ -41,7 +41,7 @@ export class FinalPolls implements Generator {
     without: ReadonlySet<string> = new Set(),
   ) {
     this.#readers = [...highest].flatMap(([key, offset]) => {
-      const end = { key, offset, sendsLeft: mostLastMessages, isSending: false };
+      const end = { key, offset, sendsLeft: maxLastMessages, isSending: false };
       return nodes.flatMap((name, node) =>
         without.has(name) ? [] : { end, node, from: 0, dueMs: 0, hasJustSent: false },
       );

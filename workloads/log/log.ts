@@ -3,7 +3,7 @@ import { ByValue } from "../by-value.js";
 import { countWhile, type JsonValue } from "../../history/index.js";
 
 /** An answer that puts a value at an offset. */
-export interface Sighting {
+export interface Observation {
   readonly offset: number;
   readonly value: JsonValue;
   readonly by: number;
@@ -14,11 +14,11 @@ export interface Send {
   readonly callNs: number;
   isRefused: boolean;
   /** The first answer that placed its value. */
-  seen: Sighting | null;
+  seen: Observation | null;
 }
 
 /** The first sighting of an offset, and what later answers add to it. */
-export interface LogRecord extends Sighting {
+export interface LogRecord extends Observation {
   readonly send: Send;
   isAcknowledged: boolean;
   /** A poll says that no record lies between this offset and the record's own. Infinity before any poll. */
@@ -34,9 +34,9 @@ export class Log {
   /** In the order of their offsets. */
   readonly records: LogRecord[] = [];
   /** By offset: an acknowledged send that found another value there. */
-  readonly rivals = new Map<number, Sighting>();
+  readonly rivals = new Map<number, Observation>();
   /** By process: its last acknowledged send. */
-  readonly lastSent = new Map<number, Sighting>();
+  readonly lastSent = new Map<number, Observation>();
 
   constructor(readonly key: JsonValue) {}
 

@@ -3,9 +3,9 @@
 import { show, type Violation } from "../../checker/index.js";
 import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 import { ByValue } from "../by-value.js";
-import { Log, type LogRecord, type Send, type Sighting } from "./log.js";
+import { Log, type LogRecord, type Send, type Observation } from "./log.js";
 import { Mistakes } from "./mistakes.js";
-import { batchesOf, readsOneLog, refusedByLog, type Batch } from "./operations.js";
+import { batchesOf, readsOneLog, validateLogOperation, type Batch } from "./operations.js";
 
 export class Logs {
   readonly mistakes: Mistakes;
@@ -49,7 +49,7 @@ export class Logs {
     if (operation === undefined || this.problem !== null) return;
     if (index === this.#called) this.#noteCall(operation);
     const { function: name, outcome, output } = operation;
-    const refusal = refusedByLog(operation);
+    const refusal = validateLogOperation(operation);
     if (refusal !== null)
       this.problem = `${refusal}; operation ${index} has the input ${show(operation.input)} and the output ${show(output)}`;
     else if (outcome === "info" && operation.returnEvent === null) this.#open.push(index);
@@ -90,13 +90,13 @@ export class Logs {
 
   #acknowledged(send: Operation): void {
     const log = this.logOf(send.key);
-    const sighting = { offset: Number(send.output), value: send.input, by: send.index };
-    const record = this.#see(log, log.placeOf(sighting.offset), sighting, Infinity);
+    const observation = { offset: Number(send.output), value: send.input, by: send.index };
+    const record = this.#see(log, log.placeOf(observation.offset), observation, Infinity);
     if (record?.send.index === send.index) record.isAcknowledged = true;
-    else log.rivals.set(sighting.offset, sighting);
+    else log.rivals.set(observation.offset, observation);
     const before = log.lastSent.get(send.process);
-    log.lastSent.set(send.process, sighting);
-    if (before !== undefined && before.offset > sighting.offset) this.mistakes.sendOrder(log, before, sighting);
+    log.lastSent.set(send.process, observation);
+    if (before !== undefined && before.offset > observation.offset) this.mistakes.sendOrder(log, before, observation);
   }
 
   #polled({ index: by, returnNs }: Operation, { key, from, pairs }: Batch): void {
@@ -124,32 +124,32 @@ export class Logs {
   }
 
   /** Returns the record at the sighting's offset, which has this place. Null if no client sent the value. */
-  #see(log: Log, place: number, sighting: Sighting, untilNs: number): LogRecord | null {
-    const { offset, value, by } = sighting;
+  #see(log: Log, place: number, observation: Observation, untilNs: number): LogRecord | null {
+    const { offset, value, by } = observation;
     let record = log.records[place];
     const send = record?.value === value ? record.send : this.#sendOf(log, value, untilNs);
     if (send === undefined || send.callNs > untilNs) {
-      this.mistakes.stranger(log, sighting);
+      this.mistakes.stranger(log, observation);
       return null;
     }
-    if (send.isRefused) this.mistakes.refused(log, send.index, sighting);
+    if (send.isRefused) this.mistakes.refused(log, send.index, observation);
     if (record?.offset !== offset) {
-      if (record !== undefined && record.gapFrom <= offset) this.mistakes.skip(log, sighting, record.gapBy);
+      if (record !== undefined && record.gapFrom <= offset) this.mistakes.skip(log, observation, record.gapBy);
       record = { offset, value, by, send, isAcknowledged: false, gapFrom: Infinity, gapBy: by };
       if (place === log.records.length) log.records.push(record);
       else log.records.splice(place, 0, record);
     }
-    if (record.send !== send) this.mistakes.twoValues(log, record, sighting);
+    if (record.send !== send) this.mistakes.twoValues(log, record, observation);
     const displaced = by === send.index ? undefined : displacedBy(send, record, log);
-    if (displaced !== undefined) this.mistakes.replaced(log, displaced, sighting);
-    send.seen ??= record.send === send ? record : sighting;
-    if (send.seen.offset !== offset) this.mistakes.twoOffsets(log, send.seen, sighting);
+    if (displaced !== undefined) this.mistakes.replaced(log, displaced, observation);
+    send.seen ??= record.send === send ? record : observation;
+    if (send.seen.offset !== offset) this.mistakes.twoOffsets(log, send.seen, observation);
     return record;
   }
 }
 
 /** Another send that was acknowledged with the offset of this record. */
-function displacedBy(send: Send, record: LogRecord, { rivals }: Log): Sighting | undefined {
+function displacedBy(send: Send, record: LogRecord, { rivals }: Log): Observation | undefined {
   if (record.send !== send && record.isAcknowledged) return { ...record, by: record.send.index };
   const rival = rivals.size === 0 ? undefined : rivals.get(record.offset);
   return rival?.by === send.index ? undefined : rival;

@@ -2,7 +2,7 @@
 // example is kept.
 import { endOf, nodeOf, show, violationAt, type SideBySide, type Violation } from "../../checker/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
-import type { Log, Sighting } from "./log.js";
+import type { Log, Observation } from "./log.js";
 import { asReceived, batchIn, byOffset } from "./picture.js";
 
 /** The name of the checker and of its model. */
@@ -36,7 +36,7 @@ export class Mistakes {
     return [...this.#found].flatMap(([shape, one]) => (shape === "replaced" && this.#found.has("skip") ? [] : one));
   }
 
-  stranger(log: Log, seen: Sighting): void {
+  stranger(log: Log, seen: Observation): void {
     this.#add(
       "stranger",
       log,
@@ -46,14 +46,14 @@ export class Mistakes {
     );
   }
 
-  refused(log: Log, index: number, seen: Sighting): void {
+  refused(log: Log, index: number, seen: Observation): void {
     this.#add("refused", log, [index, seen.by], [seen.offset], () => {
       const send = this.#at(index);
       return `${this.#said(seen)}, although ${nodeOf(send)} refused it with ${send.error ?? "an error"}. That promises that nothing happened.`;
     });
   }
 
-  twoValues(log: Log, one: Sighting, other: Sighting): void {
+  twoValues(log: Log, one: Observation, other: Observation): void {
     this.#ofTwo("two messages", log, [one, other], (first, second) => {
       const isOneNode = this.#at(one.by).node === this.#at(other.by).node;
       const why = isOneNode ? "Each offset holds one message." : "The nodes must agree on who gets each offset.";
@@ -61,7 +61,7 @@ export class Mistakes {
     });
   }
 
-  twoOffsets(log: Log, one: Sighting, other: Sighting): void {
+  twoOffsets(log: Log, one: Observation, other: Observation): void {
     this.#ofTwo(
       "two offsets",
       log,
@@ -70,7 +70,7 @@ export class Mistakes {
     );
   }
 
-  sendOrder(log: Log, one: Sighting, other: Sighting): void {
+  sendOrder(log: Log, one: Observation, other: Observation): void {
     this.#ofTwo(
       "send order",
       log,
@@ -80,7 +80,7 @@ export class Mistakes {
   }
 
   /** Counts only if the poll began after the acknowledgement. */
-  replaced(log: Log, sent: Sighting, polled: Sighting): void {
+  replaced(log: Log, sent: Observation, polled: Observation): void {
     if (this.#found.has("replaced") || (this.#at(sent.by).returnNs ?? Infinity) >= this.#at(polled.by).callNs) return;
     this.#ofTwo("replaced", log, [sent, polled], (first, second) => `${first}, but later ${second} in its place.`);
   }
@@ -102,7 +102,7 @@ export class Mistakes {
   }
 
   /** A poll that skips an older message is the plainer example, so it replaces any other. */
-  skip(log: Log, skipped: Sighting, poll: number): void {
+  skip(log: Log, skipped: Observation, poll: number): void {
     if (skipped.by < poll && !this.#hasPlainSkip) {
       this.#hasPlainSkip = true;
       this.#found.delete("skip");
@@ -113,7 +113,7 @@ export class Mistakes {
     });
   }
 
-  unseen(log: Log, seen: Sighting, poll: Operation): void {
+  unseen(log: Log, seen: Observation, poll: Operation): void {
     this.#add(
       "unseen",
       log,
@@ -131,7 +131,7 @@ export class Mistakes {
   #ofTwo(
     shape: keyof typeof classes,
     log: Log,
-    [one, other]: readonly [Sighting, Sighting],
+    [one, other]: readonly [Observation, Observation],
     sentence: (first: string, second: string) => string,
   ): void {
     this.#add(shape, log, [one.by, other.by], [one.offset, other.offset], () =>
@@ -157,7 +157,7 @@ export class Mistakes {
     return operation;
   }
 
-  #said({ offset, value, by }: Sighting): string {
+  #said({ offset, value, by }: Observation): string {
     const answer = this.#at(by);
     return `${nodeOf(answer)} ${answer.function === "send" ? "stored" : "showed"} ${show(value)} at offset ${offset} (${endOf(answer)})`;
   }

@@ -33,7 +33,7 @@ export const entriesOf = (map: JsonValue) => Object.entries((map ?? {}) as Reado
 
 export const readsOneLog = ({ input }: Operation): boolean => typeof input === "number";
 
-/** The batches of a poll that `refusedByLog` accepts. They are empty unless it was answered. */
+/** The batches of a poll that `validateLogOperation` accepts. They are empty unless it was answered. */
 export function batchesOf(poll: Operation): readonly Batch[] {
   const { input } = poll;
   const output = poll.outcome === "ok" ? poll.output : null;
@@ -51,7 +51,7 @@ const isMapOf = (map: JsonValue, fits: (value: JsonValue) => boolean): boolean =
   typeof map === "object" && !Array.isArray(map) && entriesOf(map).every(([, value]) => fits(value));
 
 /** What is wrong with the form of an operation, or null. */
-export function refusedByLog(operation: Operation): string | null {
+export function validateLogOperation(operation: Operation): string | null {
   const { function: name, input, output } = operation;
   const isSilent = operation.outcome !== "ok";
   switch (name) {

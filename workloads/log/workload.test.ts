@@ -1,4 +1,4 @@
-// The workload and its final polls, against brokers in virtual time that tell one lie each.
+// The workload and its final polls, against brokers in virtual time that have one defect each.
 import { expect, test } from "vitest";
 import { judge, listOf, type JudgeInput } from "../../checker/index.js";
 import type { JsonValue } from "../../history/index.js";
@@ -8,7 +8,7 @@ import { simulate } from "../testing/simulated-store.js";
 import { broker, emptyState, type BrokerState } from "./testing/broker.js";
 import { log } from "./workload.js";
 
-interface Lies {
+interface Defects {
   /** Happens between the load and the final polls. */
   readonly damage?: (state: BrokerState) => void;
   readonly answer?: (request: PlannedOperation, truth: JsonValue, nowMs: number) => JsonValue;
@@ -16,7 +16,7 @@ interface Lies {
 
 const nodes = testOptions.nodes.slice(0, 2);
 
-function play({ damage, answer }: Lies, known: Partial<JudgeInput> = {}, boundMs = 11_000) {
+function play({ damage, answer }: Defects, known: Partial<JudgeInput> = {}, boundMs = 11_000) {
   const run = log.create({ ...testOptions, nodes, concurrency: 6, keys: 2, timeLimitMs: 600 }, 1);
   const state = emptyState();
   const honest = broker(state, 5);
@@ -38,7 +38,7 @@ const loses = (start: number, count: number) => (state: BrokerState) => {
   for (const pairs of state.logs.values()) pairs.splice(start, count);
 };
 /** The final polls through these nodes show only the offsets that pass the test. */
-const shows = (places: readonly number[], isShown: (offset: number, nowMs: number) => boolean): Lies => ({
+const shows = (places: readonly number[], isShown: (offset: number, nowMs: number) => boolean): Defects => ({
   answer: ({ function: name, phase, thread }, truth, nowMs) =>
     name === "poll" && phase === "final-read" && places.includes(thread % 2)
       ? listOf(truth).filter((pair) => isShown(Number(listOf(pair)[0]), nowMs))
@@ -85,16 +85,16 @@ test("nodes may lag until the bound", () => {
 });
 
 test("a node that stays behind makes the verdict unknown, unless only the leader serves", () => {
-  const lies = shows([1], (offset) => offset < 120);
-  expect(play(lies).summary).toMatch(/^Unknown.*through n2 do not reach/);
-  expect(play(lies, { onlyLeaderServes: true }).valid).toBe(true);
+  const defects = shows([1], (offset) => offset < 120);
+  expect(play(defects).summary).toMatch(/^Unknown.*through n2 do not reach/);
+  expect(play(defects, { onlyLeaderServes: true }).valid).toBe(true);
 });
 
 test("a tail that no node shows is lost only after a long wait without an interruption", () => {
-  const lies = shows([0, 1], (offset) => offset < 120);
-  expect(play(lies).classes).toEqual(["lost write"]);
-  expect(play(lies, {}, 2_000).valid).toBe("unknown");
-  expect(play(lies, { interrupted: "a signal" }).valid).toBe("unknown");
+  const defects = shows([0, 1], (offset) => offset < 120);
+  expect(play(defects).classes).toEqual(["lost write"]);
+  expect(play(defects, {}, 2_000).valid).toBe("unknown");
+  expect(play(defects, { interrupted: "a signal" }).valid).toBe("unknown");
 });
 
 test("offsets that are texts are no violation", () => {

@@ -7,7 +7,7 @@ import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
 import type { Workload } from "../workload.js";
 import { offsetLog } from "./checker.js";
 import { FinalPolls } from "./final-polls.js";
-import { isOffset, offsetAfter, pollOf, refusedByLog } from "./operations.js";
+import { isOffset, offsetAfter, pollOf, validateLogOperation } from "./operations.js";
 import { declareFunctions, rowsIn } from "../signatures.js";
 import { firstProblem } from "../../cluster/index.js";
 
@@ -86,7 +86,7 @@ export const log: Workload = generatedWorkload(
     functions,
     reads,
     signatures,
-    problemOfOperation: refusedByLog,
+    problemOfOperation: validateLogOperation,
     readsOf,
     hasOwnFinalReads: true,
     prefers: { keys: 4 },

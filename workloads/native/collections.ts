@@ -17,11 +17,11 @@ export const nativeSet = nativeForm({
   },
   probe: { function: "set-get" },
   readShare: 0.4,
-  bearsKeys: true,
+  createsKeys: true,
   options: [
     wholeNumber("max_elements", 200, [1, 100_000], "number of elements after which a new key replaces the old one"),
   ],
-  writer({ keys, options, inUse, owed, own }) {
+  writer({ keys, options, inUse, finalKeys, own }) {
     const successorOf = keySuccessors(keys, options.groupOfKey);
     const sizes = new Map<string, number>();
     let lastElement = 0;
@@ -29,7 +29,7 @@ export const nativeSet = nativeForm({
       first: { function: "set-add", key, input: (lastElement += 1) },
       after({ outcome }) {
         if (outcome !== "ok") return null;
-        owed.add(key);
+        finalKeys.add(key);
         sizes.set(key, (sizes.get(key) ?? 0) + 1);
         if (sizes.get(key) === own("max_elements")) inUse[inUse.indexOf(key)] = successorOf(key);
         return null;

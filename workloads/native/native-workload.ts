@@ -14,10 +14,10 @@ interface Context extends Beginning {
   /** The keys that get operations. A writer may replace them. */
   readonly inUse: string[];
   /** The keys that the final reads cover. A writer may add some. */
-  readonly owed: Set<string>;
+  readonly finalKeys: Set<string>;
 }
 
-interface Specification extends Pick<Workload, "name" | "description" | "checker" | "prefers" | "bearsKeys"> {
+interface Specification extends Pick<Workload, "name" | "description" | "checker" | "prefers" | "createsKeys"> {
   readonly functions: Readonly<Record<string, Signature>>;
   readonly options: readonly OwnOption[];
   /** What each node must answer for each key in the end. */
@@ -50,21 +50,21 @@ export function nativeWorkload(specification: Specification): Workload {
   };
   return generatedWorkload({ ...about, readsOf, floorsBeyond }, table, (beginning) => {
     const { keys, options, own } = beginning;
-    const [inUse, owed, pick] = [[...keys], new Set(keys), pickerOf(options)];
+    const [inUse, finalKeys, pick] = [[...keys], new Set(keys), pickerOf(options)];
     const source = (random: Random): TaskSource => {
-      const writer = writerOf({ ...beginning, random, inUse, owed });
+      const writer = writerOf({ ...beginning, random, inUse, finalKeys });
       const write = (): Task => writer(pick(random, inUse));
       const read = (key: JsonValue): Task => ({ first: probeOf(key ?? pick(random, inUse), own), after: () => null });
       return { write, read: readShare === undefined ? write : read };
     };
     return {
       load: new TaskLoad(source, beginning, about.name, readShare === undefined ? 0 : own("read_share"), own("burst")),
-      keys: () => [...owed],
+      keys: () => [...finalKeys],
       declared: {
         functions: about.functions,
         reads,
         get finalReads() {
-          return readsOf([...owed], options);
+          return readsOf([...finalKeys], options);
         },
       },
     };

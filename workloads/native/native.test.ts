@@ -37,15 +37,15 @@ test.each(Object.keys(options) as Name[])(
   },
 );
 
-type Conviction = readonly [Name, Mistake, RegExp];
+type Detection = readonly [Name, Mistake, RegExp];
 
 /** Each of these spends seconds on its explanation. */
-const slow: readonly Conviction[] = [
+const slow: readonly Detection[] = [
   ["set", "drops a write", /lost write.*own set-add, set-get/],
   ["counter", "adds twice", /resurrected write.*own counter-add/],
 ];
 
-test.each<Conviction>([
+test.each<Detection>([
   ...(isNightly ? slow : []),
   ["uniqueIds", "drops a write", /duplicate id.*given twice.*own generate/],
   ["mutex", "ends leases early", /Mutual exclusion broke/],
@@ -54,7 +54,7 @@ test.each<Conviction>([
   ["mutex", "ignores tokens", /Fencing broke/],
   ["bank", "drops a write", /wrong total.*, not 80/],
   ["bank", "overdraws", /negative balance.*holds -\d/],
-])("%s convicts a system that %s", (name, mistake, summary) => {
+])("%s detects a system that %s", (name, mistake, summary) => {
   const { verdict } = play(name, { perform: nativeStore(mistake) });
   expect([verdict.valid, verdict.summary]).toEqual([false, expect.stringMatching(summary)]);
   expect(verdict.violations[0]?.operations.length).toBeGreaterThan(0);

@@ -1,4 +1,4 @@
-// Sets, counters, ids, leases and banks in memory, with one planted mistake or none.
+// Sets, counters, ids, leases and banks in memory, with one deliberate mistake or none.
 import { getOrCreate } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";

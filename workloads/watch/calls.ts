@@ -8,7 +8,9 @@ const isEvent = (value: unknown): boolean =>
   Array.isArray(value) && value.length === 3 && isRevision(value[0]) && typeof value[1] === "string";
 
 /** What is wrong with the form of an operation, or null. */
-export function refusedByWatch(operation: Pick<Operation, "function" | "input" | "outcome" | "output">): string | null {
+export function validateWatchOperation(
+  operation: Pick<Operation, "function" | "input" | "outcome" | "output">,
+): string | null {
   return problemOfInput(operation.function, operation.input) ?? problemOfAnswer(operation);
 }
 

@@ -55,17 +55,17 @@ function explains(log: Log, operations: readonly Operation[]): boolean {
   // Each write takes effect as early as its call and the writes before it allow.
   const effectNs = (upTo: number): number => Math.max(...log.flatMap(([at, { callNs }]) => (at <= upTo ? callNs : [])));
   if (log.some(([at, { returnNs }]) => effectNs(at) > (returnNs ?? Infinity))) return false;
-  const owed = new Map<number, WatchEvent[]>();
+  const expected = new Map<number, WatchEvent[]>();
   return operations.every(({ function: name, process, input, output, returnNs }) => {
     if (name === "watch") {
       const own = log.filter(([at]) => at >= (input as WatchInput).from).toSorted(([one], [other]) => one - other);
-      owed.set(
+      expected.set(
         process,
         own.map(([at, write]) => [at, (write.input as EntryInput).name, (write.input as EntryInput).value ?? null]),
       );
     }
     const isNext = (event: WatchEvent): boolean =>
-      JSON.stringify(owed.get(process)?.shift()) === JSON.stringify(event) && effectNs(event[0]) < Number(returnNs);
+      JSON.stringify(expected.get(process)?.shift()) === JSON.stringify(event) && effectNs(event[0]) < Number(returnNs);
     return name !== "events" || (output as Events).events.every(isNext);
   });
 }

@@ -1,7 +1,7 @@
 // Judges watches: events are ordered, unique and complete, and all clients see the same rising revisions.
 // Source of the promises: https://etcd.io/docs/v3.5/learning/api_guarantees/#watch-apis
 import {
-  doubt,
+  unknownReason,
   getOrCreate,
   sequencesOf,
   show,
@@ -17,11 +17,11 @@ import { ByValue } from "../by-value.js";
 import { problemOfInput, problemOfAnswer } from "./calls.js";
 import { reach } from "./directory.js";
 import { explain } from "./explain.js";
-import { Ledger, Unjudgeable } from "./ledger.js";
+import { ChangeLog, Unjudgeable } from "./change-log.js";
 
-/** Hands each call and each answer of a growing history to the ledger of its key, once. */
+/** Hands each call and each answer of a growing history to the change log of its key, once. */
 class Reading {
-  readonly keys = new ByValue<{ readonly key: JsonValue; readonly ledger: Ledger }>();
+  readonly keys = new ByValue<{ readonly key: JsonValue; readonly changeLog: ChangeLog }>();
   problem: string | null = null;
   #called = 0;
   #open: readonly number[] = [];
@@ -58,8 +58,8 @@ class Reading {
     try {
       const problem = step === "called" ? problemOfInput(name, input) : problemOfAnswer(operation);
       if (problem !== null) throw new Unjudgeable(problem);
-      const { ledger } = this.keys.get(key) ?? this.keys.set(key, { key, ledger: new Ledger() });
-      ledger[step](operation);
+      const { changeLog } = this.keys.get(key) ?? this.keys.set(key, { key, changeLog: new ChangeLog() });
+      changeLog[step](operation);
     } catch (error) {
       if (!(error instanceof Unjudgeable)) throw error;
       this.problem = `${name} ${show(input)} by process ${process}: ${error.message}`;
@@ -70,7 +70,7 @@ class Reading {
   get failure(): Result | null {
     const violations = this.keys
       .values()
-      .flatMap(({ ledger }) => (ledger.mistake === null ? [] : explain(ledger.mistake, this.operations)));
+      .flatMap(({ changeLog }) => (changeLog.mistake === null ? [] : explain(changeLog.mistake, this.operations)));
     if (violations.length > 0) return { valid: false, violations };
     return this.problem === null
       ? null
@@ -79,30 +79,40 @@ class Reading {
 }
 
 /** A gap shows only when a later event arrives. So a history proves nothing beyond the last events of its watchers. */
-function doubtOf(key: JsonValue, { changes, watchers, oldest }: Ledger, run: Recorded): UnknownReason | null {
+function unknownReasonOf(
+  key: JsonValue,
+  { changes, watchers, oldest }: ChangeLog,
+  run: Recorded,
+): UnknownReason | null {
   const finalNs = startOfPhase(sequencesOf(run).others, "final-read") ?? Infinity;
   const ofKey = key === null ? "" : ` of key ${show(key)}`;
   const underLoad = changes.filter((one) => one.isAcknowledged && one.firstSeenNs < finalNs);
   const newest = underLoad.at(-1)?.seen.revision;
-  if (newest === undefined) return doubt("no-observation", `no change${ofKey} was acknowledged`, "vacuous");
+  if (newest === undefined) return unknownReason("no-observation", `no change${ofKey} was acknowledged`, "vacuous");
   const lacks = (who: string): UnknownReason =>
-    doubt("final-reads-missing", `${who} reached revision ${newest}, the last change${ofKey} under load`);
+    unknownReason("final-reads-missing", `${who} reached revision ${newest}, the last change${ofKey} under load`);
   const all = [...watchers.values()];
-  const stuck = all.find(({ askedNs, isBroken, owed }) => askedNs >= finalNs && !isBroken && owed <= newest);
+  const stuck = all.find(
+    ({ askedNs, isBroken, nextRevision }) => askedNs >= finalNs && !isBroken && nextRevision <= newest,
+  );
   if (stuck !== undefined) return lacks(`the watcher of process ${stuck.opened.process} got no error, but never`);
   const arrived = all.filter(
     ({ opened, last }) => (last?.revision ?? 0) >= newest && (finalNs === Infinity || opened.callNs >= finalNs),
   );
-  const owing = run.onlyLeaderServes === true ? [] : (run.nodes ?? []);
-  const silent = owing.filter((node) => !arrived.some(({ opened }) => opened.node === node));
+  const requiredNodes = run.onlyLeaderServes === true ? [] : (run.nodes ?? []);
+  const silent = requiredNodes.filter((node) => !arrived.some(({ opened }) => opened.node === node));
   if (silent.length > 0) return lacks(`in the end, no watcher on ${silent.join(", ")}`);
   if (arrived.length === 0) return lacks("in the end, no watcher");
   if (!underLoad.some(({ isDelivered }) => isDelivered))
-    return doubt("no-observation", `no watcher received an acknowledged change${ofKey} from the load`, "vacuous");
+    return unknownReason(
+      "no-observation",
+      `no watcher received an acknowledged change${ofKey} from the load`,
+      "vacuous",
+    );
   const replayedFrom = Math.max(oldest, (changes.at(-1)?.seen.revision ?? 0) - reach.final);
   const unseen = underLoad.find(({ isDelivered, seen }) => !isDelivered && seen.revision >= replayedFrom);
   if (unseen === undefined) return null;
-  return doubt(
+  return unknownReason(
     "final-reads-missing",
     `no watcher covered revision ${unseen.seen.revision}${ofKey}, so its loss could not show`,
   );
@@ -111,11 +121,12 @@ function doubtOf(key: JsonValue, { changes, watchers, oldest }: Ledger, run: Rec
 function check(run: Recorded): Result {
   const reading = new Reading(sequencesOf(run).operations).readOn();
   const keys = reading.keys.values();
-  if (reading.problem === null) for (const { ledger } of keys) ledger.finish();
+  if (reading.problem === null) for (const { changeLog } of keys) changeLog.finish();
   const { failure } = reading;
   if (failure !== null) return failure;
-  const unknown = keys.flatMap(({ key, ledger }) => doubtOf(key, ledger, run) ?? []);
-  const sum = (of: (ledger: Ledger) => number): number => keys.reduce((all, { ledger }) => all + of(ledger), 0);
+  const unknown = keys.flatMap(({ key, changeLog }) => unknownReasonOf(key, changeLog, run) ?? []);
+  const sum = (of: (changeLog: ChangeLog) => number): number =>
+    keys.reduce((all, { changeLog }) => all + of(changeLog), 0);
   const delivered = sum(({ changes }) => changes.filter(({ isDelivered }) => isDelivered).length);
   const sentence =
     `${sum(({ watchers }) => watchers.size)} watchers received ${sum(({ counts }) => counts.events)} events, ` +

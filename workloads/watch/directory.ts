@@ -4,7 +4,7 @@ import type { Random } from "../../history/index.js";
 
 const entriesInUse = 8;
 /** A system may keep only the last changes of an entry, and drop others without an error. NATS keeps 64. */
-export const mostChangesOfEntry = 32;
+export const maxChangesOfEntry = 32;
 /** How many revisions a watcher starts before or after the newest one, at most. */
 export const reach = { future: 20, recent: 200, far: 3_000, final: 20_000 } as const;
 /** A system removes old revisions in the background. Only then can a watcher see whether too much is gone. */
@@ -40,7 +40,7 @@ export class Directory {
     const entry = random.pick(this.#entries);
     const { name } = entry;
     entry.exists = !entry.exists || random.chance(0.4);
-    if (++entry.changes === mostChangesOfEntry) Object.assign(entry, this.#newEntry());
+    if (++entry.changes === maxChangesOfEntry) Object.assign(entry, this.#newEntry());
     return entry.exists ? this.#put(name) : this.#delete(name);
   }
 

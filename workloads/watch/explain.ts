@@ -11,19 +11,19 @@ import {
 } from "../../checker/index.js";
 import type { WatchInput } from "../../cluster/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
-import type { Delivery, Mistake, Sighting } from "./ledger.js";
+import type { Delivery, Mistake, Observation } from "./change-log.js";
 
 type Row = SideBySide["rows"][number];
 
-interface Story {
+interface Description {
   readonly sentence: string;
   readonly operations: readonly number[];
   readonly rows: readonly Row[];
 }
 
-const changeOf = ({ name, value }: Sighting): string =>
+const changeOf = ({ name, value }: Observation): string =>
   value === null ? `delete of ${name}` : `put of ${name} = ${show(value)}`;
-const cellOf = (seen: Sighting, mark?: Cell["mark"]): Cell => ({
+const cellOf = (seen: Observation, mark?: Cell["mark"]): Cell => ({
   title: `revision ${seen.revision}`,
   text: seen.value === null ? `delete ${seen.name}` : `${seen.name} = ${show(seen.value)}`,
   ...(mark === undefined ? {} : { mark }),
@@ -38,7 +38,7 @@ class Narrator {
     return operation;
   }
 
-  tell(mistake: Mistake): Story {
+  tell(mistake: Mistake): Description {
     if ("delivery" in mistake) return this.#ofWatcher(mistake.delivery, "missed" in mistake ? mistake.missed : null);
     if ("event" in mistake) {
       const { event } = mistake;
@@ -64,7 +64,7 @@ class Narrator {
     };
   }
 
-  #ofWatcher({ opened, before, event }: Delivery, missed: Sighting | null): Story {
+  #ofWatcher({ opened, before, event }: Delivery, missed: Observation | null): Description {
     const { from } = this.at(opened).input as WatchInput;
     const label = `${this.#who(event)} that started at revision ${from}`;
     const place = before === null ? "as its first event" : `directly after revision ${before.revision}`;
@@ -83,15 +83,15 @@ class Narrator {
     };
   }
 
-  #who({ by }: Sighting): string {
+  #who({ by }: Observation): string {
     return `a ${this.at(by).function === "events" ? "watcher" : "writer"} on ${nodeOf(this.at(by))}`;
   }
 
-  #fact(seen: Sighting): string {
+  #fact(seen: Observation): string {
     return `${this.#who(seen)} saw the ${changeOf(seen)} as revision ${seen.revision} at ${endOf(this.at(seen.by))}`;
   }
 
-  #row(seen: Sighting, place: number, mark?: Cell["mark"]): Row {
+  #row(seen: Observation, place: number, mark?: Cell["mark"]): Row {
     return { label: this.#who(seen), cells: [...Array.from({ length: place }, () => null), cellOf(seen, mark)] };
   }
 }

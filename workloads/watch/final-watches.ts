@@ -16,7 +16,7 @@ function* catchUp(thread: number, watchers: Watchers): Steps {
   if (watcher === undefined) return;
   watcher.answersLeft = Infinity;
   const { newest } = watcher.directory;
-  while (watchers.byThread.has(thread) && watcher.owed <= newest) yield eventsOf(watcher);
+  while (watchers.byThread.has(thread) && watcher.nextRevision <= newest) yield eventsOf(watcher);
 }
 
 function* replay(thread: number, watchers: Watchers, directories: readonly Directory[]): Steps {

@@ -6,7 +6,7 @@ import { shapeOptions } from "../load-shape.js";
 import { share, wholeNumber } from "../options.js";
 import { declareFunctions, rowsIn } from "../signatures.js";
 import type { Workload } from "../workload.js";
-import { refusedByWatch } from "./calls.js";
+import { validateWatchOperation } from "./calls.js";
 import { orderedWatches } from "./checker.js";
 import { Directory } from "./directory.js";
 import { finalWatches } from "./final-watches.js";
@@ -39,7 +39,7 @@ const generated = generatedWorkload(
     functions,
     reads,
     signatures,
-    problemOfOperation: refusedByWatch,
+    problemOfOperation: validateWatchOperation,
     prefers: { keys: 1 },
     floorsBeyond: {
       mean_concurrency: "a watcher stays open between its operations",
@@ -59,7 +59,7 @@ const generated = generatedWorkload(
     return {
       load: new WatchLoad(beginning, directories, watchers),
       finalReads: (boundMs, without) => finalWatches(beginning.options, { directories, watchers }, boundMs, without),
-      // The final requests depend on the answers, so the checker demands them itself.
+      // The final requests depend on the answers, so the checker requires them itself.
       // A client answers `events` from its own buffer, and a node needs no majority to accept a watcher.
       declared: { functions, reads, passive: reads, finalReads: [] },
     };
@@ -69,8 +69,8 @@ const generated = generatedWorkload(
 export const watch: Workload = {
   ...generated,
   problems(options) {
-    const least = 2 * options.nodes.length;
-    const tooFew = `the watch workload needs a watcher and a writer on each node: give it --concurrency ${least} or more`;
-    return [...generated.problems(options), ...(options.concurrency < least ? [tooFew] : [])];
+    const min = 2 * options.nodes.length;
+    const tooFew = `the watch workload needs a watcher and a writer on each node: give it --concurrency ${min} or more`;
+    return [...generated.problems(options), ...(options.concurrency < min ? [tooFew] : [])];
   },
 };

@@ -9,10 +9,10 @@ import { arrivalsOf, pickerOf } from "../load-shape.js";
 import type { Directory } from "./directory.js";
 import { askEveryMs, eventsOf, type OpenWatcher, type Watchers } from "./watchers.js";
 
-const mostWatchersOfNode = 3;
+const maxWatchersOfNode = 3;
 /** One watcher of each node lives this many times as long as the others. */
 const steadyFactor = 30;
-const mostEnded = 8;
+const maxEnded = 8;
 
 export class WatchLoad implements Generator {
   readonly #random: Random;
@@ -33,7 +33,7 @@ export class WatchLoad implements Generator {
     const [random, nodes] = [createRandom(seed, "watch"), options.nodes.length];
     this.#random = random.fork("choices");
     this.#arrivals = arrivalsOf(random.fork("arrivals"), options, 1);
-    const ofNode = Math.min(mostWatchersOfNode, Math.ceil(Math.floor(options.concurrency / nodes) / 2));
+    const ofNode = Math.min(maxWatchersOfNode, Math.ceil(Math.floor(options.concurrency / nodes) / 2));
     this.#dueMs = Array.from({ length: nodes * ofNode }, () => 0);
   }
 
@@ -82,7 +82,7 @@ export class WatchLoad implements Generator {
     const place = this.#ended.findLastIndex(({ node }) => node !== thread % nodes || nodes === 1);
     const [resumed] = place >= 0 && random.chance(own("resume_share")) ? this.#ended.splice(place, 1) : [];
     const directory = resumed?.watcher.directory ?? this.#anyDirectory();
-    const from = resumed?.watcher.owed ?? directory.start(random, own("future_share"), nowMs);
+    const from = resumed?.watcher.nextRevision ?? directory.start(random, own("future_share"), nowMs);
     return this.watchers.open(thread, directory, from, answers);
   }
 
@@ -97,7 +97,7 @@ export class WatchLoad implements Generator {
     this.#dueMs[thread] = nowMs + askEveryMs;
     const watcher = this.watchers.answered(update);
     if (watcher === null || operation.function === "watch") return;
-    if (this.#ended.push({ watcher, node: thread % this.beginning.options.nodes.length }) > mostEnded)
+    if (this.#ended.push({ watcher, node: thread % this.beginning.options.nodes.length }) > maxEnded)
       this.#ended.shift();
   }
 

@@ -7,7 +7,7 @@ import { minos, temporaryFolder } from "../../test/testing/minos.js";
 for (const [system = "", ...more] of [["etcd"], ["etcd", "--set", "client=etcd3"], ["nats"]])
   await describeInstalled(await entryNamed(system), ["the watches of", system, ...more].join(" "), () => {
     test("are valid without faults", { timeout: 120_000 }, async () => {
-      const words = [
+      const args = [
         "run",
         "--system",
         system,
@@ -19,7 +19,7 @@ for (const [system = "", ...more] of [["etcd"], ["etcd", "--set", "client=etcd3"
         "--time-limit",
         "3s",
       ];
-      const { code, out, err } = await minos(words, { cwd: temporaryFolder() });
+      const { code, out, err } = await minos(args, { cwd: temporaryFolder() });
       expect(code, out + err).toBe(0);
     });
   });

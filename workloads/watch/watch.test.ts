@@ -3,7 +3,7 @@ import { judgeDocument } from "../../plan/index.js";
 import { growingRun, grouped } from "../../checker/index.js";
 import { fieldOf, formatEdn, History, readHistory } from "../../history/index.js";
 import { testOptions } from "../testing/options.js";
-import { mostChangesOfEntry } from "./directory.js";
+import { maxChangesOfEntry } from "./directory.js";
 import { watch } from "./index.js";
 import { orderedWatches } from "./checker.js";
 import { play, verdictOf, type Server } from "./testing/histories.js";
@@ -29,8 +29,8 @@ test.each<readonly [string, string, (server: Server) => unknown]>([
     "value from nowhere",
     (server) => server.log.push({ key: "k0", event: [(server.revision += 1), "e1", -1] }),
   ],
-])("a system that %s is convicted, also while its history grows", (_, name, lie) => {
-  const { events } = play(lie);
+])("a system that %s is detected, also while its history grows", (_, name, defect) => {
+  const { events } = play(defect);
   const { violations } = verdictOf(events);
   expect(violations).toMatchObject([{ class: name }]);
   const history = new History();
@@ -64,7 +64,7 @@ test("a system that calls every revision compacted is not valid", () => {
 test("no entry gets more changes than a system with a short history keeps", () => {
   const writes = play(compact, { ratePerS: Infinity }).planned.filter((one) => one.function.endsWith("-entry"));
   const ofEntries = [...grouped(writes, ({ input }) => fieldOf(input, "name")).values()];
-  expect(Math.max(...ofEntries.map(({ length }) => length))).toBe(mostChangesOfEntry);
+  expect(Math.max(...ofEntries.map(({ length }) => length))).toBe(maxChangesOfEntry);
 });
 
 test("the writes come to rest with a delete", () => {

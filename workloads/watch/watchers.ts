@@ -1,14 +1,14 @@
 // The open watcher of each thread. The load leaves them to the final reads.
 import type { ClientRequest, Events } from "../../cluster/index.js";
 import type { GeneratorUpdate } from "../generator.js";
-import { refusedByWatch } from "./calls.js";
+import { validateWatchOperation } from "./calls.js";
 import type { Directory } from "./directory.js";
 
 export interface OpenWatcher {
   readonly number: number;
   readonly directory: Directory;
-  /** The lowest revision that it is still owed. */
-  owed: number;
+  /** The lowest revision that it has yet to receive. */
+  nextRevision: number;
   /** Only answers with events count. So a watcher outlasts a fault of its node, and a stuck one stays until the end. */
   answersLeft: number;
 }
@@ -28,7 +28,7 @@ export class Watchers {
 
   open(thread: number, directory: Directory, from: number, answers: number): ClientRequest {
     const number = (this.#lastNumber += 1);
-    this.byThread.set(thread, { number, directory, owed: from, answersLeft: answers });
+    this.byThread.set(thread, { number, directory, nextRevision: from, answersLeft: answers });
     return { function: "watch", key: directory.key, input: { watcher: number, from } };
   }
 
@@ -36,11 +36,11 @@ export class Watchers {
   answered({ operation, reply, nowMs }: GeneratorUpdate): OpenWatcher | null {
     const watcher = this.byThread.get(operation.thread);
     if (watcher === undefined) throw new Error(`thread ${operation.thread} answered without a watcher`);
-    const isOk = reply.outcome === "ok" && refusedByWatch({ ...operation, ...reply }) === null;
+    const isOk = reply.outcome === "ok" && validateWatchOperation({ ...operation, ...reply }) === null;
     const { events, oldest = null }: Events =
       isOk && operation.function === "events" ? (reply.output as Events) : { events: [] };
     const [last] = events.at(-1) ?? [];
-    if (last !== undefined) [watcher.owed, watcher.answersLeft] = [last + 1, watcher.answersLeft - 1];
+    if (last !== undefined) [watcher.nextRevision, watcher.answersLeft] = [last + 1, watcher.answersLeft - 1];
     if (oldest !== null) watcher.directory.compacted(oldest, nowMs);
     else if (isOk && watcher.answersLeft > 0) return null;
     this.byThread.delete(operation.thread);

@@ -2,7 +2,7 @@
 // confidence, despite rare failures, untestable commits and other bugs.
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../../history/index.js";
-import { tickAtEachLook } from "../../../test/testing/clock.js";
+import { tickAtEachClockRead } from "../../../test/testing/clock.js";
 import type { Plan } from "../../../run/index.js";
 import { bisect, Untestable, type AtCommit, type BisectReport } from "./bisect.js";
 import type { SeedResult } from "./evidence.js";
@@ -114,7 +114,7 @@ test("reports a good commit that fails, and a bad commit that does not", async (
   const rateAt = (): number => 0.5;
   const good = await search(random, { commits: 9, culprit: 0, rateAt });
   expect(good.outcome).toMatchObject({ kind: "not as said", why: expect.stringMatching(/is not good/) as unknown });
-  tickAtEachLook(0.1);
+  tickAtEachClockRead(0.1);
   const bad = await search(random, { commits: 9, culprit: 99, rateAt }, 500);
   expect(bad.outcome).toMatchObject({ kind: "not as said", why: expect.stringMatching(/is not bad/) as unknown });
   const unfit = await search(random, { commits: 9, culprit: 4, rateAt, broken: new Set([8]) });
@@ -126,7 +126,7 @@ test("reports a good commit that fails, and a bad commit that does not", async (
 
 test("the recorded schedule makes a commit bad by reproducing the failure, and not good by passing", async () => {
   // No seed fails on commit 4, so only the budget ends the measurement of its rate.
-  tickAtEachLook(0.1);
+  tickAtEachClockRead(0.1);
   const world = { commits: 9, culprit: 6, rateAt: () => 0.9 };
   const { tried } = await search(createRandom(12, "bisect"), { ...world, recordedFrom: 4 }, 200);
   expect(tried.find(({ commit }) => Number(commit.hash) === 4)).toMatchObject({ state: "bad", recorded: true });

@@ -1,7 +1,7 @@
 // Finds the commit that introduced an intermittent failure. One run that reproduces the failure makes a
 // commit bad. The failure's rate decides how many clean runs make a commit good, so that the
 // answer is wrong with a probability of at most 1 %. Finally, the two neighbours are checked again.
-import { chanceOfMissing, cleanRunsNeeded, surelyAtLeast, wilson, type Interval, type Rate } from "../rates.js";
+import { chanceOfMissing, cleanRunsNeeded, rateLowerBound, wilson, type Interval, type Rate } from "../rates.js";
 import {
   allRuns,
   noRuns,
@@ -57,7 +57,10 @@ export interface CommitEntry {
   readonly commit: Commit;
   readonly state: CommitState;
   readonly tally: Tally;
-  /** Whether the recorded schedule reproduces the failure; null: not tried. False proves little, because any change shifts the timing. */
+  /**
+   * Whether the recorded schedule reproduces the failure; null: not tried. False proves little, because any change
+   * shifts the timing.
+   */
   readonly recorded: boolean | null;
   /** Why it cannot be tested; null where it can. */
   readonly reason: string | null;
@@ -265,7 +268,7 @@ class Bisection {
     if (suspect.isBad) suspect.state = "bad";
     else if (isHopeless(suspect.tally, this.#patience)) this.#giveUp(suspect);
     suspect.measured = rate;
-    if (rate.reproduced > 0) this.#bounds.push(surelyAtLeast(rate, errorChanceOfRate));
+    if (rate.reproduced > 0) this.#bounds.push(rateLowerBound(rate, errorChanceOfRate));
     this.#failingSeeds.unshift(
       ...drawn.filter((one) => reproductionIn(one, this.#signature)).flatMap(({ seed }) => seed ?? []),
     );

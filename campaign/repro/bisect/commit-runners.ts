@@ -61,8 +61,8 @@ const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInp
     const [planFile, results] = [join(folder, "plan.json"), join(folder, "store")];
     const requests = function* () {
       for (const seed of seeds) {
-        const words = ["--plan", planFile, "--allow-code", "--seed", String(seed ?? plan.seed), "--results", results];
-        yield { seed, cwd, words };
+        const args = ["--plan", planFile, "--allow-code", "--seed", String(seed ?? plan.seed), "--results", results];
+        yield { seed, cwd, args };
       }
     };
     try {

@@ -1,7 +1,7 @@
 // Another seed keeps what the user specified, and redraws the rest.
 import { expect, test } from "vitest";
 import type { Plan } from "../../../cluster/index.js";
-import { knownBadOf } from "../../../plan/planted-bugs.js";
+import { knownBadOf } from "../../../plan/mutants.js";
 import { prepareRun } from "../../../plan/prepare.js";
 import { systemNamed } from "../../../plan/systems.js";
 import { readRepro } from "../repro.js";

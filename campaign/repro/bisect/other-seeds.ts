@@ -1,6 +1,6 @@
 // Varies a recorded run: redraws what its seed decided, and keeps what the user specified.
 import { isDeepStrictEqual } from "node:util";
-import { huntPlan, loadOf, usualLoad } from "../../hunt/hunt-plan.js";
+import { huntPlan, loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
 import { noFloors, scheduleLimits, type Plan } from "../../../run/index.js";
 import type { System } from "../../../cluster/index.js";
@@ -14,14 +14,14 @@ export const lenientFloors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 6
  * Rejects if the system cannot run the recorded plan.
  */
 export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
-  const refusal = system.refuses(plan.nodes, plan.replication);
-  if (refusal !== null) throw new Error(refusal);
+  const problem = system.validateSize(plan.nodes, plan.replication);
+  if (problem !== null) throw new Error(problem);
   const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
   const same = { ...rest, system: system.name, build: system.buildHash, floors: lenientFloors };
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
   if (deterministic !== null && plan.nemesis.name === huntNemesisName && plan.rate_per_s !== "max") {
     // A replay file was shrunk, so other seeds use full hunt plans again.
-    const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
+    const timeLimitMs = Math.max(defaultLoad.timeLimitMs, plan.time_limit_ms);
     const base = { system, deterministic, timeLimitMs, ratePerS: plan.rate_per_s, ...loadOf(plan) };
     return (seed) => (seed === null ? same : huntPlan(seed, base));
   }

@@ -11,11 +11,11 @@ import { withSystemAt, type SystemAtCommit } from "./system-at-commit.js";
 
 const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
 
-function repository(): { readonly root: string; readonly git: (...words: readonly string[]) => string } {
+function repository(): { readonly root: string; readonly git: (...args: readonly string[]) => string } {
   const root = mkdtempSync(join(tmpdir(), "minos-repository-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-  const git = (...words: readonly string[]): string =>
-    execFileSync("git", [...who, ...words], { cwd: root, encoding: "utf8" });
+  const git = (...args: readonly string[]): string =>
+    execFileSync("git", [...who, ...args], { cwd: root, encoding: "utf8" });
   git("init", "--quiet", "--initial-branch=main");
   return { root, git };
 }
@@ -70,9 +70,9 @@ test("a module is rebuilt from its commit with the working copy's packages, and 
   });
   expect(existsSync(dirname(path))).toBe(false);
   expect(git("status", "--porcelain")).toBe(before);
-  const failed = await build("echo its last words; exit 3", (at) => at);
+  const failed = await build("echo its last line; exit 3", (at) => at);
   expect(failed).toEqual({
-    reason: expect.stringMatching(/ended with 3\nits last words/) as unknown,
+    reason: expect.stringMatching(/ended with 3\nits last line/) as unknown,
   });
   expect(await build("true", (at) => at)).toEqual({ reason: "it has no built.js" });
 });
@@ -114,7 +114,7 @@ test("a commit finds no package in the temporary folder, and cleaning finds the 
   onTestFinished(() => void vi.unstubAllEnvs());
   const made = await Repository.at(root);
   const [commit, system] = [await made.commit("HEAD", "--good"), join(root, "built.js")];
-  // No process has the number of this folder, which lies beside that of our process.
+  // No process has the number of this folder, which is beside that of our process.
   const prepare = `mkdir ../../../99999999-0; "${process.execPath}" -e 'require("of-a-stranger")'`;
   const { signal } = new AbortController();
   const at = await withSystemAt({ repository: made, commit, plan: {}, system, prepare, signal }, async (one) => one);

@@ -15,7 +15,7 @@ export interface Commit {
 }
 
 const format = "--format=%H%x00%an%x00%aI%x00%s";
-const commitsMax = 100_000;
+const maxCommits = 100_000;
 /** Enough for a large tree on a slow disk. */
 const gitTimeoutMs = 120_000;
 
@@ -48,9 +48,9 @@ export class Repository {
   }
 
   /** The commit whose hash a command prints; null if it fails. */
-  async #commitBy(words: readonly string[]): Promise<Commit | null> {
+  async #commitBy(args: readonly string[]): Promise<Commit | null> {
     try {
-      const hash = await this.#git(words);
+      const hash = await this.#git(args);
       const [commit] = parseCommits(await this.#git(["show", "--no-patch", format, hash.trim()]));
       return commit ?? null;
     } catch (error) {
@@ -81,9 +81,9 @@ export class Repository {
           ? "they share no commit"
           : `they parted at ${short(base)}: if that commit is good, pass it as --good`,
       );
-    const words = ["log", "--first-parent", "--reverse", `--max-count=${commitsMax + 1}`, format];
-    const since = parseCommits(await this.#git([...words, `${good.hash}..${bad.hash}`]));
-    if (since.length > commitsMax) throw new UsageError(`more than ${commitsMax} commits lie between them`);
+    const args = ["log", "--first-parent", "--reverse", `--max-count=${maxCommits + 1}`, format];
+    const since = parseCommits(await this.#git([...args, `${good.hash}..${bad.hash}`]));
+    if (since.length > maxCommits) throw new UsageError(`more than ${maxCommits} commits lie between them`);
     const begin = await this.find(`${since[0]?.hash ?? bad.hash}^1`);
     return [begin ?? good, ...since];
   }
@@ -103,8 +103,8 @@ export class Repository {
     }
   }
 
-  #git(words: readonly string[]): Promise<string> {
-    return git(this.folder, words, this.signal);
+  #git(args: readonly string[]): Promise<string> {
+    return git(this.folder, args, this.signal);
   }
 }
 
@@ -116,14 +116,14 @@ class GitFailed extends ClusterError {
 
 function git(
   cwd: string,
-  words: readonly string[],
+  args: readonly string[],
   signal?: AbortSignal,
   environment: NodeJS.ProcessEnv = {},
 ): Promise<string> {
   return new Promise((done, fail) => {
     const env = { ...process.env, LC_ALL: "C", GIT_TERMINAL_PROMPT: "0", ...environment };
     const limits = { timeout: gitTimeoutMs, maxBuffer: 256 * 1024 * 1024, signal };
-    execFile("git", words, { cwd, env, ...limits }, (error, out, err) => {
+    execFile("git", args, { cwd, env, ...limits }, (error, out, err) => {
       if (error === null) done(out);
       else if (signal?.aborted === true) fail(error);
       else if (error.code === "ENOENT") fail(new UsageError("git cannot be run", "install it, or put it on the PATH"));

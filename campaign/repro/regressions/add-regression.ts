@@ -7,9 +7,9 @@ import {
   isPath,
   isSimulated,
   knownBadOf,
-  refuseCode,
+  assertNoCode,
   sourceOf,
-  storyOf,
+  descriptionOf,
   withKnownBad,
   withRelativePaths,
 } from "../../../plan/index.js";
@@ -59,7 +59,8 @@ const nameOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9
 export async function addRegression(input: AddInput): Promise<Added> {
   const read = readRepro(input.from);
   const plan = read.replay === undefined ? read.plan : unpackPlan(read.replay, processFolder());
-  if (input.allowCode !== true) refuseCode(input.knownBad === undefined ? plan : withKnownBad(plan, null), input.from);
+  if (input.allowCode !== true)
+    assertNoCode(input.knownBad === undefined ? plan : withKnownBad(plan, null), input.from);
   const knownBad = input.knownBad ?? knownBadOf(plan);
   const subject = knownBad === null ? (read.classes[0] ?? "violation") : basename(knownBad).replace(/\.[a-z]+$/, "");
   const folder = regressionFolder(input.root, input.name ?? nameOf(`${subject}-seed-${plan.seed}`));
@@ -118,7 +119,7 @@ async function withKnownBadBuild(repro: StoredRepro, input: MakeInput, knownBad:
   // A patch is copied into the folder. A module stays with its dependencies.
   const patch = isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;
   const stored = patch !== undefined ? basename(patch) : isPath(knownBad) ? relative(folder, knownBad) : knownBad;
-  const named = { known_bad: stored, title: storyOf(knownBad) ?? file.title };
+  const named = { known_bad: stored, title: descriptionOf(knownBad) ?? file.title };
   return { file: { ...file, ...named }, run, patch };
 }
 

@@ -1,6 +1,13 @@
-// The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
+// The canaries of `minos ci`: runs each in simulation, to show that the checker detects it.
 import { simulateAndJudge, workloadNamed } from "../../../plan/index.js";
-import { canaryOf, lieKinds, lieNames, lying, whyNotApplicable, type LieName } from "../../../run/canary/index.js";
+import {
+  canaryOf,
+  canaryKinds,
+  canaryNames,
+  withCanary,
+  whyNotApplicable,
+  type CanaryName,
+} from "../../../run/canary/index.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
 import { huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
@@ -11,35 +18,35 @@ import { formOf } from "../../../workloads/index.js";
 const needMs = 400;
 const loadMs = 5_000;
 const ratePerS = 100;
-/** Several seeds, because a lie may be a legal answer by chance. */
+/** Several seeds, because a falsified answer may be legal by chance. */
 const seeds = [1, 2, 3] as const;
 
-/** One check for each lie that the system's functions allow. */
+/** One check for each canary that the system's functions allow. */
 export function canaryChecks(base: HuntBase): readonly Check[] {
   const plan = planOf(base, 1);
   const { functions } = formOf(workloadNamed(plan.workload.name, base.system), base.system, plan.workload.options);
-  return lieNames
-    .filter((lie) => whyNotApplicable(lie, functions) === null)
-    .map((lie) => ({
+  return canaryNames
+    .filter((canary) => whyNotApplicable(canary, functions) === null)
+    .map((canary) => ({
       part: "canary",
-      name: `canary ${lie}`,
-      title: `a client lies: ${lieKinds[lie].meaning}`,
+      name: `canary ${canary}`,
+      title: `a falsified answer: ${canaryKinds[canary].meaning}`,
       file: null,
       needMs,
-      perform: () => injectLie(base, lie),
+      perform: () => runCanary(base, canary),
     }));
 }
 
-/** A plan without faults, so that only the lie can cause a violation. */
+/** A plan without faults, so that only the canary can cause a violation. */
 function planOf(base: HuntBase, seed: number): Plan {
   const drawn = huntPlan(seed, { ...base, timeLimitMs: loadMs, ratePerS });
   return { ...drawn, nemesis: { name: huntNemesisName, options: {}, faults: [] } };
 }
 
-async function injectLie(base: HuntBase, lie: LieName): Promise<Outcome> {
+async function runCanary(base: HuntBase, canary: CanaryName): Promise<Outcome> {
   let told = 0;
   for (const seed of seeds) {
-    const system = lying(base.system, lie);
+    const system = withCanary(base.system, canary);
     const { verdict } = await simulateAndJudge(planOf(base, seed), system, base.deterministic);
     const outcome = canaryOf(verdict);
     if (outcome?.caught === true) return { kind: "passed", why: `found by ${outcome.caught_by}` };

@@ -1,4 +1,4 @@
-// Runs the checks of `minos ci` within a budget. A check is a regression, a lie or a seed batch.
+// Runs the checks of `minos ci` within a budget. A check is a regression, a canary or a seed batch.
 import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../../run/index.js";
 import type { Violation } from "../../../checker/index.js";
 import type { JudgedSimulation } from "../../../plan/index.js";
@@ -92,13 +92,13 @@ export async function performChecks(input: ChecksInput): Promise<readonly CheckR
     const leftMs = budgetMs === null ? Infinity : budgetMs - (checkBeganMs - beganMs);
     // How much slower this machine is than the one that made the regressions, as seen so far.
     const slowness = neededMs === 0 ? 1 : Math.max(1, spentOnKnownMs / neededMs);
-    const calmMs = neededMs + check.needMs * reserve;
+    const whenIdleMs = neededMs + check.needMs * reserve;
     const outcome: Outcome =
       signal?.aborted === true
         ? { kind: "skipped", why: "interrupted" }
         : leftMs > 0 && check.needMs * slowness * reserve <= leftMs
           ? await performed(check, leftMs, onBegin)
-          : notBegun(check, slowness, leftMs, calmMs <= (budgetMs ?? Infinity));
+          : notBegun(check, slowness, leftMs, whenIdleMs <= (budgetMs ?? Infinity));
     const tookMs = nowMs() - checkBeganMs;
     if (check.needMs > 0 && outcome.kind !== "skipped" && outcome.kind !== "starved") {
       neededMs += check.needMs;
@@ -123,9 +123,9 @@ async function performed(check: Check, leftMs: number, onBegin: ChecksInput["onB
 
 export const seconds = (ms: number): string => `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
 
-function notBegun({ needMs, isOptional }: Check, slowness: number, leftMs: number, fitsWhenCalm: boolean): Outcome {
+function notBegun({ needMs, isOptional }: Check, slowness: number, leftMs: number, fitsWhenIdle: boolean): Outcome {
   const room = `it may need ${seconds(needMs * slowness * reserve)}, and ${seconds(leftMs)} of the budget are left`;
-  if (isOptional !== true && fitsWhenCalm && slowness >= starvedFrom)
+  if (isOptional !== true && fitsWhenIdle && slowness >= starvedFrom)
     return { kind: "starved", why: `this machine takes ${slowness.toFixed(1)} times as long as expected; ${room}` };
   return { kind: "skipped", why: room };
 }

@@ -100,7 +100,7 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
       whyOf(worst.outcome),
       count,
       "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
-      ...(file === null ? [] : [`again    ${commandOfRegression(dirname(file))}`]),
+      ...(file === null ? [] : [`rerun    ${commandOfRegression(dirname(file))}`]),
       unknown,
       ...more.slice(1),
     ];
@@ -113,7 +113,7 @@ function notPassed({ check, outcome }: CiResult): readonly string[] {
   return outcome.leftOut === undefined ? [] : [`  ${check.name}: left out: ${outcome.leftOut}`];
 }
 
-/** `25 regressions: 24 passed, 1 skipped; 7 lies of clients: 7 passed; 50 fixed seeds`. */
+/** `25 regressions: 24 passed, 1 skipped; 7 canaries: 7 passed; 50 fixed seeds`. */
 function countsOf(results: readonly CiResult[]): string {
   return parts
     .flatMap((part) => {
@@ -125,7 +125,7 @@ function countsOf(results: readonly CiResult[]): string {
         const some = own.filter(({ outcome }) => outcome.kind === kind).length;
         return some === 0 ? [] : [`${some} ${kind}`];
       });
-      return [`${own.length} ${part === "canary" ? "lies of clients" : part}: ${kinds.join(", ")}`];
+      return [`${own.length} ${part === "canary" ? "canaries" : part}: ${kinds.join(", ")}`];
     })
     .join("; ");
 }
@@ -145,7 +145,7 @@ function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated"
     `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${check.name}: ${check.title}`,
     violation.sentence,
     ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs ?? null, good)}`]),
-    `${result.replayFile === null ? "again   " : "replay  "} ${againOf(result) ?? ""}`,
+    `${result.replayFile === null ? "rerun   " : "replay  "} ${againOf(result) ?? ""}`,
     ...(reportFile === null && good === null
       ? []
       : [`report   ${reportFile ?? "none could be written; the line above gives one"}`]),
@@ -165,8 +165,8 @@ export function faultInForce(timeNs: number | null, events: readonly HistoryEven
   let last: string | null = null;
   for (const event of events) {
     if (event.type !== "fault" || (timeNs !== null && event.time > timeNs)) continue;
-    const words = `${event.kind} of ${event.targets.join(", ")}`;
-    if (event.stage === "confirmed-on") on.set(event.fault, (last = words));
+    const description = `${event.kind} of ${event.targets.join(", ")}`;
+    if (event.stage === "confirmed-on") on.set(event.fault, (last = description));
     else if (event.stage === "confirmed-off") on.delete(event.fault);
   }
   if (on.size > 0) return `in force ${[...on.values()].join("; ")}`;
@@ -188,7 +188,7 @@ function greenLines(results: readonly CiResult[], count: string): readonly strin
   const passed = (part: Part): number =>
     results.filter(({ check, outcome }) => check.part === part && outcome.kind === "passed").length;
   const seconds = (results.reduce((sum, { tookMs }) => sum + tookMs, 0) / 1000).toFixed(1);
-  const lies = passed("canary") === 0 ? "" : `, and ${passed("canary")} lies of clients were found`;
+  const canaries = passed("canary") === 0 ? "" : `, and ${passed("canary")} canaries were detected`;
   const repeated = results.filter(({ check, outcome }) => check.lacksKnownBad === true && outcome.kind === "passed");
   const detecting = passed("regressions") - repeated.length;
   const which =
@@ -199,7 +199,7 @@ function greenLines(results: readonly CiResult[], count: string): readonly strin
     // We reserve "valid" for runs that meet all requirements of a verdict.
     `PASSED   ${passed("regressions")} regressions in ${seconds} s, no violation`,
     count,
-    ...(repeated.length > 0 && detecting === 0 ? [] : [`checked  ${which} known-bad build${lies}`]),
+    ...(repeated.length > 0 && detecting === 0 ? [] : [`checked  ${which} known-bad build${canaries}`]),
     ...repeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
     `bound    these schedules and seeds only: ${detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look"} for what is not yet known`,
   ];

@@ -39,7 +39,7 @@ export function resultsOfCi(results: readonly CiResult[], allowed = 0): Results 
 function adviceOf(results: readonly CiResult[]): string {
   const kinds = new Set(results.map(({ outcome }) => outcome.kind));
   if (kinds.has("violated"))
-    return "take the folder `store` from this job's artifacts (or run the line `replay` or `again` on this commit), open the report, and fix the system. Do not only run the job again: a violation stays a violation.";
+    return "take the folder `store` from this job's artifacts (or run the line `replay` or `rerun` on this commit), open the report, and fix the system. Do not only run the job again: a violation stays a violation.";
   if (kinds.has("ineffective"))
     return "a regression no longer detects its bug. See `docs/ci.md`, “An ineffective regression”.";
   if (kinds.has("starved"))

@@ -12,7 +12,7 @@ import { reasonOf, type Outcome } from "./check.js";
 export interface CiSurroundings {
   /** The `minos` program's file: each run is a process of its own. */
   readonly executable: string;
-  readonly storeRoot: string;
+  readonly resultsFolder: string;
   readonly signal: AbortSignal;
   /** Says how far a series of real runs has come. */
   readonly onProgress?: (text: string) => void;
@@ -30,16 +30,16 @@ export interface ClusterRun {
 
 export async function runOnCluster(
   { planFile, seed, knownBad }: ClusterRun,
-  { executable, storeRoot, signal }: CiSurroundings,
+  { executable, resultsFolder, signal }: CiSurroundings,
 ): Promise<ClusterResult> {
   // A regression is part of the project, like a test.
-  const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
-  for await (const [, run] of batch([{ words: [...words, "--results", storeRoot] }], {
+  const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
+  for await (const [, run] of batch([{ args: [...args, "--results", resultsFolder] }], {
     workers: 1,
     executable,
     signal,
   }))
-    return { ...run, outcome: outcomeOf(run, `minos run ${words.map(quoted).join(" ")}`, planFile) };
+    return { ...run, outcome: outcomeOf(run, `minos run ${args.map(quoted).join(" ")}`, planFile) };
   return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
 }
 

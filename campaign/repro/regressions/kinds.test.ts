@@ -11,7 +11,7 @@ import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
 import { readReplayFile } from "../replay-file.js";
 
-const surroundings = { executable: "", storeRoot: "store", signal: new AbortController().signal };
+const surroundings = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 
 function adding(from: string, more: Partial<AddInput> = {}): AddInput {
   const root = join(folder(), "regressions");
@@ -47,8 +47,8 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
   const executable = join(root, "executable.mjs");
   writeFileSync(
     executable,
-    `const word = (flag) => process.argv[process.argv.indexOf(flag) + 1];
-    const end = ${JSON.stringify(answers)}[word("--seed") + " " + process.argv.includes("--mutant")];
+    `const valueOf = (flag) => process.argv[process.argv.indexOf(flag) + 1];
+    const end = ${JSON.stringify(answers)}[valueOf("--seed") + " " + process.argv.includes("--mutant")];
     const violation = { class: "stale read", fingerprint: "f", sentence: "It was stale.", timeNs: null };
     console.log(JSON.stringify({
       valid: end === "valid" ? true : end === "violated" ? false : "unknown",

@@ -101,7 +101,7 @@ export async function performPerformance(
   const figures = await figuresOf(compared, surroundings);
   if ("kind" in figures) return figures;
   const { now, bad } = figures;
-  const comparison = `${words(now, plan, measure)}, and was ${words(baseline, plan, measure)}: ${percent(now / baseline - 1)}`;
+  const comparison = `${formatFigure(now, plan, measure)}, and was ${formatFigure(baseline, plan, measure)}: ${percent(now / baseline - 1)}`;
   const change = changeOf(now, baseline, band);
   if (change === "slower")
     return {
@@ -119,13 +119,13 @@ export async function performPerformance(
   if (changeOf(bad, baseline, band) !== "slower")
     return {
       kind: "ineffective",
-      why: `its known-bad build ${regression.known_bad} is not slower any more: ${words(bad, plan, measure)}`,
+      why: `its known-bad build ${regression.known_bad} is not slower any more: ${formatFigure(bad, plan, measure)}`,
     };
   return { kind: "passed", why: comparison, runs: seeds.length };
 }
 
 const percent = (share: number): string => `${share > 0 ? "+" : ""}${(share * 100).toFixed(1)} %`;
-const words = (figure: number, plan: Plan, measure: MeasureName): string =>
+const formatFigure = (figure: number, plan: Plan, measure: MeasureName): string =>
   isSimulated(plan)
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
@@ -150,13 +150,13 @@ export async function makePerformance(
   const { now, bad } = figures;
   if (changeOf(bad, now, band) !== "slower")
     throw new UsageError(
-      `${knownBad} is not clearly slower: ${words(bad, plan, measure)}, and the system ${words(now, plan, measure)}`,
+      `${knownBad} is not clearly slower: ${formatFigure(bad, plan, measure)}, and the system ${formatFigure(now, plan, measure)}`,
       `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
     );
   return {
     ...header,
     kind: "performance",
-    title: `An operation takes ${words(now, plan, measure)}, and with ${basename(knownBad)} ${words(bad, plan, measure)}.`,
+    title: `An operation takes ${formatFigure(now, plan, measure)}, and with ${basename(knownBad)} ${formatFigure(bad, plan, measure)}.`,
     took_ms: tookMs,
     measure,
     baseline: Number(now.toPrecision(5)),

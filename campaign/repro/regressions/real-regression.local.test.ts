@@ -20,13 +20,13 @@ process.exitCode = Number(end);`;
 
 test("a real run becomes a regression that is red until enough repeats are valid", async () => {
   const { cwd, minos } = folderWith({ "fake.mjs": fake });
-  const words = "run --on simulation --nodes 3 --keys 1 --time-limit 1s --seed 1 --nemesis none --canary stale-read";
-  await minos(...words.split(" "));
+  const args = "run --on simulation --nodes 3 --keys 1 --time-limit 1s --seed 1 --nemesis none --canary stale-read";
+  await minos(...args.split(" "));
   const [from, root] = [join(cwd, "store", "latest"), join(cwd, "regressions")];
   const { canary: _, ...plan } = JSON.parse(readFileSync(join(from, "plan.json"), "utf8")) as Record<string, unknown>;
   const real = { ...plan, on: "local", system: resolve("own/system.js"), settings: "reads=local" };
   writeFileSync(join(from, "plan.json"), JSON.stringify(real));
-  const around = { executable: join(cwd, "fake.mjs"), storeRoot: cwd, signal: new AbortController().signal };
+  const around = { executable: join(cwd, "fake.mjs"), resultsFolder: cwd, signal: new AbortController().signal };
   const ending = async <T>(ends: string, work: () => Promise<T>): Promise<T> => {
     writeFileSync(join(cwd, "ends"), ends);
     const result = await work();

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { UsageError, type Plan } from "../../../run/index.js";
 import { sourceOf } from "../../../plan/index.js";
 import { classesOf } from "../../batch/run-summary.js";
-import { cleanRunsNeeded, surelyAtLeast, type Rate } from "../rates.js";
+import { cleanRunsNeeded, rateLowerBound, type Rate } from "../rates.js";
 import { allRuns, seedsFrom, violatedRuns, type Tally } from "../repeat.js";
 import type { Repro, StoredRepro } from "../repro.js";
 import { reasonOf, type Outcome } from "./check.js";
@@ -31,7 +31,7 @@ const maxCleanRepeats = 60;
 const patience = 3;
 
 /** How many valid repeats make a bug of this rate fixed; Infinity if it was never reproduced. */
-export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(surelyAtLeast(rate, errorChance), errorChance);
+export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(rateLowerBound(rate, errorChance), errorChance);
 
 /** The plan stays in its file, which the user may edit. */
 const reproOf = ({ folder, classes }: CampaignRegression | RepeatsRegression): Repro<string> => ({

@@ -1,8 +1,8 @@
 // The checks of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
 import { join } from "node:path";
 import { subjectOf, systemNamed } from "../../../plan/index.js";
-import { usualLoad } from "../../hunt/hunt-plan.js";
-import { huntIn, huntOf, wordsOfLoad, type Hunt } from "../../hunt/hunt.js";
+import { defaultLoad } from "../../hunt/hunt-plan.js";
+import { huntIn, huntOf, argsOfLoad, type Hunt } from "../../hunt/hunt.js";
 import { performCase } from "./case-regression.js";
 import { canaryChecks } from "./canary-checks.js";
 import type { CiSurroundings } from "./cluster-runs.js";
@@ -76,7 +76,7 @@ async function systemsOf(regressions: readonly Regression[]): Promise<readonly S
     const system = await systemNamed(name);
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) continue;
-    const base = { system, deterministic, ...usualLoad };
+    const base = { system, deterministic, ...defaultLoad };
     subjects.push({ name: subjectOf({ system: system.name }), hunt: huntIn(base), canary: canaryChecks(base) });
   }
   return subjects;
@@ -85,8 +85,8 @@ async function systemsOf(regressions: readonly Regression[]): Promise<readonly S
 /** A program gets the options of the hunts that found its cases. It may promise nothing under other faults. */
 function programsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
   const loads = regressions.flatMap((one) => (one.kind === "case" ? (one.replay.hunt ?? []) : []));
-  const byWords = new Map(loads.map((load) => [wordsOfLoad(load, load.system).join(" "), load]));
+  const byArgs = new Map(loads.map((load) => [argsOfLoad(load, load.system).join(" "), load]));
   return Promise.all(
-    [...byWords].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canary: [] })),
+    [...byArgs].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canary: [] })),
   );
 }

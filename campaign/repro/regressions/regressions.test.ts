@@ -14,7 +14,7 @@ import { regressionCheck } from "./regression-run.js";
 import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
 import { tryPlan } from "./schedule-regression.js";
 
-const surroundings = { executable: "", storeRoot: "store", signal: new AbortController().signal };
+const surroundings = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));
@@ -79,7 +79,7 @@ test("a known-bad build that is not detected, one of another class, and an event
     expect(result.outcome).toMatchObject({ kind: "ineffective", why: expect.stringMatching(why) as unknown });
     expect(exitCodeOfCi([result], 1)).toBe(2);
     expect(ciLines([result])[1]).toMatch(/^unknown: ineffective/);
-    expect(ciLines([result])).toContain("again    minos ci --regressions system/store/regressions --only m13");
+    expect(ciLines([result])).toContain("rerun    minos ci --regressions system/store/regressions --only m13");
   }
 });
 

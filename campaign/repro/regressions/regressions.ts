@@ -3,7 +3,7 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
-import { quoted, readJson, unknownWord, UsageError, writeJson } from "../../../run/index.js";
+import { quoted, readJson, unknownName, UsageError, writeJson } from "../../../run/index.js";
 import { readReplayFile, type ReplayFile } from "../replay-file.js";
 import { isPath } from "../../../plan/index.js";
 import { measureNames } from "./measures.js";
@@ -128,7 +128,7 @@ export function chosenRegressions(regressions: readonly Regression[], only: stri
   if (only === undefined) return regressions;
   const found = regressions.filter(({ name }) => name === only);
   if (found.length === 0)
-    throw unknownWord(
+    throw unknownName(
       "regression",
       only,
       regressions.map(({ name }) => name),

@@ -1,6 +1,6 @@
 // Renews a regression that no longer detects its bug, by hunting the known-bad build again.
 import { UsageError } from "../../../run/index.js";
-import { loadOf, usualLoad } from "../../hunt/hunt-plan.js";
+import { loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
 import { huntIn } from "../../hunt/hunt.js";
 import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import { deterministicOf, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
@@ -29,7 +29,7 @@ export async function renewRegression(regression: ScheduleRegression, options: R
   const bad = withKnownBad<BuildChoice>({ system: replay.plan.system }, knownBad);
   const system = await systemNamed(bad.system, bad);
   const deterministic = await deterministicOf(system);
-  const base = { system, deterministic, ...usualLoad, ...loadOf(replay.plan), settings: bad.settings };
+  const base = { system, deterministic, ...defaultLoad, ...loadOf(replay.plan), settings: bad.settings };
   const seeds = { first: replay.plan.seed + 1, count: maxSeeds };
   let runs = 0;
   const found = await findViolation(huntIn(base), seeds, huntMs, signal, () => onProgress(`${name}: ${++runs} runs`));

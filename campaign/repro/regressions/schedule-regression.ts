@@ -95,10 +95,10 @@ async function whyNotRed(regression: ScheduleRegression): Promise<string | null>
 }
 
 function missing(who: string, reached: Events, wanted: ScheduleRegression["events"]): string | null {
-  const lacking = Object.entries(wanted).filter(([name, least]) => countIn(reached, name) < least);
+  const lacking = Object.entries(wanted).filter(([name, min]) => countIn(reached, name) < min);
   if (lacking.length === 0) return null;
-  const words = lacking.map(([name, least]) => `"${name}" ${countIn(reached, name)} of ${least} times`);
-  return `${who} does not reach the required events: ${words.join(", ")}`;
+  const descriptions = lacking.map(([name, min]) => `"${name}" ${countIn(reached, name)} of ${min} times`);
+  return `${who} does not reach the required events: ${descriptions.join(", ")}`;
 }
 
 /** Messages above this share of the most frequent one are background traffic. */
@@ -110,17 +110,17 @@ function eventsToReach(good: Events, bad: Events, quiet: Events): ScheduleRegres
   for (const { message, isLoss, count } of good.values())
     if (message !== undefined && isLoss !== true) received.set(message, count);
   const chatter = chatterShare * Math.max(0, ...received.values());
-  const least = (name: string): number => Math.min(countIn(good, name), countIn(bad, name));
+  const min = (name: string): number => Math.min(countIn(good, name), countIn(bad, name));
   const relevant = [...bad.keys()].filter(
-    (name) => least(name) > 0 && (received.get(bad.get(name)?.message ?? "") ?? 0) <= chatter,
+    (name) => min(name) > 0 && (received.get(bad.get(name)?.message ?? "") ?? 0) <= chatter,
   );
-  const required = (names: readonly string[], leastOf: (name: string) => number): ScheduleRegression["events"] =>
-    Object.fromEntries(names.toSorted().map((name) => [name, leastOf(name)]));
+  const required = (names: readonly string[], minOf: (name: string) => number): ScheduleRegression["events"] =>
+    Object.fromEntries(names.toSorted().map((name) => [name, minOf(name)]));
   const own = relevant.filter((name) => !quiet.has(name));
   // Use lost messages only as a last resort: any change of timing loses different ones.
   const lasting = own.filter((name) => bad.get(name)?.isLoss !== true);
   if (own.length > 0) return required(lasting.length > 0 ? lasting : own, () => 1);
-  const more = relevant.filter((name) => least(name) > countIn(quiet, name));
+  const more = relevant.filter((name) => min(name) > countIn(quiet, name));
   return more.length > 0 ? required(more, (name) => countIn(quiet, name) + 1) : required(relevant, () => 1);
 }
 

@@ -24,7 +24,7 @@ const injectedOf = (faults: readonly Fault[]) =>
   });
 const startsOf = ({ injected }: Candidate) => injected.map(({ fault }) => fault.at_ms);
 
-test("a fault comes from its last event, and void faults go", () => {
+test("a fault comes from its last event, and skipped faults go", () => {
   const resolved = pause(0, { target: { by: "name", nodes: ["n2"] } });
   const events = [
     { fault: 0, time: 1e9, stage: "requested", spec: pause(0) },
@@ -57,7 +57,7 @@ test("the time limit may drop no fault of a shrunk plan", () => {
   expect(planFileFor(prepared.plan, candidate).nemesis.faults).toEqual([pause(2000, { paced: true })]);
 });
 
-test("each end of a drawn schedule is a plan that runs, with floors of its own", async () => {
+test("each end of a drawn schedule is a plan that runs, with requirements of its own", async () => {
   const injected = injectedOf(prepared.plan.nemesis.faults);
   const fileFrom = (from: number) => planFileFor(prepared.plan, early(limits)(injected.slice(from)));
   for (const { nemesis, time_limit_ms: timeLimitMs } of injected.map(({ index }) => fileFrom(index)))
@@ -69,7 +69,7 @@ test("each end of a drawn schedule is a plan that runs, with floors of its own",
   }
 });
 
-test("a shrunk swarm stays a swarm, and its triggers do not fire a second time", () => {
+test("a shrunk schedule of overlapping faults stays overlapping, and its triggers do not fire a second time", () => {
   const plan = { ...prepared.plan, nemesis: { name: "rough", faults: [], options: { triggers: [{ do: "kill" }] } } };
   expect(planFileFor(plan, early(limits)(injectedOf([pause(0)]))).nemesis.options).toEqual({ triggers: [] });
 });

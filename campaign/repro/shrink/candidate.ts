@@ -88,11 +88,11 @@ export const asRecorded =
   };
 
 /**
- * The content of a candidate's plan file. It keeps only the floors that do not grow with the run: the upper
+ * The content of a candidate's plan file. It keeps only the requirements that do not grow with the run: the upper
  * limits, and those that were turned off. `minos run` computes the others anew.
  */
 export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
-  const { floors, floors_not_asked: _notAsked, nemesis, upgrade_to, ...rest } = plan;
+  const { floors, floors_not_asked: _waived, nemesis, upgrade_to, ...rest } = plan;
   const kept = Object.entries(floors).filter(
     ([name, value]) => name.startsWith("max_") || (value === 0 && name !== "confirmed_faults"),
   );

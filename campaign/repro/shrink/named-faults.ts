@@ -23,8 +23,8 @@ export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nod
       targets.filter((link) => link.startsWith(`${node}>`)).length === Math.max(1, nodes.length - 1);
     return { ...spec, ...times, target: { by: "name", nodes: nodes.filter(isHit) } };
   });
-  // A load goes on while the nodes settle. A few operations can meet no floor.
-  const endMs = operationsIn.of(plan).reduce((most, one) => Math.max(most, Math.ceil(one.at_ms)), plan.time_limit_ms);
+  // A load goes on while the nodes settle. A few operations can meet no minimum.
+  const endMs = operationsIn.of(plan).reduce((max, one) => Math.max(max, Math.ceil(one.at_ms)), plan.time_limit_ms);
   return { ...plan, time_limit_ms: endMs, floors: noFloors, nemesis: { name: plan.nemesis.name, options: {}, faults } };
 }
 

@@ -75,7 +75,7 @@ export function blackBoxPasses(system: SystemWithParts, keepsNodes: boolean): re
     pinLoad(system),
     nameFaults,
     withHalfEffort(each(simpler.onlyCore)),
-    each(simpler.calmer(system.parts?.calmSettings ?? [])),
+    each(simpler.lessRandom(system.parts?.deterministicSettings ?? [])),
     each(simpler.lighterLoad),
     lastSeconds,
     fewerTriggers,
@@ -122,7 +122,7 @@ function pinLoad(system: SystemWithParts): SimulatedPass {
     if (seeds === firstEffort) await cutAfterViolation(search);
     else if (listedIn(search.best.plan) !== null) return;
     const { plan, run } = search.best;
-    if (workloadNamed(plan.workload.name, system).followsAnswers === true) return;
+    if (workloadNamed(plan.workload.name, system).dependsOnAnswers === true) return;
     const pinned =
       run.worldSettings === null ? plan : withNemesis(plan, { [settingsOption]: { ...run.worldSettings } });
     const listed = operationsIn.put(pinned, listOperations(run.events));
@@ -170,7 +170,7 @@ async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: 
 function fewerNodes(system: SystemWithParts): SimulatedPass {
   return async ({ best: { plan }, accepts }, seeds) => {
     if (plan.nodes <= fewestNodes || listedIn(plan) === null) return;
-    if (system.refuses(fewestNodes, fewestNodes, plan.settings) === null)
+    if (system.validateSize(fewestNodes, fewestNodes, plan.settings) === null)
       await accepts(withNodes(plan, fewestNodes), Math.min(seeds, 4));
   };
 }

@@ -3,7 +3,7 @@
 import { grouped } from "../../../checker/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import type { InjectedFault } from "../injected-faults.js";
-import { cleanRunsNeeded, surelyAtLeast } from "../rates.js";
+import { cleanRunsNeeded, rateLowerBound } from "../rates.js";
 import {
   allRuns,
   inconclusiveRuns,
@@ -164,7 +164,7 @@ class FaultSearch {
     const { repeats } = this.options;
     const best = this.#best;
     const withAll = await this.#repeat("count", best, noRuns, (soFar) => !this.#isReproduced || !lacks(soFar, repeats));
-    const cleanNeeded = cleanRunsNeeded(surelyAtLeast(rateOf(withAll), errorChance), errorChance);
+    const cleanNeeded = cleanRunsNeeded(rateLowerBound(rateOf(withAll), errorChance), errorChance);
     const rows = best.injected.map((one) => ({ ...one, without: noRuns }));
     const isOpen = ({ without }: Pick<Need, "without">): boolean =>
       withAll.reproduced > 0 && lacks(without, without.reproduced > 0 ? repeats : Math.min(cleanNeeded, 2 * repeats));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { messageOf, type FaultEvent } from "../../../history/index.js";
 import { timingOf, type FaultKinds } from "../../../nemesis/index.js";
-import { isVirtualBackend, planFileOf, prepareRun, refuseCode, type ClusterSettings } from "../../../plan/index.js";
+import { isVirtualBackend, planFileOf, prepareRun, assertNoCode, type ClusterSettings } from "../../../plan/index.js";
 import {
   DamagedFile,
   readStoredText,
@@ -38,7 +38,7 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
   // Any other run moves the link `latest`.
   const directory = runDirectoryAt(realpathSync(runWithHistoryAt(path).path));
   const file = planFileOf(plan, directory.planFile);
-  if (!allowCode) refuseCode(plan, directory.planFile);
+  if (!allowCode) assertNoCode(plan, directory.planFile);
   assertViolation(repro);
   if (isVirtualBackend(plan.on))
     throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
@@ -94,7 +94,7 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
     // No user waits to inspect frozen nodes.
     "on-violation": plan.on_violation === "freeze" ? "end" : null,
   };
-  const words = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
+  const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
   const result = await searchFaults({
     ...prepared,
     ...options,
@@ -102,7 +102,7 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
     run: async (candidate) => {
       writeJson(triedFile, planFileFor(plan, candidate));
       onStart(candidate);
-      for await (const [, run] of batch([{ words }], { workers: 1, executable, signal })) return run;
+      for await (const [, run] of batch([{ args }], { workers: 1, executable, signal })) return run;
       return null;
     },
   }).finally(() => rmSync(triedFile, { force: true }));

@@ -13,10 +13,10 @@ async function prepare(mutant: string | null) {
   return { system, deterministic };
 }
 
-/** A limit in looks at the clock. The shrinker takes about four for each candidate. */
-function withinLooks(looks: number) {
+/** A limit in readings of the clock. The shrinker takes about four for each candidate. */
+function withinClockReads(clockReads: number) {
   let taken = 0;
-  return { limitMs: looks, nowMs: () => taken++ };
+  return { limitMs: clockReads, nowMs: () => taken++ };
 }
 
 test("shrinking a stale read removes operations and keeps the fault that deposed the leader", async () => {
@@ -26,7 +26,7 @@ test("shrinking a stale read removes operations and keeps the fault that deposed
   const shrunk = await shrinkSimulation({
     plan,
     system,
-    ...withinLooks(isNightly ? 1_000 : 50),
+    ...withinClockReads(isNightly ? 1_000 : 50),
     onProgress: ({ operations }) => seen.push(operations),
   });
   expect(shrunk?.hunted.verdict.violations.map((violation) => violation.class)).toContain("stale read");
@@ -49,7 +49,7 @@ if (isNightly)
     const shrunk = await shrinkSimulation({
       plan,
       system,
-      ...withinLooks(500),
+      ...withinClockReads(500),
       onProgress: () => undefined,
     });
     const { plan: smaller, verdict } = shrunk?.hunted ?? {};

@@ -88,7 +88,7 @@ export const fewerClients: Candidates = ({ plan }) => {
 
 /** Without the clients that make only final reads. */
 export const noIdleClients: Candidates = ({ plan }) => {
-  const concurrency = operationsIn.of(plan).reduce((most, { thread }) => Math.max(most, thread + 1), plan.nodes);
+  const concurrency = operationsIn.of(plan).reduce((max, { thread }) => Math.max(max, thread + 1), plan.nodes);
   return concurrency < plan.concurrency ? [{ ...plan, concurrency }] : [];
 };
 
@@ -105,12 +105,12 @@ export const lighterLoad: Candidates = ({ plan }) => {
   ];
 };
 
-/** Gives one of the plan's settings its value in `calm`. */
-export const calmer =
-  (calm: readonly string[]): Candidates =>
+/** Gives one of the plan's settings its value in `settings`. */
+export const lessRandom =
+  (settings: readonly string[]): Candidates =>
   ({ plan }) => {
     const pairs = plan.settings?.split(",") ?? [];
-    return calm.flatMap((pair) => {
+    return settings.flatMap((pair) => {
       const at = pairs.findIndex((one) => one !== pair && one.split("=")[0] === pair.split("=")[0]);
       return at === -1 ? [] : { ...plan, settings: pairs.with(at, pair).join(",") };
     });

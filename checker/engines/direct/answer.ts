@@ -4,7 +4,7 @@ import { canonical, grouped } from "../../common/values.js";
 import type { ViolationClass } from "../../common/verdict.js";
 import type { Claim } from "../../explain/claims.js";
 
-/** A violation before it is put into words. */
+/** A violation before it has a message. */
 export interface Found {
   /** Tells the violations of one model apart. */
   readonly kind: string;
@@ -49,13 +49,13 @@ export type Name = string | number;
 export const nameOf = (value: JsonValue): Name => (typeof value === "number" ? value : canonical(value));
 
 /** A counterexample lists at most so many operations. */
-export const mostShown = 10;
+export const maxShown = 10;
 
 /** A finding without a simple reason. Of the `involved` operations, the last answer is blamed. */
 export function unexplained(involved: readonly (Step | null | undefined)[]): Found {
   const operations = [...new Set(involved.flatMap((step) => step?.operation ?? []))]
     .sort((one, other) => earlier(one.returnNs ?? -Infinity, other.returnNs ?? -Infinity))
-    .slice(-mostShown);
+    .slice(-maxShown);
   return { kind: "order", name: "wrong answer", operations, claims: [{ says: "no place" }] };
 }
 

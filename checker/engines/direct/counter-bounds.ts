@@ -12,21 +12,21 @@ export function* outOfBounds(operations: readonly Operation[], start: number): G
   const bounds = new Bounds(operations, start);
   for (const one of operations) {
     if (!showsTotal(one)) continue;
-    const { least, most } = bounds.around(one);
+    const { min, max } = bounds.around(one);
     const [total, operation] = [Number(one.output), one.index];
-    if (total < least)
+    if (total < min)
       yield {
         kind: "below",
         name: "lost write",
         operations: [one],
-        claims: [{ says: "too little", operation, least }],
+        claims: [{ says: "too little", operation, least: min }],
       };
-    if (total > most)
+    if (total > max)
       yield {
         kind: "above",
         name: "resurrected write",
         operations: [one],
-        claims: [{ says: "too much", operation, most }],
+        claims: [{ says: "too much", operation, most: max }],
       };
   }
 }
@@ -56,13 +56,13 @@ class Bounds {
   }
 
   /** The range of legal answers. Intervals are closed, so touching operations are concurrent. */
-  around({ function: name, input, callNs, returnNs }: Operation): { readonly least: number; readonly most: number } {
+  around({ function: name, input, callNs, returnNs }: Operation): { readonly min: number; readonly max: number } {
     const end = returnNs ?? Infinity;
     // An add's answer includes its own amount. The possible sums count it; the certain sums do not.
     const own = name === "add" && typeof input === "number" ? input : 0;
-    const least = this.start + this.#sureGains.before(callNs) + this.#losses.upTo(end);
-    const most = this.start + this.#gains.upTo(end) + this.#sureLosses.before(callNs);
-    return { least: least + Math.max(0, own), most: most + Math.min(0, own) };
+    const min = this.start + this.#sureGains.before(callNs) + this.#losses.upTo(end);
+    const max = this.start + this.#gains.upTo(end) + this.#sureLosses.before(callNs);
+    return { min: min + Math.max(0, own), max: max + Math.min(0, own) };
   }
 }
 

@@ -36,12 +36,12 @@ interface Choice {
 }
 
 /** So many of the last choices can be taken back. */
-const mostTakenBack = 256;
+const maxTakenBack = 256;
 /** The work for one dead end, for one list of choices, and on average for one operation. */
 const workOfDeadEnd = 300_000;
 const workOfChoices = 4_000;
 const workOfOperation = 60;
-const mostAmounts = 200;
+const maxAmounts = 200;
 
 /**
  * A linearization as positions, or the operations at which the attempt got stuck. `steps` are in
@@ -67,7 +67,7 @@ export function orderOfCounter(
       const rest = moves.restAfter(point);
       if (rest !== null) return { order: order.concat(rest.map(({ position }) => position)) };
       if (order.length > furthest.length) furthest = { point, length: order.length, work: moves.work };
-      if (areEqual || open.length === 2 * mostTakenBack) open.splice(0, mostTakenBack);
+      if (areEqual || open.length === 2 * maxTakenBack) open.splice(0, maxTakenBack);
       open.push({ ways: moves.from(point), point, length: order.length });
     }
     const last = open.at(-1);
@@ -91,7 +91,7 @@ class DeadEnds {
   }
 
   add(point: Point): void {
-    if (point.nextAnswer > this.#lastAnswer + mostTakenBack) this.#used.clear();
+    if (point.nextAnswer > this.#lastAnswer + maxTakenBack) this.#used.clear();
     this.#lastAnswer = Math.max(this.#lastAnswer, point.nextAnswer);
     addTo(this.#used, this.#nameOf(point), point.used);
   }
@@ -118,7 +118,7 @@ class Moves {
     this.#adds = steps.filter(({ operation, endNs }) => endNs < Infinity && !showsTotal(operation));
     const unknown = steps.filter((step) => step.endNs === Infinity && amountOf(step) !== 0);
     this.#unknown = [...grouped(unknown, amountOf)]
-      .slice(0, mostAmounts)
+      .slice(0, maxAmounts)
       .sort(([one], [other]) => Math.abs(other) - Math.abs(one));
   }
 
@@ -132,7 +132,7 @@ class Moves {
   loaded(point: Point) {
     const [answers, adds] = [[...point.answers], [...point.adds]];
     let { nextAnswer, nextAdd } = point;
-    let untilNs = answers.reduce((least, { endNs }) => Math.min(least, endNs), Infinity);
+    let untilNs = answers.reduce((min, { endNs }) => Math.min(min, endNs), Infinity);
     for (let one = this.#answers[nextAnswer]; one !== undefined && one.callNs <= untilNs;) {
       answers.push(one);
       untilNs = Math.min(untilNs, one.endNs);
@@ -214,12 +214,12 @@ class Moves {
       if (rest === 0 || amount === 0 || this.work++ > lastWork) return rest === 0;
       const first = used[at] ?? 0;
       const useful = passed.includes(amount) ? 0 : Math.max(this.sign === 0 ? 1 : 0, Math.floor(rest / amount));
-      let most = 0;
-      while (most < useful && (adds[first + most]?.callNs ?? Infinity) <= untilNs) most += 1;
+      let max = 0;
+      while (max < useful && (adds[first + max]?.callNs ?? Infinity) <= untilNs) max += 1;
       // An amount that leads away from the sum is tried last.
       const isAway = rest / amount < 1;
-      for (let tried = 0; tried <= most; tried++) {
-        const count = isAway ? tried : most - tried;
+      for (let tried = 0; tried <= max; tried++) {
+        const count = isAway ? tried : max - tried;
         used[at] = first + count;
         if (fits(at + 1, rest - count * amount)) return true;
       }

@@ -2,7 +2,7 @@
 // contains the subset-sum problem, so an order may stay undiscovered although all bounds hold.
 import type { JsonValue, Operation } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
-import { byCall, byEnd, mostShown, refuted, stepsOf, unexplained } from "./answer.js";
+import { byCall, byEnd, maxShown, refuted, stepsOf, unexplained } from "./answer.js";
 import type { DirectAnswer, Found, Step } from "./answer.js";
 import { outOfBounds, showsTotal } from "./counter-bounds.js";
 import { amountOf, orderOfCounter, totalBefore } from "./counter-order.js";
@@ -65,7 +65,7 @@ function fellBehind(steps: readonly Step[], seen: readonly Step[], sign: number)
   const ended = steps.filter(({ endNs }) => endNs < Infinity).sort(byEnd);
   // An older floor gains whatever a newer one gains, so a newer one is kept only while it is higher.
   const floors: Floor[] = [];
-  let least = -Infinity;
+  let min = -Infinity;
   let next = 0;
   for (const answer of seen) {
     for (let step = ended[next]; step !== undefined && step.endNs < answer.callNs; step = ended[++next]) {
@@ -77,17 +77,17 @@ function fellBehind(steps: readonly Step[], seen: readonly Step[], sign: number)
         [gain, floor.above] = [gain - used, floor.above - used];
         if (floor.above === 0) floors.splice(at, 1);
       }
-      least += gain;
+      min += gain;
       const total = showsTotal(operation) ? sign * Number(operation.output) : -Infinity;
-      if (total > least) floors.push({ step, above: total - least });
-      least = Math.max(least, total);
+      if (total > min) floors.push({ step, above: total - min });
+      min = Math.max(min, total);
     }
     const since = floors.at(-1)?.step;
-    if (since === undefined || sign * totalBefore(answer) >= least) continue;
+    if (since === undefined || sign * totalBefore(answer) >= min) continue;
     const between = ended.filter((one) => one.callNs > since.endNs && one.endNs < answer.callNs && amountOf(one) !== 0);
     const added = between.reduce((sum, one) => sum + amountOf(one), 0);
     const claim: Claim = { says: "behind", operation: answer.operation.index, since: since.operation.index, added };
-    const operations = [since, ...between.slice(2 - mostShown), answer].map(({ operation }) => operation);
+    const operations = [since, ...between.slice(2 - maxShown), answer].map(({ operation }) => operation);
     const name = answer.operation.function === "get" ? "stale read" : "wrong answer";
     return { kind: "behind", name, operations, claims: [claim] };
   }

@@ -1,7 +1,7 @@
 // What the direct checks say about histories that no search could judge. The property test proves their verdicts.
 import { expect, test } from "vitest";
 import { createRandom, readHistory, type Operation } from "../../../history/index.js";
-import { tickAtEachLook } from "../../../test/testing/clock.js";
+import { tickAtEachClockRead } from "../../../test/testing/clock.js";
 import { linearizable } from "../../built-in.js";
 import { check } from "../../check.js";
 import { judge } from "../../judge.js";
@@ -61,7 +61,7 @@ test("a search with little hope goes on for as long as the caller has asked", as
     ...Array.from({ length: 300 }, (_, at): Row => [1, "add", 2, null, at + 1, at + 1.5]),
     [2, "get", null, 641, 400, 401],
   );
-  tickAtEachLook(10);
+  tickAtEachClockRead(10);
   const spentMs = async (budget: { timeMs?: number }) => {
     const { proved, keys } = await check(history, "counter", { budget });
     expect(proved).toBeDefined();
@@ -77,7 +77,7 @@ const answer = (name: string, output: Row[3], at: number): Row => [10 * at, name
 
 test.each<[string, string, readonly Row[], string, string]>([
   [
-    "one time-out excuses one of two missing messages",
+    "one time-out explains one of two missing messages",
     "unordered-queue",
     [put(1), put(2), put(3), [2, "dequeue", null, null, 4, null], answer("dequeue", 1, 5), answer("dequeue", null, 6)],
     "lost write",

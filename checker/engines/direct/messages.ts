@@ -4,7 +4,7 @@
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
-import { byCall, byEnd, mostShown, nameOf, phantom, unexplained, type Found, type Name, type Step } from "./answer.js";
+import { byCall, byEnd, maxShown, nameOf, phantom, unexplained, type Found, type Name, type Step } from "./answer.js";
 
 export interface Message {
   readonly value: JsonValue;
@@ -63,7 +63,7 @@ export function* wronglyTaken(messages: readonly Message[], operations: readonly
         first,
         ...takes
           .slice(1)
-          .slice(1 - mostShown)
+          .slice(1 - maxShown)
           .map(({ operation }) => operation),
       ];
       yield { kind: "duplicated", name: "resurrected write", operations: shown, claims: [claim] };

@@ -1,7 +1,7 @@
 // Says why a queue with distinct values has no linearization.
 import { drainPlaceOf, type Operation } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
-import { byEnd, mostShown, unexplained, type Found, type Step } from "./answer.js";
+import { byEnd, maxShown, unexplained, type Found, type Step } from "./answer.js";
 import type { Stay } from "./queue-order.js";
 
 interface Queue {
@@ -33,7 +33,7 @@ export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found
   const [count, unknown] = [missing.length, unknownBy(endNs, queue)];
   if (since !== undefined && count > unknown) {
     const claims: readonly Claim[] = [{ says: "never delivered", operation, since: since.index, count, unknown }];
-    return [{ kind: "lost", name: "lost write", operations: [...missing.slice(0, mostShown - 1), empty], claims }];
+    return [{ kind: "lost", name: "lost write", operations: [...missing.slice(0, maxShown - 1), empty], claims }];
   }
   for (const stay of queue.stays) {
     const [put, later] = [stay.put?.operation, returned(stay)];
@@ -45,7 +45,7 @@ export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found
     return [{ kind: "stale", name: "stale read", operations: [put, empty], claims }];
   }
   const inside = queue.stays.filter((one) => one.inByNs < Math.min(endNs, one.outFromNs) && one.outFromNs > callNs);
-  const { operations, ...found } = unexplained(inside.flatMap(({ put }) => put ?? []).slice(0, mostShown - 1));
+  const { operations, ...found } = unexplained(inside.flatMap(({ put }) => put ?? []).slice(0, maxShown - 1));
   return [{ ...found, operations: [...operations, empty] }];
 }
 

@@ -45,14 +45,14 @@ function missingAt(empty: Step, messages: readonly Message[], unknown: readonly 
   const left = messages.flatMap(({ puts, takes }) =>
     puts.filter(({ endNs }) => endNs < empty.callNs).slice(takes.filter(({ callNs }) => callNs <= empty.endNs).length),
   );
-  const excused = unknown.filter(({ callNs }) => callNs <= empty.endNs).length;
-  if (left.length <= excused) return [];
+  const maxTaken = unknown.filter(({ callNs }) => callNs <= empty.endNs).length;
+  if (left.length <= maxTaken) return [];
   const { operations } = unexplained([...left, empty]);
   const claim = {
     says: "copies left",
     operation: empty.operation.index,
     count: left.length,
-    unknown: excused,
+    unknown: maxTaken,
   } as const;
   const isLost = messages.some(({ puts, takes }) => puts.filter(({ endNs }) => endNs < Infinity).length > takes.length);
   return [{ kind: "left", name: isLost ? "lost write" : "wrong answer", operations, claims: [claim] }];
@@ -61,7 +61,7 @@ function missingAt(empty: Step, messages: readonly Message[], unknown: readonly 
 /** The initial values were enqueued one after the other, before any time of a history. */
 const initialNs = (place: number): number => -(2 ** 60) + 1024 * place;
 /** So many enqueues of one value are tried for a dequeue. */
-const mostTried = 32;
+const maxTried = 32;
 
 /** Pairs enqueues with dequeues. An unknown enqueue that no dequeue needs did not happen. */
 function staysOf(messages: readonly Message[], unknown: readonly Step[]): readonly Stay[] {
@@ -77,7 +77,7 @@ function staysOf(messages: readonly Message[], unknown: readonly Step[]): readon
     for (const take of initially.length === 0 ? takes : takes.slice(initially.length)) {
       const isBegun = ({ callNs }: Step): boolean => callNs <= take.endNs;
       const unsure = countWhile(waiting.length, (at) => waiting[at]?.endNs === Infinity);
-      const from = Math.max(unsure, waiting.length - mostTried);
+      const from = Math.max(unsure, waiting.length - maxTried);
       const near = waiting.slice(from).findLastIndex(isBegun);
       const [put = null] = waiting.splice(near === -1 ? Math.max(0, unsure - 1) : from + near, 1);
       add(put, take);
@@ -106,22 +106,22 @@ function judgeStays(
   const drained = all.filter(({ take }) => take !== null && take.endNs < Infinity && take.operation.input !== null);
   const drains = [...grouped(drained, (stay) => placeOf(stay)?.drain).values()].map((own) => turnsOf(own, isOrdered));
   for (const stay of stays) narrow(stay);
-  const words = { stays, unknown };
+  const context = { stays, unknown };
   const swapped = isOrdered ? drains.flatMap((turns) => swapIn(turns) ?? []) : [];
-  if (swapped[0] !== undefined) return { found: [overtaking(...swapped[0], words)] };
+  if (swapped[0] !== undefined) return { found: [overtaking(...swapped[0], context)] };
   for (const turns of drains) followTurns(turns, isOrdered);
   const impossible = stays.find((stay) => stay.inFromNs > stay.inByNs || stay.outFromNs > stay.outByNs);
   if (impossible !== undefined) return { found: [unexplained([impossible.put, impossible.take])] };
   const blocked = placeMoments(moments, stays);
   if (blocked.length > 0) {
     // The last one tells best how many values are lost.
-    const last = notEmpty(blocked.at(-1), words);
-    return { found: last[0]?.kind === "lost" ? last : notEmpty(blocked[0], words) };
+    const last = notEmpty(blocked.at(-1), context);
+    return { found: last[0]?.kind === "lost" ? last : notEmpty(blocked[0], context) };
   }
   for (const turns of drains) followTurns(turns, isOrdered);
   if (!isOrdered) return { order: inAnyOrder(all) };
   const ordered = inOrder(all);
-  return "order" in ordered ? ordered : { found: [overtaking(ordered.ahead, ordered.behind, words)] };
+  return "order" in ordered ? ordered : { found: [overtaking(ordered.ahead, ordered.behind, context)] };
 }
 
 const placeOf = ({ take }: Stay) => drainPlaceOf(take?.operation.input ?? null);

@@ -5,7 +5,7 @@
 // taken, the smaller ranks not taken, and the unknown operations taken. The skipped operations are
 // all open at one moment, so the size depends on concurrency and not on the history's length.
 
-const leastBuckets = 64;
+const minBuckets = 64;
 /** A table with more buckets is not reused. */
 const keptBuckets = 4096;
 /** An entry's header: next entry in the bucket, second hash half, greatest rank, list lengths. */
@@ -110,7 +110,7 @@ export class DeadEnds {
     const list = this.#list;
     const length = 2 + headerCells + this.#length;
     while (this.#used + length > this.#cells.length) {
-      const cells = new Int32Array(Math.max(16 * leastBuckets, 2 * this.#cells.length));
+      const cells = new Int32Array(Math.max(16 * minBuckets, 2 * this.#cells.length));
       cells.set(this.#cells);
       this.#cells = cells;
     }
@@ -131,7 +131,7 @@ export class DeadEnds {
   }
 
   #growBuckets(): void {
-    this.#buckets = new Int32Array(Math.max(leastBuckets, 4 * this.#buckets.length));
+    this.#buckets = new Int32Array(Math.max(minBuckets, 4 * this.#buckets.length));
     const cells = this.#cells;
     for (let from = 1; from < this.#used;) {
       const at = from + 2;

@@ -6,7 +6,7 @@ import { DeadEnds } from "./dead-ends.js";
 /** Memory for more operations than this is not reused. */
 const keptOperations = 2 ** 15;
 
-/** Columns indexed by rank or by event, with spare room. wing-gong.ts describes their content. */
+/** Columns indexed by rank or by event, with room to grow. wing-gong.ts describes their content. */
 export class SearchMemory {
   room = 0;
   positionOf = new Int32Array(0);
@@ -66,15 +66,15 @@ export class SearchMemory {
   }
 }
 
-let spare: SearchMemory | null = null;
+let pooled: SearchMemory | null = null;
 
 export function borrowSearchMemory(): SearchMemory {
-  const memory = spare ?? new SearchMemory();
-  spare = null;
+  const memory = pooled ?? new SearchMemory();
+  pooled = null;
   return memory;
 }
 
 export function giveBackSearchMemory(memory: SearchMemory): void {
   memory.dead.clear();
-  if (memory.room <= keptOperations) spare = memory;
+  if (memory.room <= keptOperations) pooled = memory;
 }

@@ -124,11 +124,11 @@ test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
     false,
     [1, 2, 1, 1],
   ],
-])("%s cost the search no more than they did", (_, history, valid, most) => {
+])("%s cost the search no more than they did", (_, history, valid, max) => {
   const { answer, configurations, steps, strings, reads } = search(history);
   expect(answer.valid).toBe(valid);
   for (const [at, figure] of [configurations, steps, strings, reads].entries())
-    expect(figure, ["configurations", "steps", "strings", "reads"][at]).toBeLessThanOrEqual(most[at] ?? 0);
+    expect(figure, ["configurations", "steps", "strings", "reads"][at]).toBeLessThanOrEqual(max[at] ?? 0);
 });
 
 describe("an invalid history", () => {

@@ -170,15 +170,15 @@ class Search<State> {
   /** Finds the enabled, answered write with the next return after `place`. */
   #nextByReturn(place: number): number {
     let found = -1;
-    let least = this.#head;
+    let min = this.#head;
     for (let at = this.#startOf(); ; at = this.#next[at] ?? 0) {
       const event = this.#events[at] ?? 1;
       if ((event & 1) === 1) return found;
       const rank = event >> 1;
       const returned = this.#returnAt[rank] ?? 0;
-      if (returned <= place || returned >= least || this.#isRead[rank] === true) continue;
+      if (returned <= place || returned >= min || this.#isRead[rank] === true) continue;
       found = rank;
-      least = returned;
+      min = returned;
     }
   }
 

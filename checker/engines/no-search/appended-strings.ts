@@ -16,7 +16,7 @@ import type { Scratch } from "../../common/scratch.js";
 import { judgeWithoutSearch } from "./index.js";
 
 export type AppendedStringsAnswer =
-  /** `order`: positions in the list of operations given. It lies in the scratch memory. */
+  /** `order`: positions in the list of operations given. It is in the scratch memory. */
   | { readonly kind: "linearizable"; readonly order: Int32Array }
   /** `stuck` is the position of a get that shows something never written, if there is one. */
   | { readonly kind: "violation"; readonly stuck: number | null }
@@ -99,7 +99,7 @@ interface Growth {
 }
 
 /** How many recent growths and early unseen writes are tried before a full lookup. */
-const looks = 8;
+const maxTries = 8;
 
 class AppendReader {
   #count = 0;
@@ -207,7 +207,7 @@ class AppendReader {
       if (!arePrefixRelated(own, text)) return null;
     }
     this.#recent.push(growth);
-    if (this.#recent.length > looks) this.#recent.shift();
+    if (this.#recent.length > maxTries) this.#recent.shift();
     return growth;
   }
 
@@ -236,7 +236,7 @@ class AppendReader {
   #at(text: string, place: number): number {
     let before = this.operations.length;
     let row = this.#next[before] ?? -1;
-    for (let tries = 0; row !== -1 && tries < looks; tries++) {
+    for (let tries = 0; row !== -1 && tries < maxTries; tries++) {
       while (row !== -1 && this.#seen[row] === 1) row = this.#next[before] = this.#next[row] ?? -1;
       if (row === -1) break;
       const own = this.#textOf(row);

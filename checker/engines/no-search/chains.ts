@@ -15,7 +15,7 @@ export interface Chains {
   /**
    * By chain: the rows with its least return and with its greatest call; -1 is the virtual write.
    */
-  readonly leastReturnRow: Int32Array;
+  readonly minReturnRow: Int32Array;
   readonly greatestCallRow: Int32Array;
 }
 
@@ -34,13 +34,13 @@ export function buildChains(columns: RegisterColumns, writers: Writers, scratch:
 class ChainBuilder {
   readonly members: Int32Array;
   readonly start: Int32Array;
-  readonly leastReturnRow: Int32Array;
+  readonly minReturnRow: Int32Array;
   readonly greatestCallRow: Int32Array;
   #chains = 0;
   #placed = 0;
   #placedCas = 0;
   /** For the current chain. These are rows, because V8 would allocate each stored time. */
-  #leastReturnRow = -1;
+  #minReturnRow = -1;
   #greatestCallRow = -1;
   /** The reads of value `v` run from `readStart[v]` to `readStart[v + 1]`, in order of call. */
   readonly #readStart: Int32Array;
@@ -74,7 +74,7 @@ class ChainBuilder {
     this.members = scratch.int32(count);
     this.start = scratch.int32(roots + 1);
     this.start[0] = 0;
-    this.leastReturnRow = scratch.int32(roots);
+    this.minReturnRow = scratch.int32(roots);
     this.greatestCallRow = scratch.int32(roots);
   }
 
@@ -84,13 +84,13 @@ class ChainBuilder {
     for (let row = 0; row < columns.count && late === -1; row++) {
       if (columns.kind[row] !== writeKind || !hasHappened(columns, writers.evidence, row)) continue;
       this.members[this.#placed++] = row;
-      this.#leastReturnRow = this.#greatestCallRow = row;
+      this.#minReturnRow = this.#greatestCallRow = row;
       late = this.#walk(columns.value[row] ?? 0);
     }
     if (late !== -1) return violation(columns, writers.evidence, "order", [this.#greatestCallRow, late]);
     if (this.#placedCas !== writers.casCount) return violation(columns, writers.evidence, "cycle", this.#cycle());
-    const { members, start, leastReturnRow, greatestCallRow } = this;
-    return { count: this.#chains, members, start, leastReturnRow, greatestCallRow };
+    const { members, start, minReturnRow, greatestCallRow } = this;
+    return { count: this.#chains, members, start, minReturnRow, greatestCallRow };
   }
 
   /** Follows a chain to its end. Returns a row that returned before an earlier call, or -1. */
@@ -110,7 +110,7 @@ class ChainBuilder {
       value = columns.value[cas] ?? 0;
     }
     const chain = this.#chains++;
-    this.leastReturnRow[chain] = this.#leastReturnRow;
+    this.minReturnRow[chain] = this.#minReturnRow;
     this.greatestCallRow[chain] = this.#greatestCallRow;
     this.start[chain + 1] = this.#placed;
     return -1;
@@ -129,7 +129,7 @@ class ChainBuilder {
 
   #place(row: number): void {
     const { columns } = this;
-    if (returnOf(columns, row) < returnOf(columns, this.#leastReturnRow)) this.#leastReturnRow = row;
+    if (returnOf(columns, row) < returnOf(columns, this.#minReturnRow)) this.#minReturnRow = row;
     if (callOf(columns, row) > callOf(columns, this.#greatestCallRow)) this.#greatestCallRow = row;
     this.members[this.#placed++] = row;
   }

@@ -129,7 +129,7 @@ function chooseGaps(
     }
     let gap = Math.max(
       earliest,
-      countWhile(rows.length, (place) => (gaps.leastReturn[place] ?? 0) < call),
+      countWhile(rows.length, (place) => (gaps.minReturn[place] ?? 0) < call),
     );
     if (gaps.value[gap] === columns.value[row]) gap = gaps.nextValue[gap] ?? 0;
     if (gap > rows.length || (gaps.greatestCall[gap] ?? 0) > (columns.return[row] ?? 0)) return null;
@@ -141,7 +141,7 @@ function chooseGaps(
 interface Gaps {
   /** By gap: the greatest earlier call and least later return (both ascending), and the value. */
   readonly greatestCall: Float64Array;
-  readonly leastReturn: Float64Array;
+  readonly minReturn: Float64Array;
   readonly value: Int32Array;
   /** The next gap with another value, or one past the last gap. */
   readonly nextValue: Int32Array;
@@ -150,7 +150,7 @@ interface Gaps {
 function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scratch): Gaps {
   const count = rows.length;
   const greatestCall = scratch.float64(count + 1);
-  const leastReturn = scratch.float64(count + 1);
+  const minReturn = scratch.float64(count + 1);
   const value = scratch.int32(count + 1);
   const nextValue = scratch.int32(count + 1);
   greatestCall[0] = -Infinity;
@@ -161,13 +161,13 @@ function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scrat
     const isWrite = columns.kind[row] === writeKind || columns.kind[row] === casKind;
     value[gap] = (isWrite ? columns.value[row] : value[gap - 1]) ?? 0;
   }
-  leastReturn[count] = Infinity;
+  minReturn[count] = Infinity;
   nextValue[count] = count + 1;
   for (let gap = count - 1; gap >= 0; gap--) {
-    leastReturn[gap] = Math.min(leastReturn[gap + 1] ?? 0, columns.return[rows[gap] ?? 0] ?? 0);
+    minReturn[gap] = Math.min(minReturn[gap + 1] ?? 0, columns.return[rows[gap] ?? 0] ?? 0);
     nextValue[gap] = value[gap] === value[gap + 1] ? (nextValue[gap + 1] ?? 0) : gap + 1;
   }
-  return { greatestCall, leastReturn, value, nextValue };
+  return { greatestCall, minReturn, value, nextValue };
 }
 
 /** Merges the F into their gaps, in order of call within a gap. */

@@ -4,7 +4,7 @@
 // prints the history. `npm run fuzz -- checker` does the same for millions.
 import { describe, expect, test } from "vitest";
 import { smallHistories } from "../../testing/exhaustive.js";
-import { describe as inWords, fuzzCase, judgeCase } from "../../testing/fuzz-case.js";
+import { describe as describeHistory, fuzzCase, judgeCase } from "../../testing/fuzz-case.js";
 import { cases, isNightly } from "../../../test/testing/cases.js";
 
 const seed = 20_261_122;
@@ -45,7 +45,7 @@ describe("all small histories", () => {
           try {
             judgeCase(history);
           } catch (error) {
-            throw new Error(`${String(error)}\n${inWords(history)}`, { cause: error });
+            throw new Error(`${String(error)}\n${describeHistory(history)}`, { cause: error });
           }
           judged += 1;
         }
@@ -62,7 +62,7 @@ describe("all small histories", () => {
         try {
           judgeCase(history);
         } catch (error) {
-          throw new Error(`${String(error)}\n${inWords(history)}`, { cause: error });
+          throw new Error(`${String(error)}\n${describeHistory(history)}`, { cause: error });
         }
       }
       expect(number).toBeGreaterThan(100_000);

@@ -19,18 +19,18 @@ export type { Conflict, NoSearchAnswer } from "./answer.js";
 /** Judges a register's columns. The order is in scratch memory. Throws BudgetExhausted. */
 export function judgeWithoutSearch(given: RegisterColumns, scratch: Scratch, budget?: Budget): NoSearchAnswer {
   const columns = inOrderOfCall(given, scratch);
-  budget?.look();
+  budget?.poll();
   const writers = findWriters(columns, scratch);
   if ("kind" in writers) return writers;
-  budget?.look();
+  budget?.poll();
   const chains = buildChains(columns, writers, scratch);
   if ("kind" in chains) return chains;
-  budget?.look();
+  budget?.poll();
   const order = orderChains(columns, chains, writers.evidence, scratch);
   if (!(order instanceof Int32Array)) return order;
   let rows = concatenate(chains, order, scratch);
   if (columns.kind.includes(notKind)) {
-    budget?.look();
+    budget?.poll();
     const withFailed = placeFailedComparisons(columns, writers, chains, rows, scratch);
     if (!(withFailed instanceof Int32Array)) return withFailed;
     rows = withFailed;

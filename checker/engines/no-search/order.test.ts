@@ -14,13 +14,13 @@ test.each([1, 10, 2 ** 11, 2 ** 22, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 33, 2 **
   (range) => {
     const random = createRandom(range);
     for (const length of [0, 1, 2, 63, 64, 65, 1000, 5000])
-      for (const least of [0, -17, -range]) {
+      for (const min of [0, -17, -range]) {
         const keys = Float64Array.from(
           { length },
           () =>
-            least + Math.floor(random.unit() * 64) * Math.floor(range / 64) + Math.floor(random.unit() * (range % 64)),
+            min + Math.floor(random.unit() * 64) * Math.floor(range / 64) + Math.floor(random.unit() * (range % 64)),
         );
-        if (length > 1) keys[length >> 1] = least + range;
+        if (length > 1) keys[length >> 1] = min + range;
         expect([...orderOf(keys, new Scratch())]).toEqual(reference(keys));
       }
   },

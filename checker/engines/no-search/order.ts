@@ -13,28 +13,28 @@ export function orderOf(keys: Float64Array, scratch: Scratch): Int32Array {
   const count = keys.length;
   const order = scratch.int32(count);
   let isSorted = true;
-  let least = Infinity;
-  let greatest = -Infinity;
+  let min = Infinity;
+  let max = -Infinity;
   for (let place = 0; place < count; place++) {
     order[place] = place;
     const key = keys[place] ?? 0;
-    if (key < greatest) isSorted = false;
-    else greatest = key;
-    if (key < least) least = key;
+    if (key < max) isSorted = false;
+    else max = key;
+    if (key < min) min = key;
   }
   if (isSorted) return order;
-  if (!Number.isSafeInteger(greatest - least) || count < 64)
+  if (!Number.isSafeInteger(max - min) || count < 64)
     return order.sort((left, right) => (keys[left] ?? 0) - (keys[right] ?? 0) || left - right);
-  return radixSort(keys, order, least, greatest - least, scratch);
+  return radixSort(keys, order, min, max - min, scratch);
 }
 
 /** Least digit first; keys travel with the places, so that every pass reads in sequence. */
-function radixSort(keys: Float64Array, order: Int32Array, least: number, range: number, scratch: Scratch): Int32Array {
+function radixSort(keys: Float64Array, order: Int32Array, min: number, range: number, scratch: Scratch): Int32Array {
   const count = keys.length;
   let low = scratch.int32(count);
   let high = scratch.int32(range >= twoTo32 ? count : 0);
   for (let place = 0; place < count; place++) {
-    const key = (keys[place] ?? 0) - least;
+    const key = (keys[place] ?? 0) - min;
     low[place] = key | 0;
     if (high.length > 0) high[place] = Math.floor(key / twoTo32);
   }
@@ -44,7 +44,7 @@ function radixSort(keys: Float64Array, order: Int32Array, least: number, range: 
   let nextHigh = scratch.int32(high.length);
   const starts = scratch.int32(digits);
   const bits = Math.floor(Math.log2(range)) + 1;
-  // A digit lies in one word: three in the low one (11, 11, 10 bits), then the high one's.
+  // A digit is in one word: three in the low one (11, 11, 10 bits), then the high one's.
   for (let shift = 0; shift < bits; shift = shift === 22 ? 32 : shift + digitBits) {
     const word = shift < 32 ? low : high;
     const by = shift % 32;

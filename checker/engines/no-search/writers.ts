@@ -43,17 +43,17 @@ export function hasHappened(columns: RegisterColumns, evidence: ReadonlyMap<numb
 function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
   const { count, kind, value, expected, values } = columns;
   const writer = scratch.int32(values.size).fill(-1);
-  const looked = scratch.uint8(values.size).fill(0);
+  const observed = scratch.uint8(values.size).fill(0);
   const loose = scratch.uint8(values.size).fill(0);
   let reason: string | null = null;
   for (let row = 0; row < count; row++) {
     const what = kind[row];
     const own = value[row] ?? 0;
     if (what === readKind || what === notKind) {
-      looked[own] = 1;
+      observed[own] = 1;
       continue;
     }
-    if (what === casKind) looked[expected[row] ?? 0] = 1;
+    if (what === casKind) observed[expected[row] ?? 0] = 1;
     if (own === 0) {
       loose[0] = 1;
       if (what === casKind) reason = "a cas writes the initial value";
@@ -61,7 +61,7 @@ function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
     else loose[own] = 1;
   }
   for (let own = 0; own < values.size && reason === null; own++)
-    if (loose[own] === 1 && looked[own] === 1)
+    if (loose[own] === 1 && observed[own] === 1)
       reason =
         own === 0 ? "the initial value is written again and looked at" : "a value that is looked at is written twice";
   return { writer, reason };

@@ -16,20 +16,20 @@ export function orderChains(
   scratch: Scratch,
 ): Int32Array | NoSearchAnswer {
   const order = byZone(columns, chains, scratch);
-  const { leastReturnRow, greatestCallRow } = chains;
+  const { minReturnRow, greatestCallRow } = chains;
   let latest = -Infinity;
   let latestChain = 0;
   for (let place = 0; place < order.length; place++) {
     const chain = order[place] ?? 0;
-    const least = returnOf(columns, leastReturnRow[chain] ?? -1);
-    const greatest = callOf(columns, greatestCallRow[chain] ?? -1);
-    if (least < latest) {
-      const rows = [latestChain, chain].flatMap((one) => [leastReturnRow[one] ?? -1, greatestCallRow[one] ?? -1]);
+    const min = returnOf(columns, minReturnRow[chain] ?? -1);
+    const max = callOf(columns, greatestCallRow[chain] ?? -1);
+    if (min < latest) {
+      const rows = [latestChain, chain].flatMap((one) => [minReturnRow[one] ?? -1, greatestCallRow[one] ?? -1]);
       return violation(columns, evidence, "zones", rows);
     }
     // A backward zone sets no effective bound: later chains return after its greatest call.
-    if (greatest > latest) {
-      latest = greatest;
+    if (max > latest) {
+      latest = max;
       latestChain = chain;
     }
   }
@@ -42,7 +42,7 @@ export function orderChains(
  */
 function byZone(
   columns: RegisterColumns,
-  { count, leastReturnRow, greatestCallRow }: Chains,
+  { count, minReturnRow, greatestCallRow }: Chains,
   scratch: Scratch,
 ): Int32Array {
   const keys = scratch.float64(count - 1);
@@ -50,11 +50,11 @@ function byZone(
   let front = 0;
   let back = count - 1;
   for (let chain = 1; chain < count; chain++) {
-    const least = returnOf(columns, leastReturnRow[chain] ?? -1);
-    const greatest = callOf(columns, greatestCallRow[chain] ?? -1);
+    const min = returnOf(columns, minReturnRow[chain] ?? -1);
+    const max = callOf(columns, greatestCallRow[chain] ?? -1);
     // The sort is stable: among equal keys the backward zones, which stand in front, stay there.
-    const at = least >= greatest ? front++ : --back;
-    keys[at] = Math.min(least, greatest);
+    const at = min >= max ? front++ : --back;
+    keys[at] = Math.min(min, max);
     chains[at] = chain;
   }
   const order = scratch.int32(count);

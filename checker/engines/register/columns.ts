@@ -76,7 +76,7 @@ const nothing = -1;
 const contradiction = -2;
 
 /** The number of operations between two checks of the clock. */
-const lookEvery = 2 ** 16;
+const pollEvery = 2 ** 16;
 
 /** The approximate scratch memory per operation, for the columns and the no-search engine. */
 export const bytesPerOperation = 96;
@@ -93,7 +93,7 @@ export function columnsOf(
 ): RegisterColumns | Contradiction {
   const filler = new ColumnFiller(operations.length, initial, scratch);
   for (let position = 0; position < operations.length; position++) {
-    if (position % lookEvery === 0) budget?.look();
+    if (position % pollEvery === 0) budget?.poll();
     const operation = operations.at(position);
     if (operation === undefined || operation.outcome === "fail") continue;
     if (!filler.add(operation, position)) return { operations: [position] };

@@ -41,7 +41,7 @@ export const logCell = 2;
 export const levelCell = 3;
 export const firstWord = 4;
 
-const leastTable = 64;
+const minTable = 64;
 /** Marks the value cell of a dominated row. */
 export const superseded = -1;
 
@@ -63,17 +63,17 @@ export class ConfigurationSet {
   #layout: Layout = emptyLayout;
   #stride = 0;
   /** Each bucket's first row + 1, valid if its stamp is current. `#next` links the other rows. */
-  #heads = new Int32Array(leastTable);
-  #stamps = new Int32Array(leastTable);
+  #heads = new Int32Array(minTable);
+  #stamps = new Int32Array(minTable);
   #stamp = 1;
-  #next: Int32Array = new Int32Array(leastTable);
-  #hashes: Int32Array = new Int32Array(leastTable);
+  #next: Int32Array = new Int32Array(minTable);
+  #hashes: Int32Array = new Int32Array(minTable);
 
   /** Empties it, for configurations of another layout. */
   reset(layout: Layout): void {
     this.#layout = layout;
     this.#stride = layout.size;
-    if (this.rows.length < layout.size) this.rows = new Int32Array(leastTable * layout.size);
+    if (this.rows.length < layout.size) this.rows = new Int32Array(minTable * layout.size);
     this.clear();
   }
 

@@ -15,9 +15,9 @@ import { placeReads } from "./write-log.js";
 /** The width of the search grows by these factors with each turn and at each dead end. */
 const turnWidening = 2;
 const widening = 1.5;
-const leastRows = 256;
+const minRows = 256;
 /** Above this many cells, the search drops rows. */
-const defaultMostCells = 2 ** 24;
+const defaultMaxCells = 2 ** 24;
 
 export class DepthFirst {
   readonly #extension: Extension;
@@ -28,7 +28,7 @@ export class DepthFirst {
   #applied = 0;
   #level = 0;
   #deepest = 0;
-  #leastWidth = 1;
+  #minWidth = 1;
   #width = 1;
   #isPassing = false;
   #hasForgotten = false;
@@ -39,13 +39,13 @@ export class DepthFirst {
     readonly plan: SweepPlan,
     readonly budget: Budget,
     memory: SweepMemory,
-    readonly mostCells: number = defaultMostCells,
+    readonly maxCells: number = defaultMaxCells,
   ) {
     this.#extension = new Extension(plan, budget, memory);
     this.#rows = memory.current;
     this.#rows.reset(plan.layout);
     this.#heads = memory.scratch.int32(plan.returns.length + 1).fill(0);
-    this.#next = memory.scratch.int32(leastRows);
+    this.#next = memory.scratch.int32(minRows);
     this.#extension.putFirst(this.#rows);
     this.#wait(0);
   }
@@ -115,12 +115,12 @@ export class DepthFirst {
   #chooseOne(waiting: readonly number[]): number {
     const { size } = this.plan.layout;
     let best = -1;
-    let least = Infinity;
+    let min = Infinity;
     for (const row of waiting) {
       const used = this.#usedUp(row * size);
-      if (used > least || (used === least && row > best)) continue;
+      if (used > min || (used === min && row > best)) continue;
       best = row;
-      least = used;
+      min = used;
     }
     for (const row of waiting) if (row !== best) this.#wait(row);
     return best;
@@ -160,10 +160,10 @@ export class DepthFirst {
       if (this.#rows.rows[row * layout.size] !== superseded) this.#wait(row);
     if (this.#level > this.#deepest && this.#heads[this.#level] !== 0) {
       this.#deepest = this.#level;
-      this.#width = this.#leastWidth;
+      this.#width = this.#minWidth;
       this.#isPassing = false;
     }
-    if (this.#rows.length * layout.size > this.mostCells) this.#forget();
+    if (this.#rows.length * layout.size > this.maxCells) this.#forget();
     if (log.isLarge) log.compact(this.#rows.rows, layout.size, logCell, this.#rows.length);
   }
 
@@ -172,8 +172,8 @@ export class DepthFirst {
    * The wrong choice may lie long before the dead end.
    */
   widen(): void {
-    this.#leastWidth *= turnWidening;
-    this.#width = this.#leastWidth;
+    this.#minWidth *= turnWidening;
+    this.#width = this.#minWidth;
     const first = this.#heads.findIndex((head) => head !== 0);
     if (first !== -1) this.#moveTo(first);
     this.#isPassing = true;
@@ -229,7 +229,7 @@ export class DepthFirst {
     const kept = this.#rows.forgetBefore(cut);
     this.#heads.fill(0);
     for (const [row, old] of kept.entries()) if (isWaiting[old] === 1) this.#wait(row);
-    if (4 * this.#rows.length * size > 3 * this.mostCells) this.#gaveUp = true;
+    if (4 * this.#rows.length * size > 3 * this.maxCells) this.#gaveUp = true;
   }
 }
 

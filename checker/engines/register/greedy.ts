@@ -11,9 +11,9 @@ import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
 
-/** The pass gives up after it scans this many pending operations per operation, plus `atLeast`. */
-const looksEach = 48;
-const atLeast = 512;
+/** The pass gives up after it scans this many pending operations per operation, plus `baseScans`. */
+const scansEach = 48;
+const baseScans = 512;
 /** How many returns ahead the pass looks for an operation that sees a value. */
 const window = 24;
 /** The most writes that are chained to produce a value. */
@@ -44,7 +44,7 @@ class Greedy {
   #pendingWrites = 0;
   #pendingReads = 0;
   readonly #chain: Int32Array;
-  #looksLeft: number;
+  #scansLeft: number;
 
   #value = 0;
   #last: number;
@@ -68,7 +68,7 @@ class Greedy {
     this.#writes = scratch.int32(count);
     this.#reads = scratch.int32(count);
     this.#chain = scratch.int32(longestChain);
-    this.#looksLeft = atLeast + looksEach * count;
+    this.#scansLeft = baseScans + scansEach * count;
     this.#last = count;
     this.#next[count] = -1;
     this.#gapAfter = count;
@@ -86,7 +86,7 @@ class Greedy {
         if ((returns[returning] ?? 0) >= time) break;
         if (this.#placed[returning] === 1) continue;
         this.#budget.spend(1);
-        if (!this.#place(returning, end + 1) || this.#looksLeft < 0) return null;
+        if (!this.#place(returning, end + 1) || this.#scansLeft < 0) return null;
       }
       if (row === -1) break;
       this.#now = time;
@@ -158,7 +158,7 @@ class Greedy {
   #change(): boolean {
     const { kind, value, expected, return: returns } = this.#columns;
     let best = -1;
-    this.#looksLeft -= this.#pendingWrites;
+    this.#scansLeft -= this.#pendingWrites;
     for (let at = 0; at < this.#pendingWrites; at++) {
       const row = this.#writes[at] ?? 0;
       if (this.#placed[row] === 1 || value[row] === this.#value) continue;
@@ -182,7 +182,7 @@ class Greedy {
     const { kind, call, value, expected, return: returns } = this.#columns;
     let best = -1;
     let hasCas = false;
-    this.#looksLeft -= this.#pendingWrites;
+    this.#scansLeft -= this.#pendingWrites;
     for (let at = 0; at < this.#pendingWrites; at++) {
       const row = this.#writes[at] ?? 0;
       if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > by) continue;
@@ -194,7 +194,7 @@ class Greedy {
       return 1;
     }
     if (!hasCas) return -1;
-    for (let at = 0; at < this.#pendingWrites && this.#looksLeft >= 0; at++) {
+    for (let at = 0; at < this.#pendingWrites && this.#scansLeft >= 0; at++) {
       const row = this.#writes[at] ?? 0;
       if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > by) continue;
       this.#placed[row] = 1;
@@ -230,7 +230,7 @@ class Greedy {
     if (what === readKind) return this.#forget(this.#reads, this.#pendingReads--, row);
     this.#forget(this.#writes, this.#pendingWrites--, row);
     this.#value = this.#columns.value[row] ?? 0;
-    this.#looksLeft -= this.#pendingReads;
+    this.#scansLeft -= this.#pendingReads;
     for (let at = this.#pendingReads - 1; at >= 0; at--) {
       const read = this.#reads[at] ?? 0;
       if (this.#placed[read] === 1 || !this.#fits(read, this.#value)) continue;
@@ -253,7 +253,7 @@ class Greedy {
     if (kind[row] === readKind) return this.#forget(this.#reads, this.#pendingReads--, row);
     this.#forget(this.#writes, this.#pendingWrites--, row);
     this.#gapValue = value[row] ?? 0;
-    this.#looksLeft -= this.#pendingReads;
+    this.#scansLeft -= this.#pendingReads;
     for (let at = this.#pendingReads - 1; at >= 0; at--) {
       const read = this.#reads[at] ?? 0;
       if (this.#placed[read] === 1 || !this.#fits(read, this.#gapValue) || (call[read] ?? 0) > this.#gapCall) continue;

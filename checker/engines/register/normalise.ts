@@ -32,7 +32,7 @@ export function isWrite({ kind }: RegisterOperation): boolean {
 }
 
 /** The value that an operation says was there, or null. */
-export function lookedAt({ kind, value, expected }: RegisterOperation): number | null {
+export function observedValue({ kind, value, expected }: RegisterOperation): number | null {
   if (kind === "read") return value;
   return kind === "cas" ? expected : null;
 }
@@ -124,22 +124,22 @@ class ValueFacts {
   readonly observer: Int32Array;
   readonly #observed: Float64Array;
   /** 1: some operation, required or not, reads or expects it. */
-  readonly #looked: Uint8Array;
+  readonly #isObserved: Uint8Array;
   #hasNot = false;
 
   constructor(values: number) {
     this.writer = new Int32Array(values).fill(none);
     this.observer = new Int32Array(values).fill(none);
     this.#observed = new Float64Array(values);
-    this.#looked = new Uint8Array(values);
+    this.#isObserved = new Uint8Array(values);
   }
 
   take({ kind, expected, value }: RegisterOperation, place: number): void {
-    if (kind === "read") this.#looked[value] = 1;
+    if (kind === "read") this.#isObserved[value] = 1;
     else if (kind === "not") this.#hasNot = true;
     else {
       this.writer[value] = this.writer[value] === none ? place : several;
-      if (kind === "cas") this.#looked[expected] = 1;
+      if (kind === "cas") this.#isObserved[expected] = 1;
     }
   }
 
@@ -159,6 +159,6 @@ class ValueFacts {
   canMatter({ kind, expected, value }: RegisterOperation): boolean {
     if (kind === "read" || kind === "not") return true;
     if (kind === "cas" && expected !== 0 && this.writer[expected] === none) return false;
-    return this.#hasNot || value === 0 || this.#looked[value] === 1;
+    return this.#hasNot || value === 0 || this.#isObserved[value] === 1;
   }
 }

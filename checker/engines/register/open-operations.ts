@@ -24,7 +24,7 @@ export class OpenOperations {
   readonly #worth: Uint8Array;
   #worthAt = -1;
 
-  /** Its arrays lie in the scratch memory. */
+  /** Its arrays are in the scratch memory. */
   constructor(
     readonly plan: SweepPlan,
     scratch: Scratch,

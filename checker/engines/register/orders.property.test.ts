@@ -62,8 +62,8 @@ function requireLinearization({ operations }: NumberedRegister, order: Iterable<
     byPosition.delete(position);
     latestCall = Math.max(latestCall, one.call);
     if (one.return < latestCall) throw new Error(`${name}: ${position} stands too late`);
-    const looked = one.kind === "cas" ? one.expected : one.value;
-    if (one.kind !== "write" && (looked === state) === (one.kind === "not")) throw new Error(`${name}: ${position}`);
+    const observed = one.kind === "cas" ? one.expected : one.value;
+    if (one.kind !== "write" && (observed === state) === (one.kind === "not")) throw new Error(`${name}: ${position}`);
     if (one.kind === "write" || one.kind === "cas") state = one.value;
   }
   for (const one of byPosition.values()) if (one.required) throw new Error(`${name}: ${one.position} is missing`);

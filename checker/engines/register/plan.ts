@@ -44,7 +44,7 @@ export interface SweepPlan {
   readonly layout: Layout;
 }
 
-/** The plan's arrays lie in the scratch memory. */
+/** The plan's arrays are in the scratch memory. */
 export function planSweep({ operations, values }: NumberedRegister, scratch: Scratch): SweepPlan {
   const count = values.length;
   const events = orderEvents(operations, scratch);
@@ -79,10 +79,10 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
       if (isOpen) kind.unknown.push(index);
     }
     if (operation.kind === "not") hasNot = true;
-    const looked = operation.kind === "read" ? operation.value : operation.kind === "cas" ? operation.expected : -1;
-    if (looked === -1) continue;
-    lastPossibleObserver[looked] = at;
-    if (operation.required) lastObserver[looked] = at;
+    const observed = operation.kind === "read" ? operation.value : operation.kind === "cas" ? operation.expected : -1;
+    if (observed === -1) continue;
+    lastPossibleObserver[observed] = at;
+    if (operation.required) lastObserver[observed] = at;
   }
   const writersOf: WriteKind[][] = [];
   const plainOf: WriteKind[][] = [];

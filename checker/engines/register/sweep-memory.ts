@@ -14,11 +14,11 @@ export interface SweepMemory {
 
 /** Larger memory is not reused. */
 const keptBytes = 2 ** 21;
-let spare: SweepMemory | null = null;
+let pooled: SweepMemory | null = null;
 
 export function borrowMemory(): SweepMemory {
-  const memory = spare;
-  spare = null;
+  const memory = pooled;
+  pooled = null;
   return memory ?? newMemory();
 }
 
@@ -34,5 +34,5 @@ export function newMemory(): SweepMemory {
 
 export function giveBack(memory: SweepMemory): void {
   const { current, survivors, entered, log, scratch } = memory;
-  if (current.bytes + survivors.bytes + entered.bytes + log.bytes + scratch.bytes <= keptBytes) spare = memory;
+  if (current.bytes + survivors.bytes + entered.bytes + log.bytes + scratch.bytes <= keptBytes) pooled = memory;
 }

@@ -12,15 +12,15 @@ import type { NumberedRegister } from "./normalise.js";
 import { planSweep, type SweepPlan } from "./plan.js";
 import { borrowMemory, giveBack, type SweepMemory } from "./sweep-memory.js";
 
-/** Configurations per operation in the first turn, plus `atLeast`. Each later turn doubles. */
+/** Configurations per operation in the first turn, plus `baseTurn`. Each later turn doubles. */
 const firstTurn = 16;
-const atLeast = 1024;
+const baseTurn = 1024;
 
 /** Searches for a linearization. Throws BudgetExhausted. Tests may set the first turn's length. */
 export function searchRegister(
   normal: NumberedRegister,
   budget: Budget,
-  first: number = atLeast + firstTurn * normal.operations.length,
+  first: number = baseTurn + firstTurn * normal.operations.length,
 ): EngineAnswer {
   const memory = borrowMemory();
   try {

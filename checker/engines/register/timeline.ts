@@ -11,7 +11,7 @@ export interface Timeline {
   readonly answered: number;
 }
 
-/** Its arrays lie in the scratch memory. */
+/** Its arrays are in the scratch memory. */
 export function timelineOf({ count, call, return: returns }: RegisterColumns, scratch: Scratch): Timeline {
   const calls = scratch.int32(count);
   const ends = scratch.int32(count);

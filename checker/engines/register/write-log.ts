@@ -3,13 +3,13 @@
 import { doubled } from "./configurations.js";
 import type { SweepPlan } from "./plan.js";
 
-const leastEntries = 1024;
+const minEntries = 1024;
 
 export class WriteLog {
   /** 2 · operation, plus 1 if it went into the gap before the last plain write. */
-  #codes: Int32Array = new Int32Array(leastEntries);
+  #codes: Int32Array = new Int32Array(minEntries);
   /** Entries count from 1; 0 is the empty log. */
-  #previous: Int32Array = new Int32Array(leastEntries);
+  #previous: Int32Array = new Int32Array(minEntries);
   #length = 1;
   #compactAt = 1 << 16;
 
@@ -103,13 +103,13 @@ function startsSlot(plan: SweepPlan, code: number): boolean {
  */
 export function placeReads({ operations, events, kindOf }: SweepPlan, writes: Int32Array): readonly number[] {
   const latestCall = new Float64Array(writes.length + 1);
-  const leastReturn = new Float64Array(writes.length + 1);
+  const minReturn = new Float64Array(writes.length + 1);
   latestCall[0] = -Infinity;
-  leastReturn[writes.length] = Infinity;
+  minReturn[writes.length] = Infinity;
   for (let gap = 1; gap <= writes.length; gap++)
     latestCall[gap] = Math.max(latestCall[gap - 1] ?? 0, operations[writes[gap - 1] ?? 0]?.call ?? 0);
   for (let gap = writes.length - 1; gap >= 0; gap--)
-    leastReturn[gap] = Math.min(leastReturn[gap + 1] ?? 0, operations[writes[gap] ?? 0]?.return ?? 0);
+    minReturn[gap] = Math.min(minReturn[gap + 1] ?? 0, operations[writes[gap] ?? 0]?.return ?? 0);
   const gapOf = new Int32Array(operations.length);
   const first = new Int32Array(writes.length + 1).fill(-1);
   const last = new Int32Array(writes.length + 1).fill(-1);
@@ -124,7 +124,7 @@ export function placeReads({ operations, events, kindOf }: SweepPlan, writes: In
       floor = Math.max(floor, gapOf[index] ?? 0);
       continue;
     }
-    while ((leastReturn[open] ?? 0) < read.call) open += 1;
+    while ((minReturn[open] ?? 0) < read.call) open += 1;
     let gap = Math.max(open, floor);
     for (; (latestCall[gap] ?? Infinity) <= read.return; gap++) {
       const value = gap === 0 ? 0 : (operations[writes[gap - 1] ?? 0]?.value ?? -1);

@@ -100,7 +100,7 @@ const own = (read: (events: readonly Row[]) => object): Format => ({
 const sessionsOf = ({ transactions }: Sample) => [...grouped(transactions, ({ process }) => process).values()];
 /** These formats have no unknown outcome, and some have no initial value to read. */
 const cells = ({ isWrite, key, values: [value = 0] }: Step) => ({ action: isWrite ? "w" : "r", key, value });
-const word = (value: JsonValue): string => (typeof value === "string" ? value : JSON.stringify(value));
+const asText = (value: JsonValue): string => (typeof value === "string" ? value : JSON.stringify(value));
 
 function plain(
   rows: Format["rows"],
@@ -120,7 +120,7 @@ function plain(
 function bytesOf(rows: readonly Row[], isLittle: boolean): Buffer {
   const parts = rows.flatMap(Object.values).map((value: JsonValue) => {
     if (typeof value !== "number")
-      return typeof value === "boolean" ? Buffer.of(Number(value)) : Buffer.from(word(value));
+      return typeof value === "boolean" ? Buffer.of(Number(value)) : Buffer.from(asText(value));
     const bytes = Buffer.from(BigInt64Array.of(BigInt(value)).buffer);
     return isLittle ? bytes : bytes.swap64();
   });
@@ -185,7 +185,8 @@ export const formats = {
       transactions.flatMap(({ process, outcome, steps }, name) =>
         steps.map((step) => ({ ...cells(step), process, name: outcome === "fail" ? -1 : name })),
       ),
-    (rows) => lines(rows.map(({ action = "", ...rest }) => `${word(action)}(${Object.values(rest).map(word).join()})`)),
+    (rows) =>
+      lines(rows.map(({ action = "", ...rest }) => `${asText(action)}(${Object.values(rest).map(asText).join()})`)),
     meanings.meaningOfPlume,
   ),
   awdit: plain(
@@ -197,7 +198,7 @@ export const formats = {
         ]),
         { end: "===" },
       ]),
-    (rows) => lines(rows.map((row) => Object.values(row).map(word).join(" "))),
+    (rows) => lines(rows.map((row) => Object.values(row).map(asText).join(" "))),
     meanings.meaningOfAwdit,
   ),
   dbcop: plain(

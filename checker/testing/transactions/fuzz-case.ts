@@ -26,9 +26,9 @@ const brokenBy: readonly (readonly [RegExp, IsolationLevel])[] = [
 ];
 
 /** Compares all levels of a small history with the oracle, and then one level on its own. */
-export function smallCase(seed: number, mostTransactions = 5): TransactionResult {
+export function smallCase(seed: number, maxTransactions = 5): TransactionResult {
   const random = createRandom(seed);
-  const count = Math.max(random.integer(2, mostTransactions), random.integer(2, mostTransactions));
+  const count = Math.max(random.integer(2, maxTransactions), random.integer(2, maxTransactions));
   const sample = smallSample(random, count, seed % 2 === 0);
   const level = random.pick(isolationLevels);
   return describingFailure(`seed ${seed}, ${level}`, sample, (history) => {

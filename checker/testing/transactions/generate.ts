@@ -42,7 +42,7 @@ export const databaseLevels = [
 type DatabaseLevel = (typeof databaseLevels)[number];
 
 /** A transaction may miss this many of the latest commits. */
-const mostLag = 4;
+const maxLag = 4;
 const transactionsPerKey = 10;
 
 /** A history that satisfies the level. The time grows with the square of `count`. */
@@ -58,7 +58,7 @@ export function databaseSample(random: Random, level: DatabaseLevel, count: numb
       earlier.reduce((bits, other, at) => (wanted(other, at) ? bits | (brings[at] ?? 0n) : bits), 0n);
     const rivals = union((other) => steps.some(({ isWrite, key }) => isWrite && writesOf(other.steps, key).length > 0));
     const share = level === "strict-serializable" ? 1 : random.pick([0, 0.3, 0.6]);
-    const recent = (): bigint => union((_, at) => at < now - mostLag || random.chance(share));
+    const recent = (): bigint => union((_, at) => at < now - maxLag || random.chance(share));
     const rereads = steps.some(({ isWrite, key }, at) => !isWrite && writesOf(steps.slice(0, at), key).length > 0);
     let required = level.includes("snapshot") || (isList && rereads) ? rivals : 0n;
     if (/session|parallel|causal/.test(level))
@@ -85,7 +85,7 @@ export function writesOf(steps: readonly Step[], key: number): number[] {
 /** Each transaction takes effect at the time of its position. */
 function plan(random: Random, count: number, numberedShare: number): Transaction[] {
   const keys = random.pick([1, 2, 2, 2, 3, 4]);
-  const mostNs = random.pick([0, 1, 3, 6]);
+  const maxNs = random.pick([0, 1, 3, 6]);
   const shapes = random.pick([null, null, ["w", "rr"], ["rw", "rrw"], ["w", "ww", "rw", "rr"]]);
   let written = 0;
   return Array.from({ length: count }, (_, now) => {
@@ -104,8 +104,8 @@ function plan(random: Random, count: number, numberedShare: number): Transaction
     return {
       process: 0,
       outcome,
-      callNs: now - random.integer(0, mostNs),
-      returnNs: now + random.integer(0, mostNs),
+      callNs: now - random.integer(0, maxNs),
+      returnNs: now + random.integer(0, maxNs),
       steps,
     };
   });

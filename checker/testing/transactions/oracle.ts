@@ -141,7 +141,7 @@ function mayCommit(sample: Sample, level: IsolationLevel, before: Order, next: T
   return runsOn(seen);
 }
 
-/** What the levels that allow dirty reads still demand. */
+/** What the levels that allow dirty reads still require. */
 function isPlausible({ isList, transactions }: Sample, committed: Order): boolean {
   const reads = transactions.flatMap(readsOf);
   return transactions.every((reader) =>

@@ -78,8 +78,8 @@ export class CycleFinder {
     const cycles: Hop[][] = [];
     let shortest = Infinity;
     for (const start of starts) {
-      const most = cycles.length < samples ? Infinity : shortest - 1;
-      if (most < 2 || further.spent > furtherWork) break;
+      const max = cycles.length < samples ? Infinity : shortest - 1;
+      if (max < 2 || further.spent > furtherWork) break;
       const rule: PathRule = {
         shape,
         mask,
@@ -88,7 +88,7 @@ export class CycleFinder {
       const walk =
         cycles.length === 0
           ? paths.find(start, start, rule, budget)
-          : withinBudget(() => paths.find(start, start, rule, further, most));
+          : withinBudget(() => paths.find(start, start, rule, further, max));
       if (walk === null) continue;
       const cycle = joinSessions(firstLoopOf(walk), kinds.process);
       cycles.push(cycle);

@@ -187,7 +187,7 @@ export interface Components {
 
 /**
  * Finds the strongly connected components that have a cycle (Tarjan, 1972).
- * `within` are those of a larger mask. They spare the search all other vertices.
+ * `within` are those of a larger mask. They let the search skip all other vertices.
  */
 export function componentsOf(graph: Graph, mask = allKinds, within?: Components): Components {
   const { vertexCount, nextEdge, target, kind } = graph;

@@ -33,14 +33,14 @@ export class PathFinder {
     this.#edge = new Int32Array(2 * graph.vertexCount);
   }
 
-  /** Finds a path of at most `most` hops, or null. A run of process edges counts as one hop. */
-  find(start: number, goal: number, { shape, mask, admits }: PathRule, budget: Budget, most = Infinity): Hop[] | null {
+  /** Finds a path of at most `max` hops, or null. A run of process edges counts as one hop. */
+  find(start: number, goal: number, { shape, mask, admits }: PathRule, budget: Budget, max = Infinity): Hop[] | null {
     const { firstHelper, firstEdge, nextEdge, target, kind } = this.graph;
     const setBy = shape === "G2-item" ? 0 : kinds.rw;
     const keptBy = shape === "G-single" ? mask : kinds.onward;
     const search = (this.#search[2 * start] = ++this.#searches);
     let frontier = [2 * start];
-    for (let length = 1; length <= most && frontier.length > 0; length++) {
+    for (let length = 1; length <= max && frontier.length > 0; length++) {
       const further: number[] = [];
       for (const state of frontier) {
         const isInSession = length > 1 && kind[this.#edge[state] ?? 0] === kinds.process;

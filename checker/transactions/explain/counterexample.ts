@@ -7,12 +7,12 @@ import { verifyCounterexample } from "../../verifier/transactions/verify-counter
 import { lastValueOf, stepsIn, valuesOf, type Facts } from "../common/facts.js";
 import { isolationChecker, type Anomaly } from "../result.js";
 import type { Finding } from "./findings.js";
-import { Words } from "./words.js";
+import { Describer } from "./describer.js";
 
 /** Throws CertificateMismatch if the verifier finds that the small history satisfies the level. */
 export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const { history, transactionOf } = facts;
-  const say = new Words(facts, finding.named);
+  const say = new Describer(facts, finding.named);
   const { name, sentence, edges } = finding.describe(say);
   const steps = grouped(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),

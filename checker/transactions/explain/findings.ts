@@ -5,8 +5,8 @@ import type { Cycle } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";
 import { flawRules, type Flaw } from "../common/flaws.js";
 import { levelRules, precedences } from "../common/levels.js";
-import { describeCycle, describeFlaw, type Description } from "./sentences.js";
-import { Words } from "./words.js";
+import { describeCycle, describeFlaw, type Description } from "./describe-anomaly.js";
+import { Describer } from "./describer.js";
 
 export interface Finding {
   readonly class: AnomalyClass;
@@ -18,7 +18,7 @@ export interface Finding {
   readonly named: readonly number[];
   /** The steps that prove it. */
   readonly steps: readonly number[];
-  describe(say: Words): Description;
+  describe(say: Describer): Description;
 }
 
 /** The flaws that break every level come before these. */
@@ -49,7 +49,7 @@ export function findingOfFlaw({ transactionOf }: Facts, flaw: Flaw, level: Isola
 export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
   const edges = joinSessions(cycle.edges, "process");
   const shape = shapeOf(edges);
-  // The other cases may need all that the level demands.
+  // The other cases may need all that the level requires.
   const hidden = cycle.precedence ?? (cycle.isOneCase === true ? levelRules[level].precedence : "none");
   const precedence = precedences.findLast((one) => one === hidden || edges.some(({ kind }) => kind === one)) ?? "none";
   return {
@@ -81,7 +81,7 @@ export function distinctFindings(facts: Facts, findings: readonly Finding[]): re
     .filter((finding) => {
       const marks = [finding.class, ...finding.named];
       if (marks.some((mark) => taken.has(mark))) return false;
-      const { name } = finding.describe(new Words(facts, finding.named));
+      const { name } = finding.describe(new Describer(facts, finding.named));
       if (taken.has(name)) return false;
       for (const mark of [name, ...marks]) taken.add(mark);
       return true;

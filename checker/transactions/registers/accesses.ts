@@ -6,8 +6,8 @@ import { addRealTime, addSessions } from "../common/graph.js";
 import type { LevelRule } from "../common/levels.js";
 import { ProofGraph } from "./proof-graph.js";
 
-/** What a level demands. Explanations also try combinations that have no name. */
-export type Demand = Omit<LevelRule, "implies">;
+/** What a level requires. Explanations also try combinations that have no name. */
+export type Requirement = Omit<LevelRule, "implies">;
 
 export interface Accesses extends Facts {
   /** The final writes of committed transactions, as ascending steps. Each makes a version. */
@@ -115,7 +115,7 @@ function oneVertexEach({ history: { count } }: Facts): Vertices {
 /** The graph of wr, sessions, real time and version numbers. Its first `helpers` stay unused. */
 export function knownGraph(
   accesses: Accesses,
-  { forbids, precedence }: Demand,
+  { forbids, precedence }: Requirement,
   vertices = oneVertexEach(accesses),
   helpers = 0,
 ): ProofGraph {

@@ -10,7 +10,7 @@ import {
   numbersBelow,
   sessionsFrom,
   type Accesses,
-  type Demand,
+  type Requirement,
   type Groups,
   type Vertices,
 } from "./accesses.js";
@@ -52,7 +52,7 @@ export class Chains {
 
   constructor(
     readonly accesses: Accesses,
-    demand: Demand,
+    requirement: Requirement,
   ) {
     const { history, shown, role } = accesses;
     const { key, keyCount } = history;
@@ -70,15 +70,19 @@ export class Chains {
     this.key = this.#head.map((head, chain) => (chain < this.count ? (key[head] ?? 0) : chain - this.count));
     const tails = this.#head.map((head, chain) => this.#markChain(head, chain));
 
-    const { snapshot, commit } = (this.vertices = likelyOrder(accesses, demand.forbids === "G-nonadjacent"));
+    const { snapshot, commit } = (this.vertices = likelyOrder(accesses, requirement.forbids === "G-nonadjacent"));
     const helpers = tails.filter((tail) => this.#readCount(tail) > 1).length;
-    this.graph = knownGraph(accesses, demand, this.vertices, helpers);
+    this.graph = knownGraph(accesses, requirement, this.vertices, helpers);
     const at = (column: Int32Array, versions: Int32Array) => versions.map((version) => this.vertexOf(column, version));
     this.ww = { from: at(commit, tails), to: at(snapshot, this.#head) };
     this.rw = { from: this.#gatherReaders(tails), to: at(commit, this.#head) };
     this.links =
-      demand.forbids === "G2-item" ? [this.rw] : demand.forbids === "G-single" ? [this.ww] : [this.rw, this.ww];
-    if (demand.forbids !== "G-single") this.#linkWithinChains(reads);
+      requirement.forbids === "G2-item"
+        ? [this.rw]
+        : requirement.forbids === "G-single"
+          ? [this.ww]
+          : [this.rw, this.ww];
+    if (requirement.forbids !== "G-single") this.#linkWithinChains(reads);
     this.#linkInitialValues();
   }
 

@@ -10,12 +10,12 @@ import { factsOf, lastValueOf } from "../common/facts.js";
 import { cycleShapes, levelRules, needsSearch, precedences, type Precedence } from "../common/levels.js";
 import { versionEngine } from "../versions/engine.js";
 import { versionsOf } from "../versions/versions.js";
-import { accessesOf, knownGraph, numberOf, type Accesses, type Demand } from "./accesses.js";
+import { accessesOf, knownGraph, numberOf, type Accesses, type Requirement } from "./accesses.js";
 import { decide } from "./decide.js";
 import { decideGuarantee } from "./session-guarantees.js";
 
 /** Limits the dropping of steps, and each search for a mild order. */
-const mostWork = 300_000;
+const maxWork = 300_000;
 
 /** Returns one cycle, if `core` breaks the level. */
 export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readonly number[]): Cycle[] {
@@ -66,10 +66,10 @@ function reduced(
     .filter((step) => step >= 0)
     .sort((one, other) => one - other);
   const weaker = rule.forbids === null ? [] : precedences.slice(0, precedences.indexOf(rule.precedence));
-  const precedence = weaker.find((one) => breaks(steps, one, workBudget(mostWork))) ?? rule.precedence;
-  const budget = workBudget(mostWork);
+  const precedence = weaker.find((one) => breaks(steps, one, workBudget(maxWork))) ?? rule.precedence;
+  const budget = workBudget(maxWork);
   for (let length = Math.ceil(steps.length / 4); length >= 1; length >>= 1)
-    for (let end = steps.length; end > 0 && budget.spent <= mostWork;) {
+    for (let end = steps.length; end > 0 && budget.spent <= maxWork;) {
       const start = Math.max(0, end - length);
       const dropped = new Set(steps.slice(start, end));
       const rest = steps.filter((step) => !dropped.has(step) && !dropped.has(sourceOf(step)));
@@ -96,16 +96,16 @@ function partOf(whole: Accesses, steps: readonly number[]): Accesses {
 }
 
 /** Numbers the versions in an order that avoids the most shapes of cycles. */
-function withMildestOrder(part: Accesses, demand: Demand): Accesses {
+function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
   const { history, writes, transactionOf } = part;
   const avoidable = cycleShapes.slice(
     0,
-    cycleShapes.indexOf(needsSearch(demand) ? (demand.forbids ?? "G0") : "G-single"),
+    cycleShapes.indexOf(needsSearch(requirement) ? (requirement.forbids ?? "G0") : "G-single"),
   );
   // If no order avoids even G0, the database's own numbers are at fault.
   let placeOf = (write: number): number => numberOf(part, write) || 0;
   for (const forbids of avoidable.toReversed()) {
-    const decision = decide(part, { forbids, precedence: demand.precedence }, workBudget(mostWork));
+    const decision = decide(part, { forbids, precedence: requirement.precedence }, workBudget(maxWork));
     if (decision.holds !== true) continue;
     const commits = new Map(Array.from(decision.order ?? [], (transaction, at) => [transaction, at]));
     placeOf = (write) => commits.get(transactionOf[write] ?? 0) ?? 0;

@@ -1,9 +1,9 @@
-// Decides whether some order of versions meets a demand. From parallel snapshot isolation up, that
+// Decides whether some order of versions meets a requirement. From parallel snapshot isolation up, that
 // takes a search: serializability is NP-complete (Papadimitriou, 1979).
 import { BudgetExhausted, type Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
 import { needsSearch } from "../common/levels.js";
-import type { Accesses, Demand } from "./accesses.js";
+import type { Accesses, Requirement } from "./accesses.js";
 import { Chains } from "./chains.js";
 import { ForcedOrders } from "./forced-orders.js";
 import type { Decision } from "./proof-graph.js";
@@ -11,15 +11,15 @@ import { ParallelSchedule, Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { decideWeakLevel } from "./weak-levels.js";
 
-/** Not for session guarantees. Only a demand that needs no search may throw BudgetExhausted. */
-export function decide(accesses: Accesses, demand: Demand, budget: Budget): Decision {
-  if (!needsSearch(demand)) return decideWeakLevel(accesses, demand, budget);
-  const chains = new Chains(accesses, demand);
+/** Not for session guarantees. Only a requirement that needs no search may throw BudgetExhausted. */
+export function decide(accesses: Accesses, requirement: Requirement, budget: Budget): Decision {
+  if (!needsSearch(requirement)) return decideWeakLevel(accesses, requirement, budget);
+  const chains = new Chains(accesses, requirement);
   const forced = new ForcedOrders(chains);
   try {
     const order = forced.derive(budget);
     if (order === null) return chains.graph.refutedByCycle();
-    const schedule = new (demand.forbids === "G-single" ? ParallelSchedule : Schedule)(chains, order, budget);
+    const schedule = new (requirement.forbids === "G-single" ? ParallelSchedule : Schedule)(chains, order, budget);
     const contradiction = new Search(schedule, budget).run();
     if (contradiction !== null) return chains.graph.refutedBy(() => contradiction);
     return { holds: true, order: transactionsIn(schedule) };

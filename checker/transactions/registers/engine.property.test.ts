@@ -88,7 +88,7 @@ function judgeOf(facts: Facts, writes: readonly number[]): (level: IsolationLeve
 test.each([
   ["arbitrary histories", arbitrary, cases(1000), isolationLevels],
   ["histories without a forced order", puzzle, cases(400), ["serializable", "snapshot-isolation"]],
-] as const)("on %s, the engine agrees with a trial of all orders", (_, generate, count, levels) => {
+] as const)("on %s, the engine agrees with a search through all orders", (_, generate, count, levels) => {
   const answers = new Set<string>();
   for (let seed = 0; seed < count; seed++) {
     const facts = factsOf(generate(createRandom(seed)));

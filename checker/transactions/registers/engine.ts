@@ -5,7 +5,7 @@ import { getOrCreate } from "../../common/values.js";
 import type { Engine } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";
 import { levelRules, needsSearch, precedences } from "../common/levels.js";
-import { accessesOf, type Demand } from "./accesses.js";
+import { accessesOf, type Requirement } from "./accesses.js";
 import { cycleOfCore } from "./core.js";
 import { decide } from "./decide.js";
 import type { Decision } from "./proof-graph.js";
@@ -16,7 +16,7 @@ export function registerEngine(facts: Facts): Engine {
   const searched = new Map<string, Decision>();
 
   /** Sessions and real time leave fewer orders to try, and most databases respect them anyway. */
-  const search = ({ forbids, precedence }: Demand, budget: Budget): Decision =>
+  const search = ({ forbids, precedence }: Requirement, budget: Budget): Decision =>
     getOrCreate(searched, `${forbids} ${precedence}`, () => {
       const stricter = precedences[precedences.indexOf(precedence) + 1];
       if (forbids === "G-single") {

@@ -7,11 +7,11 @@ import { groupsOf, lastBelow, numbersBelow } from "./accesses.js";
 import type { Chains } from "./chains.js";
 
 /** The words of 32 bits for all vertices together, and the least for one vertex. */
-const mostWords = 1 << 22;
-const leastWordsEach = 8;
+const maxWords = 1 << 22;
+const minWordsEach = 8;
 /** A chain is compared with this many before it, or until this many add nothing. */
-const mostCompared = 64;
-const mostImplied = 6;
+const maxCompared = 64;
+const maxImplied = 6;
 
 /** For each vertex, the set of its ancestors among those shortly before it in an order. */
 class Ancestors {
@@ -22,7 +22,7 @@ class Ancestors {
 
   constructor(private readonly graph: Graph) {
     const { vertexCount } = graph;
-    this.#words = Math.min((vertexCount >> 5) + 1, Math.max(leastWordsEach, Math.floor(mostWords / vertexCount)));
+    this.#words = Math.min((vertexCount >> 5) + 1, Math.max(minWordsEach, Math.floor(maxWords / vertexCount)));
     this.#bits = new Int32Array(this.#words * vertexCount);
   }
 
@@ -57,19 +57,19 @@ export class ForcedOrders {
   /** The pairs of neighbouring chains for which the last round found no forced order. */
   openPairs = 0;
   readonly #ancestors: Ancestors;
-  readonly #earlier = new Int32Array(mostCompared);
+  readonly #earlier = new Int32Array(maxCompared);
 
   constructor(private readonly chains: Chains) {
     const { graph, rw, ww } = chains;
     this.#ancestors = new Ancestors(graph);
     graph.explainNext((earlier, later, before) => {
       // One of the two paths is short, and the other may not exist.
-      for (let mostVisits = 256; ; mostVisits *= 4) {
+      for (let maxVisits = 256; ; maxVisits *= 4) {
         const [one, other] = [ww, rw].map(({ from, to }) =>
-          graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, mostVisits }),
+          graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, maxVisits }),
         );
         const edges = one ?? other;
-        if (edges || mostVisits > graph.vertexCount)
+        if (edges || maxVisits > graph.vertexCount)
           return { steps: [...chains.stepsOf(earlier), ...chains.stepsOf(later)], edges: edges ?? [] };
       }
     });
@@ -106,7 +106,7 @@ export class ForcedOrders {
         first[(key[chain] ?? 0) + 1] ?? 0,
         (position[rw.from[chain] ?? 0] ?? 0) + 1,
       );
-      this.#orderBefore(chain, items, Math.max(from, last + 1 - mostCompared), last);
+      this.#orderBefore(chain, items, Math.max(from, last + 1 - maxCompared), last);
       if (at > from && !this.#mustPrecede(items[at - 1] ?? 0, chain)) this.openPairs += 1;
     }
   }
@@ -120,7 +120,7 @@ export class ForcedOrders {
   #orderBefore(chain: number, candidates: Int32Array, first: number, last: number): void {
     const { graph, links, rw } = this.chains;
     const ancestors = this.#ancestors;
-    for (let at = last, found = 0, implied = 0; at >= first && implied < mostImplied; at--) {
+    for (let at = last, found = 0, implied = 0; at >= first && implied < maxImplied; at--) {
       const other = candidates[at] ?? 0;
       if (other === chain || !this.#mustPrecede(other, chain)) continue;
       let nearer = 0;

@@ -25,7 +25,7 @@ interface PathLimits {
   /** By vertex: a number. The path has no vertex with a larger one than its goal. */
   readonly position?: Int32Array;
   /** The search gives up after this many vertices. */
-  readonly mostVisits?: number;
+  readonly maxVisits?: number;
 }
 
 /** The search for a shorter cycle tries this many edges, and visits this many vertices for each. */
@@ -74,7 +74,7 @@ export class ProofGraph extends Graph {
   /** Finds a path of at least one edge, breadth first. Returns its edges from the last one back. */
   path(start: number, goal: number, limits: PathLimits = {}): number[] | null {
     const { firstEdge, nextEdge, target, edgeCount } = this;
-    const { before = edgeCount, avoidFrom = edgeCount, position, mostVisits = this.vertexCount } = limits;
+    const { before = edgeCount, avoidFrom = edgeCount, position, maxVisits = this.vertexCount } = limits;
     const search = (this.#search[start] = ++this.#searches);
     const visited = (this.visited = [start]);
     const lastPosition = position?.[goal] ?? 0;
@@ -88,7 +88,7 @@ export class ProofGraph extends Graph {
       visited.push(to);
       return false;
     };
-    for (let done = 0, taken = 0; done < visited.length && done < mostVisits;) {
+    for (let done = 0, taken = 0; done < visited.length && done < maxVisits;) {
       for (let edge = firstEdge[visited[done++] ?? 0] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
         if (edge >= avoidFrom) avoided.push(edge);
         else if (edge < before && arrives(edge)) return this.#trace(start, edge);
@@ -127,7 +127,7 @@ export class ProofGraph extends Graph {
       const [from, to] = [this.sourceOf(edge), this.target[edge] ?? 0];
       // Every cycle has an edge that leads to a smaller number.
       if (from < to || of[from] === -1 || of[from] !== of[to]) continue;
-      const back = this.path(to, from, starts++ === 0 ? {} : { mostVisits: furtherVisits });
+      const back = this.path(to, from, starts++ === 0 ? {} : { maxVisits: furtherVisits });
       if (back !== null && (starts === 1 || back.length < shortest.length)) shortest = [edge, ...back];
     }
     return shortest;

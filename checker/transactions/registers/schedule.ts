@@ -106,10 +106,10 @@ export class Schedule {
 
   /** How many positions `later` must move to follow `earlier`. */
   protected overlap(earlier: number, later: number): number {
-    let most = 0;
+    let max = 0;
     for (const { from, to } of this.chains.links)
-      most = Math.max(most, (this.position[from[earlier] ?? 0] ?? 0) - (this.position[to[later] ?? 0] ?? 0));
-    return most;
+      max = Math.max(max, (this.position[from[earlier] ?? 0] ?? 0) - (this.position[to[later] ?? 0] ?? 0));
+    return max;
   }
 
   #separate(one: number, other: number): Obstacle {

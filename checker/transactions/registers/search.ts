@@ -69,7 +69,7 @@ export class Search {
         }
         conflict = { literals, parents: none, steps: obstacle.steps, edges: obstacle.edges };
       }
-      const depth = conflict.literals.reduce((most, { opposite }) => Math.max(most, opposite.depth), 0);
+      const depth = conflict.literals.reduce((max, { opposite }) => Math.max(max, opposite.depth), 0);
       this.#jumpBack(depth);
       if (depth === 0) return this.#groundsOf(conflict);
       this.#learn(this.#resolve(conflict));

@@ -11,7 +11,7 @@ import {
   numberedPairs,
   sessionsFrom,
   type Accesses,
-  type Demand,
+  type Requirement,
   type Groups,
 } from "./accesses.js";
 import type { Decision } from "./proof-graph.js";
@@ -19,16 +19,16 @@ import type { Decision } from "./proof-graph.js";
 /** Reports that the transaction of a read must see this write of the same key. */
 type MustSee = (read: number, write: number) => void;
 
-export function decideWeakLevel(accesses: Accesses, demand: Demand, budget: Budget): Decision {
+export function decideWeakLevel(accesses: Accesses, requirement: Requirement, budget: Budget): Decision {
   const { history, transactionOf, shown, committed } = accesses;
-  const graph = knownGraph(accesses, demand);
+  const graph = knownGraph(accesses, requirement);
   let order = peel(graph);
-  if (order !== null && demand.mustSee !== undefined) {
+  if (order !== null && requirement.mustSee !== undefined) {
     // The edges of version numbers come last. They make no write visible.
     const before = graph.edgeCount - [...numberedPairs(accesses)].length;
     graph.explainNext((read, write) => {
       const [reader = 0, writer = 0] = [transactionOf[read], transactionOf[write]];
-      if (demand.mustSee === "past")
+      if (requirement.mustSee === "past")
         return { steps: [read, write], edges: graph.path(writer, reader, { before }) ?? [] };
       const showing = stepsIn(history, reader).find(
         (step) => history.isWrite[step] === 0 && transactionOf[shown[step] ?? -1] === writer,
@@ -41,8 +41,8 @@ export function decideWeakLevel(accesses: Accesses, demand: Demand, budget: Budg
       if (shown[read] === -1) graph.link(transactionOf[read] ?? 0, writer, read, write);
       else graph.link(writer, transactionOf[shown[read] ?? 0] ?? 0, read, write);
     };
-    const previous = demand.precedence === "none" ? emptyColumn(history.count) : accesses.previousInSession;
-    if (demand.mustSee !== "past") seeSources(accesses, mustSee, demand.mustSee === "sources", budget);
+    const previous = requirement.precedence === "none" ? emptyColumn(history.count) : accesses.previousInSession;
+    if (requirement.mustSee !== "past") seeSources(accesses, mustSee, requirement.mustSee === "sources", budget);
     else new CausalPast(accesses, previous, order, mustSee).see(budget);
     order = peel(graph);
   }

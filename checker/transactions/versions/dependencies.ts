@@ -69,12 +69,12 @@ export function conflictOf(
       (step) => place[step] !== -1 && history.isWrite[step] === Number(action === "w"),
     );
   const later = grouped(stepsOf(to, kind[1]), (step) => history.key[step]);
-  const least = kind === "rw" ? 0 : 1;
-  const most = kind === "wr" && history.model === "rw-register" ? 1 : Infinity;
+  const min = kind === "rw" ? 0 : 1;
+  const max = kind === "wr" && history.model === "rw-register" ? 1 : Infinity;
   for (const fromStep of stepsOf(from, kind[0])) {
     for (const toStep of later.get(history.key[fromStep]) ?? []) {
       const distance = (place[toStep] ?? 0) - (place[fromStep] ?? 0);
-      if (distance >= least && distance <= most) return { from, to, kind, fromStep, toStep };
+      if (distance >= min && distance <= max) return { from, to, kind, fromStep, toStep };
     }
   }
   return null;

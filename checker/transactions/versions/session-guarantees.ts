@@ -15,7 +15,7 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
   const { count, keyCount, firstStep, isWrite, key } = history;
   const earlierWrites = Number(level === "read-your-writes" || level === "monotonic-writes");
   const laterWrites = Number(level === "monotonic-writes" || level === "writes-follow-reads");
-  const leastDistance = Number(level === "read-your-writes");
+  const minDistance = Number(level === "read-your-writes");
   const isDone = new Uint8Array(count);
   // Each session goes backwards. By key: its later step with the least place.
   const lowest = emptyColumn(keyCount);
@@ -28,7 +28,7 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
       isDone[transaction] = 1;
       const end = firstStep[transaction + 1] ?? 0;
       for (let step = firstStep[transaction] ?? 0; step < end; step++)
-        if (isWrite[step] === earlierWrites && lowestPlace(session, step) < (place[step] ?? -1) + leastDistance)
+        if (isWrite[step] === earlierWrites && lowestPlace(session, step) < (place[step] ?? -1) + minDistance)
           return cycleThrough(versions, step, lowest[key[step] ?? 0] ?? 0);
       for (let step = firstStep[transaction] ?? 0; step < end; step++) {
         if (isWrite[step] !== laterWrites || place[step] === -1 || lowestPlace(session, step) < (place[step] ?? 0))

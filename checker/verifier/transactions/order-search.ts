@@ -1,22 +1,22 @@
-// Searches all orders of a few events for one that meets some demands. It first takes what a demand
-// forces, and then tries each option of an open demand. So a plain cycle needs no trial.
+// Searches all orders of a few events for one that meets some constraints. It first takes what a constraint
+// forces, and then tries each option of an open constraint. So a plain cycle needs no search.
 
 /** Events are any numbers. */
 export type Before = readonly [earlier: number, later: number];
 
-export interface Demand {
-  /** One of these must hold. If there is none, the demand cannot be met. */
+export interface Constraint {
+  /** One of these must hold. If there is none, the constraint cannot be met. */
   readonly options: readonly Before[];
-  /** The demand applies only if the chosen options imply this. */
+  /** The constraint applies only if the chosen options imply this. */
   readonly when?: Before;
 }
 
 /** By event: a bit for each event that follows it. */
 type Order = bigint[];
 
-/** Returns null if the search takes more than `mostWork` looks at a demand or an event. */
-export function hasOrder(demands: readonly Demand[], mostWork: number): boolean | null {
-  const events = [...new Set(demands.flatMap(({ options, when = [] }) => [...options.flat(), ...when]))];
+/** Returns null if the search takes more than `maxWork` looks at a constraint or an event. */
+export function hasOrder(constraints: readonly Constraint[], maxWork: number): boolean | null {
+  const events = [...new Set(constraints.flatMap(({ options, when = [] }) => [...options.flat(), ...when]))];
   const rows = new Map(events.map((event, row) => [event, row]));
   const bits = new Map(events.map((event, row) => [event, 1n << BigInt(row)]));
   const after = (order: Order, event: number): bigint => order[rows.get(event) ?? 0] ?? 0n;
@@ -32,17 +32,17 @@ export function hasOrder(demands: readonly Demand[], mostWork: number): boolean 
     );
   };
 
-  const search = (order: Order, open: readonly Demand[]): boolean | null => {
+  const search = (order: Order, open: readonly Constraint[]): boolean | null => {
     let choice: readonly Before[] | undefined;
     for (let before: Order | undefined; before !== order;) {
       [before, choice] = [order, undefined];
-      const unmet: Demand[] = [];
-      for (const demand of open) {
-        if (++work > mostWork) return null;
-        if (demand.options.some((option) => holds(order, option))) continue;
-        unmet.push(demand);
-        if (demand.when !== undefined && !holds(order, demand.when)) continue;
-        const possible = demand.options.filter(
+      const unmet: Constraint[] = [];
+      for (const constraint of open) {
+        if (++work > maxWork) return null;
+        if (constraint.options.some((option) => holds(order, option))) continue;
+        unmet.push(constraint);
+        if (constraint.when !== undefined && !holds(order, constraint.when)) continue;
+        const possible = constraint.options.filter(
           ([earlier, later]) => earlier !== later && !holds(order, [later, earlier]),
         );
         if (possible[0] === undefined) return false;
@@ -60,6 +60,6 @@ export function hasOrder(demands: readonly Demand[], mostWork: number): boolean 
   };
   return search(
     events.map(() => 0n),
-    demands,
+    constraints,
   );
 }

@@ -73,7 +73,7 @@ test.each(["a", "w"])("a long fork of 20 transactions (%s) is confirmed, but not
     expect(verifyCounterexample(history, "serializable", allBut(history, step))).toBe("refuted");
 });
 
-test("a counterexample without any forced order is confirmed by trials", () => {
+test("a counterexample without any forced order is confirmed by a search", () => {
   const history = historyOf(
     "w x 1, w p 1 | w x 2, w q 1 | w y 1, w s 1 | w y 2, w t 1 | " +
       "r x 1, r s 1, r t 1 | r x 2, r s 1, r t 1 | r y 1, r p 1, r q 1 | r y 2, r p 1, r q 1",

@@ -1,44 +1,44 @@
-// Checks that a few steps of a history break an isolation level. It states what the level demands
+// Checks that a few steps of a history break an isolation level. It states what the level requires
 // of an order of their snapshots and commits, and searches all orders. It shares no code with the
 // engines, and does not look at their cycle.
 import type { TransactionHistory } from "../../../history/index.js";
 import type { IsolationLevel } from "../../common/isolation.js";
 import { definitions, type Definition, type View } from "./definitions.js";
 import { excerptOf, type Excerpt, type KeptSteps, type Read, type Step, type Write } from "./excerpt.js";
-import { hasOrder, type Before, type Demand } from "./order-search.js";
+import { hasOrder, type Before, type Constraint } from "./order-search.js";
 
-/** The number of demands grows with the square of this. */
-const mostSteps = 400;
+/** The number of constraints grows with the square of this. */
+const maxSteps = 400;
 
 /**
  * `confirmed`: no order explains the kept steps, so none explains the history. `refuted`: they do
- * not prove that. `not checked`: they are too many, or the search needs more than `mostWork`.
+ * not prove that. `not checked`: they are too many, or the search needs more than `maxWork`.
  */
 export function verifyCounterexample(
   history: TransactionHistory,
   level: IsolationLevel,
   kept: KeptSteps,
-  mostWork = 2_000_000,
+  maxWork = 2_000_000,
 ): "confirmed" | "refuted" | "not checked" {
-  if (Math.max(kept.size, [...kept.values()].flat().length) > mostSteps) return "not checked";
+  if (Math.max(kept.size, [...kept.values()].flat().length) > maxSteps) return "not checked";
   const definition = definitions[level];
   const excerpt = excerptOf(history, kept, definition.sees === "anything");
   if (excerpt === null) return "refuted";
   if (excerpt.hasGarbage || !excerpt.reads.every((read) => isPossible(excerpt, read))) return "confirmed";
-  const demands =
+  const constraints =
     definition.guarantee === undefined
-      ? demandsOfLevel(excerpt, definition)
-      : demandsOfGuarantee(excerpt, definition.guarantee);
-  const found = hasOrder([...demands], mostWork);
+      ? constraintsOfLevel(excerpt, definition)
+      : constraintsOfGuarantee(excerpt, definition.guarantee);
+  const found = hasOrder([...constraints], maxWork);
   return found === null ? "not checked" : found ? "refuted" : "confirmed";
 }
 
-const anyOf = (...options: Before[]): Demand => ({ options });
+const anyOf = (...options: Before[]): Constraint => ({ options });
 const impossible = anyOf();
 const commitOf = (transaction: number): number => 2 * transaction + 1;
 const snapshotOf = (transaction: number, sees: View): number => commitOf(transaction) - Number(sees === "snapshot");
 
-/** What every level demands of a read, in any order. */
+/** What every level requires of a read, in any order. */
 function isPossible({ isList, writes, reads, committed }: Excerpt, read: Read): boolean {
   const { shows } = read;
   const writesBefore = ({ transaction, key, step }: Step): Write[] =>
@@ -81,7 +81,7 @@ function precedes(history: TransactionHistory, one: number, other: number, follo
 }
 
 /** With the view `rivals`, the order stays partial: a transaction sees all that precede it. */
-function* demandsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): Generator<Demand> {
+function* constraintsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): Generator<Constraint> {
   const { history, committed } = excerpt;
   const before = (one: number, other: number): Before => [commitOf(one), snapshotOf(other, sees)];
   for (const transaction of committed) {
@@ -93,14 +93,14 @@ function* demandsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): Gener
   for (const [one, other] of shownOrders(excerpt))
     if (one.transaction !== other.transaction) yield anyOf(before(one.transaction, other.transaction));
   if (sees === "anything") return;
-  for (const read of excerpt.reads) yield* demandsOfRead(excerpt, read, sees);
+  for (const read of excerpt.reads) yield* constraintsOfRead(excerpt, read, sees);
   if (sees !== "rivals" && sees !== "snapshot") return;
   for (const { transaction: one, key } of excerpt.writes)
     for (const { transaction: other } of committedWrites(excerpt, key))
       if (one < other && committed.has(one)) yield anyOf(before(one, other), before(other, one));
 }
 
-function* demandsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator<Demand> {
+function* constraintsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator<Constraint> {
   const { transaction: reader, key, shows } = read;
   const snapshot = snapshotOf(reader, sees);
   const source = excerpt.isList ? undefined : shows[0]?.transaction;
@@ -134,10 +134,10 @@ function pastOf({ history, reads, committed }: Excerpt, { transaction, step }: R
 }
 
 /** The events are the writes that made a version, and the initial state. */
-function* demandsOfGuarantee(
+function* constraintsOfGuarantee(
   excerpt: Excerpt,
   [earlier, later]: NonNullable<Definition["guarantee"]>,
-): Generator<Demand> {
+): Generator<Constraint> {
   const { history, isList, committed } = excerpt;
   const initial = -1;
   const isVersion = (write: Write): boolean => committed.has(write.transaction) && (isList || write.isFinal);

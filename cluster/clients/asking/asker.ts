@@ -12,7 +12,7 @@ export interface Line<Question, Answer> {
   readonly query: (question: Question) => Promise<Answer>;
 }
 
-const mostIdleLines = 4;
+const maxIdleLines = 4;
 
 /**
  * Keeps a few connections to each address. An idle one does not keep this process alive.
@@ -32,7 +32,7 @@ export function keepingAsker<Question, Answer>(
     line.socket.ref();
     const answer = await unlessAborted(signal, line.query(question));
     const lines = idle.get(key) ?? new Set();
-    if (!line.socket.writable || lines.size >= mostIdleLines) line.socket.destroy();
+    if (!line.socket.writable || lines.size >= maxIdleLines) line.socket.destroy();
     else idle.set(key, lines.add(line));
     line.socket.unref();
     return answer;

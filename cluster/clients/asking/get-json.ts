@@ -9,8 +9,8 @@ interface Response {
   readonly body: string;
 }
 
-const mostHeadBytes = 2 ** 16;
-const mostBodyBytes = 64 * 2 ** 20;
+const maxHeadBytes = 2 ** 16;
+const maxBodyBytes = 64 * 2 ** 20;
 
 const ask = keepingAsker(openLine);
 
@@ -70,7 +70,7 @@ class ResponseReader {
       const own = bytes.indexOf("\r\n\r\n");
       this.#head += bytes.toString("latin1", 0, own < 0 ? bytes.length : own + 4);
       const end = this.#head.indexOf("\r\n\r\n");
-      if (end < 0 && this.#head.length > mostHeadBytes) throw new Error("the server's answer is not HTTP");
+      if (end < 0 && this.#head.length > maxHeadBytes) throw new Error("the server's answer is not HTTP");
       if (end < 0) return null;
       this.#body = this.#bodyFor(this.#head.slice(0, end + 2));
       from = end + 4 - before;
@@ -85,7 +85,7 @@ class ResponseReader {
     const length = Number(/\ncontent-length: *(\d+)\r/i.exec(head)?.[1]);
     if (Number.isNaN(this.#status)) throw new Error("the server's answer is not HTTP");
     if (Number.isNaN(length)) throw new Error(`the server answers ${this.#status} without a Content-Length`);
-    if (length > mostBodyBytes) throw new Error(`the server answers with more than ${mostBodyBytes} bytes`);
+    if (length > maxBodyBytes) throw new Error(`the server answers with more than ${maxBodyBytes} bytes`);
     return Buffer.allocUnsafe(length);
   }
 }

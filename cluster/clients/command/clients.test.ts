@@ -55,11 +55,11 @@ describe("an operation", () => {
     ["cas", { expected: 1, new: 2 }, { ok: true }, 'cas answers "ok":{"status"'],
     ["transaction", [["r", "k1", null]], { ok: [3] }, 'no answer to the step ["r","k1",null]'],
     ["transaction", [["r", "k1", null]], { ok: null }, "answers its 1 steps"],
-  ])("%s %j with the answer %j is unknown, and ends the run", async (name, input, answer, words) => {
+  ])("%s %j with the answer %j is unknown, and ends the run", async (name, input, answer, message) => {
     const { client, events } = await serving(() => answer);
     const { outcome, error } = await perform(client, name, input);
     expect([outcome, brokenContractIn(error ?? "")]).toEqual(["info", "answered"]);
-    expect(error).toContain(words);
+    expect(error).toContain(message);
     expect(events).toEqual([{ type: "error", detail: error, endsRun: true, cause: "client" }]);
   });
 
@@ -99,7 +99,7 @@ describe("an operation", () => {
     expect(events).toMatchObject([{ detail: expect.stringContaining("no request was open"), endsRun: true }]);
   });
 
-  test("whose process exits is unknown, shows its last words, and the next one gets a new process", async () => {
+  test("whose process exits is unknown, shows its last log lines, and the next one gets a new process", async () => {
     const { client, events, directory } = await serving(({ key }, process) =>
       key === "k1" ? (process.exit(1, "Traceback\nKeyError: 'x'\n"), null) : undefined,
     );
@@ -139,7 +139,7 @@ describe("an operation", () => {
 });
 
 describe("a process", () => {
-  test("gets no request while it owes an answer, and its late answer goes to no other operation", async () => {
+  test("gets no request while an answer is pending, and its late answer goes to no other operation", async () => {
     const { clients, client, processes, events } = await serving(({ key }) =>
       key === "slow" ? null : { ok: "fresh" },
     );
@@ -201,12 +201,12 @@ describe("a process", () => {
     const { clients, setUp, processes } = clientsOf(() => (isLoading ? null : undefined));
     await setUp();
     isLoading = true;
-    const most = Math.max(2, availableParallelism());
-    const leases = await Promise.all(Array.from({ length: most + 5 }, () => clients.connect(n1)));
+    const max = Math.max(2, availableParallelism());
+    const leases = await Promise.all(Array.from({ length: max + 5 }, () => clients.connect(n1)));
     const put = { function: "put", key: "k1", input: 1, timeoutMs: 1_000 };
     const hooks = { called: () => undefined, returned: () => undefined };
     const answers = await inVirtualTime(Promise.all(leases.map((client) => client.invoke(put, hooks))));
-    expect(processes.filter(({ seen }) => seen.at(-1)?.f === "open")).toHaveLength(most);
+    expect(processes.filter(({ seen }) => seen.at(-1)?.f === "open")).toHaveLength(max);
     expect(answers.at(-1)).toMatchObject({ outcome: "fail", error: expect.stringMatching(/are starting/) });
   });
 
@@ -230,7 +230,7 @@ describe("a process", () => {
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([false, true]);
   });
 
-  test("dies with a client that is closed amid an operation, which is unknown", async () => {
+  test("dies with a client that is closed during an operation, which is unknown", async () => {
     const { client, processes } = await serving(() => (client.close(), null));
     expect((await perform(client, "put", 1)).outcome).toBe("info");
     await eventually(() => withKey(processes, "k1")[0]?.isAlive === false);
@@ -288,12 +288,12 @@ describe("the set-up", () => {
     ["transaction", [["r", "unwritten", 0]], 'no client wrote the key "unwritten", so its read gives null'],
     ["open", { functions: ["get", "put", "cas"] }, 'Give it as the answer to {"id":1,"f":"describe"}'],
     ["open", { routes: true }, 'Give it as the answer to {"id":1,"f":"describe"}'],
-  ])("fails at once if %s answers %j", async (name, ok, words) => {
+  ])("fails at once if %s answers %j", async (name, ok, message) => {
     const { setUp } = clientsOf(({ f }) => (f === name ? { ok } : undefined), { functions: [name, "put"] });
     const beganMs = performance.now();
     const error: unknown = await setUp().catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(SystemFailed);
-    expect(String(error)).toContain(words);
+    expect(String(error)).toContain(message);
     expect(performance.now() - beganMs).toBeLessThan(5_000);
   });
 });

@@ -23,13 +23,13 @@ export interface ClientsOptions {
   readonly prefix?: string;
 }
 
-export const usualTimeoutMs = 1_000;
-export const usualRecoveryMs = 30_000;
-const mostLogBytes = 16 * 2 ** 20;
+export const defaultTimeoutMs = 1_000;
+export const defaultRecoveryMs = 30_000;
+const maxLogBytes = 16 * 2 ** 20;
 /** The least time for an overdue answer. A library may try several times, each with the whole time-out. */
-const leastOverdueMs = 5_000;
+const minOverdueMs = 5_000;
 /** How long a process may only fail. Its successor must have time within the recovery bound. */
-const failingMs = { least: 1_000, most: 5_000 };
+const failingMs = { min: 1_000, max: 5_000 };
 
 export class CommandClients implements Clients {
   readonly status: Clients["status"];
@@ -58,23 +58,23 @@ export class CommandClients implements Clients {
     this.#log = new LimitedFile(
       join(this.#folder, "log.txt"),
       (reason) => site.emit({ type: "notice", detail: `the client's log ends here: ${reason}` }),
-      mostLogBytes,
+      maxLogBytes,
     );
     this.#outputs = new Outputs(system.initialValue, site.signatures);
-    this.#timeoutMs = plan?.operation_timeout_ms ?? usualTimeoutMs;
-    this.#overdueMs = Math.max(leastOverdueMs, 3 * this.#timeoutMs);
+    this.#timeoutMs = plan?.operation_timeout_ms ?? defaultTimeoutMs;
+    this.#overdueMs = Math.max(minOverdueMs, 3 * this.#timeoutMs);
     const openMs = (): number => Math.max(2 * this.#overdueMs, this.#isSetUp ? 0 : system.timing.bootTimeoutMs);
-    const recoveryMs = plan?.recovery_bound_ms ?? usualRecoveryMs;
+    const recoveryMs = plan?.recovery_bound_ms ?? defaultRecoveryMs;
     this.#pool = new Pool({
       begin: () => this.#begin(),
       openOf: (place) => this.#openOf(place),
       openMs,
-      mostOpening: () => (this.#isSetUp ? Math.max(2, availableParallelism()) : Infinity),
-      mostOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
-      wornOutMs: Math.max(failingMs.least, Math.min(failingMs.most, recoveryMs / 3)),
+      maxOpening: () => (this.#isSetUp ? Math.max(2, availableParallelism()) : Infinity),
+      maxOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
+      wornOutMs: Math.max(failingMs.min, Math.min(failingMs.max, recoveryMs / 3)),
     });
     const statuses = new Statuses(site, this.#pool, openMs, (line) => {
-      if (this.#isNews("leader")) site.emit({ type: "output", line });
+      if (this.#isFirstOfKind("leader")) site.emit({ type: "output", line });
     });
     // After a mistake, the boot need not wait for a status: `setUp` ends it with the sentence.
     const asks = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
@@ -168,14 +168,14 @@ export class CommandClients implements Clients {
   /** During the boot, exits and silence are expected, and `setUp` reports a mistake. */
   #report({ kind, error }: Trouble): void {
     if (kind === "mistake") this.#mistake ??= error;
-    if (!this.#isSetUp || !this.#isNews(kind)) return;
+    if (!this.#isSetUp || !this.#isFirstOfKind(kind)) return;
     // No run is valid after a mistake.
     if (kind === "mistake") this.site.emit({ type: "error", detail: error, endsRun: true, cause: "client" });
     else if (kind === "silence") this.site.emit({ type: "output", line: error });
     else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });
   }
 
-  #isNews(kind: string): boolean {
+  #isFirstOfKind(kind: string): boolean {
     return !this.#told.has(kind) && this.#told.add(kind).has(kind);
   }
 }

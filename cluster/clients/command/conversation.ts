@@ -1,7 +1,7 @@
 // One process of a client: one request at a time, each with one reply.
 import { within, type ClientProcess } from "../../index.js";
 import { messageOf, type JsonValue } from "../../../history/index.js";
-import { exit, mistake, mostLineLength, replyIn, shown, silence } from "./protocol.js";
+import { exit, mistake, maxLineLength, replyIn, shown, silence } from "./protocol.js";
 import type { Asked, Reply, Request, Trouble } from "./protocol.js";
 
 export interface ConversationOptions {
@@ -29,8 +29,8 @@ const lastOutputMs = 200;
 /** How long a process may take to end by itself. `go run` then removes its temporary files. */
 const farewellMs = 1_000;
 const tailLines = 4;
-const mostTailLineLength = 200;
-const mostLogLineLength = 16_384;
+const maxTailLineLength = 200;
+const maxLogLineLength = 16_384;
 
 export class Conversation {
   /** The exit code of the process, or else how it ended. Never rejects. */
@@ -64,7 +64,7 @@ export class Conversation {
     return this.#isOver;
   }
 
-  /** It owes an answer, which may be overdue. */
+  /** An answer is pending, and may be overdue. */
   get isBusy(): boolean {
     return this.#open !== null;
   }
@@ -124,8 +124,8 @@ export class Conversation {
     // A write to a dead process fails, and its exit is reported anyway.
     process.input.on("error", () => undefined);
     const read = Promise.all([
-      readLines(process.output, mostLineLength, (line, isWhole) => this.#take(line, isWhole)),
-      readLines(process.errors, mostLogLineLength, (line) => this.#keep(line)),
+      readLines(process.output, maxLineLength, (line, isWhole) => this.#take(line, isWhole)),
+      readLines(process.errors, maxLogLineLength, (line) => this.#keep(line)),
     ]);
     this.#process = process;
     const how = await process.ended;
@@ -136,7 +136,7 @@ export class Conversation {
 
   #take(line: string, isWhole: boolean): void {
     if (this.#isOver || (isWhole && line.trim() === "")) return;
-    if (!isWhole) return this.#lose(mistake(line, `which goes on for over ${mostLineLength / 2 ** 20} MiB`));
+    if (!isWhole) return this.#lose(mistake(line, `which goes on for over ${maxLineLength / 2 ** 20} MiB`));
     const reply = replyIn(line, this.#open);
     const problem = reply.kind === "ok" ? (this.#open?.check?.(reply.output) ?? null) : null;
     if (problem !== null) this.#lose(mistake(line, problem));
@@ -147,7 +147,7 @@ export class Conversation {
   #keep(line: string): void {
     this.options.log?.(line);
     if (line.trim() === "") return;
-    if (this.errors.push(shown(line.trim(), mostTailLineLength)) > tailLines) this.errors.shift();
+    if (this.errors.push(shown(line.trim(), maxTailLineLength)) > tailLines) this.errors.shift();
   }
 
   #settle(reply: Reply): void {
@@ -167,10 +167,10 @@ export class Conversation {
   }
 }
 
-/** Resolves at the end of the stream. A line beyond `mostLength` comes in pieces that are not whole. */
+/** Resolves at the end of the stream. A line beyond `maxLength` comes in pieces that are not whole. */
 function readLines(
   stream: ClientProcess["output"],
-  mostLength: number,
+  maxLength: number,
   take: (line: string, isWhole: boolean) => void,
 ): Promise<void> {
   let rest = "";
@@ -179,7 +179,7 @@ function readLines(
     const lines = [rest + first, ...others];
     rest = lines.pop() ?? "";
     for (const line of lines) take(line, true);
-    if (rest.length <= mostLength) return;
+    if (rest.length <= maxLength) return;
     take(rest, false);
     rest = "";
   });

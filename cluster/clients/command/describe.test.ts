@@ -34,17 +34,17 @@ test("a client that starts, but dies of describe, has get and put, and the user 
 test.each<[string, Script, string]>([
   ["prints a banner", () => "> npm start", "`> npm start`, which is not JSON"],
   ["misspells a field", () => ({ ok: { function: [] } }), "function: expected an object with some of functions"],
-  ["ends without a word", (_, process) => (process.exit(0), null), "exited (code 0) without an answer"],
+  ["ends without output", (_, process) => (process.exit(0), null), "exited (code 0) without an answer"],
   ["hangs", (_, process) => ((process.atEnd = () => undefined), null), "no answer"],
   [
     "does not flush",
     (_, process) => ((process.atEnd = () => (process.print('{"id":1,"ok":null}\n'), process.exit(0))), null),
     'within 10 s; expected a line such as {"id":1,"ok":…}. Flush after each line',
   ],
-])("a client that %s is a usage error", async (_, script, words) => {
+])("a client that %s is a usage error", async (_, script, message) => {
   const { asked, processes } = ask(script);
   await expect(asked).rejects.toThrow(UsageError);
-  await expect(asked).rejects.toThrow(words);
+  await expect(asked).rejects.toThrow(message);
   expect(processes.filter(({ isAlive }) => isAlive)).toEqual([]);
 });
 

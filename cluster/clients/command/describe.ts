@@ -4,7 +4,7 @@ import { UsageError, within, type StartClient } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import { seeProtocol, shown, type Reply } from "./protocol.js";
-import { demandShell, startHere } from "./start.js";
+import { assertShellAvailable, startHere } from "./start.js";
 
 export interface DescribeOptions {
   /** Further variables for each process of the client. */
@@ -59,7 +59,7 @@ const secondStartMs = 10_000;
  */
 export async function describeClient(command: string, options: DescribeOptions = {}): Promise<DescribedClient> {
   const { environment = {}, start = startHere } = options;
-  if (options.start === undefined) demandShell();
+  if (options.start === undefined) assertShellAvailable();
   const begun: Conversation[] = [];
   const begin = (): Conversation => {
     const conversation = new Conversation(start(command, environment), { overdueMs: 0 });

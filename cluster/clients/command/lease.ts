@@ -54,7 +54,7 @@ export class Lease {
     return reply;
   }
 
-  /** Gives the process back. Amid a request it is killed, as a client that dies. */
+  /** Gives the process back. During a request it is killed, as a client that dies. */
   close(): void {
     this.#isClosed = true;
     if (this.#isAsking) void this.#member?.conversation.close();

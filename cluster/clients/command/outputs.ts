@@ -7,7 +7,7 @@ import { shown } from "./protocol.js";
 export type Step = readonly JsonValue[];
 
 /** A client that garbles values does so from its first reads on. So values are checked only this long. */
-const mostWrites = 10_000;
+const maxWrites = 10_000;
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
 const text = (value: JsonValue | undefined): string => shown(JSON.stringify(value ?? null), 60);
@@ -29,7 +29,7 @@ export class Outputs {
   readonly #lists = new Set<string>();
   /** A system that mixes up keys returns one of these, and that is not the client's mistake. */
   readonly #values: Set<string>;
-  #writesLeft = mostWrites;
+  #writesLeft = maxWrites;
 
   constructor(
     initialValue: JsonValue,

@@ -24,10 +24,10 @@ export interface PoolOptions {
   readonly openOf: (place: Place) => Request;
   /** The limit for `open`, which includes the start of a new process. */
   readonly openMs: () => number;
-  /** How many processes of one place may owe an overdue answer before it gets no new one. */
-  readonly mostOverdue: number;
+  /** How many processes of one place may have an overdue answer before it gets no new one. */
+  readonly maxOverdue: number;
   /** How many processes of one place may open at once. A storm of starts starves the nodes and the runner. */
-  readonly mostOpening: () => number;
+  readonly maxOpening: () => number;
   /** A process is replaced when its requests have failed for this long. */
   readonly wornOutMs: number;
 }
@@ -62,7 +62,9 @@ export class Pool {
     const member =
       own.find(({ conversation, opening }) => opening === null && !conversation.isBusy) ??
       own.find(({ opening }) => opening !== null) ??
-      (own.length < this.options.mostOverdue ? this.#openNew(place) : `${noProcess}: all still owe an answer`);
+      (own.length < this.options.maxOverdue
+        ? this.#openNew(place)
+        : `${noProcess}: all are still busy with earlier requests`);
     if (typeof member !== "string") member.isTaken = true;
     return member;
   }
@@ -101,7 +103,7 @@ export class Pool {
     const failed = this.#failedOpens.get(place);
     if (failed !== undefined && performance.now() < failed.untilMs) return failed.error;
     const opening = [...this.#members].filter((one) => one.place === place && one.opening !== null);
-    if (opening.length >= this.options.mostOpening())
+    if (opening.length >= this.options.maxOpening())
       // If the last one could not connect, these probably wait for the system too.
       return failed?.isAnswer === true ? failed.error : `${noProcess}: others are starting`;
     const member = this.#free().find((one) => one.place === undefined) ?? this.#start();

@@ -23,15 +23,15 @@ export interface Asked {
 }
 
 export const seeProtocol = "docs/clients.md has the protocol";
-export const mostLineLength = 16 * 2 ** 20;
-const mostShown = 120;
-const mostReasonLength = 300;
+export const maxLineLength = 16 * 2 ** 20;
+const maxShown = 120;
+const maxReasonLength = 300;
 const outcomes = ["ok", "fail", "unknown"] as const;
 
 /** One short line that cannot control a terminal. */
-export function shown(text: string, most = mostShown): string {
+export function shown(text: string, max = maxShown): string {
   // The cut may split a surrogate pair, which the buffer repairs.
-  const short = text.length <= most ? text : `${Buffer.from(text.slice(0, most)).toString()}…`;
+  const short = text.length <= max ? text : `${Buffer.from(text.slice(0, max)).toString()}…`;
   return short.replaceAll(/[\p{Cc}\u2028-\u202E\u2066-\u2069]/gu, (control) =>
     /\s/.test(control) ? " " : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
@@ -42,12 +42,12 @@ export function mistake(line: string, what: string): Trouble {
   return { kind: "mistake", error: `${brokenContract.answered} \`${shown(line)}\`, ${what}` };
 }
 
-const usualAnswer = (id: number): string => `a line such as {"id":${id},"ok":…}`;
+const defaultAnswer = (id: number): string => `a line such as {"id":${id},"ok":…}`;
 
 export function silence({ id, line }: Asked, withinMs: number): Trouble {
   // A process that has answered before does flush.
   const advice = id === 1 ? "Flush after each line" : "Give each call of the library the timeout_ms of open";
-  const expected = `expected ${usualAnswer(id)}. ${advice}`;
+  const expected = `expected ${defaultAnswer(id)}. ${advice}`;
   return { kind: "silence", error: `${brokenContract.late} to \`${shown(line)}\` ${inTime(withinMs)}; ${expected}` };
 }
 
@@ -59,7 +59,7 @@ const inTime = (ms: number): string => `within ${Math.round(ms / 100) / 10} s`;
 /** `errors` are the last lines of its standard error. */
 export function exit(how: number | string, asked: Asked | null, errors: readonly string[]): Trouble {
   const when = asked === null ? "before the end of its input" : `without an answer to \`${shown(asked.line)}\``;
-  const expected = asked === null ? "" : `; expected ${usualAnswer(asked.id)}`;
+  const expected = asked === null ? "" : `; expected ${defaultAnswer(asked.id)}`;
   const tail = errors.length === 0 ? "" : `. Its standard error ends with \`${errors.join(" | ")}\``;
   return {
     kind: "exit",
@@ -71,7 +71,7 @@ export function exit(how: number | string, asked: Asked | null, errors: readonly
 export function replyIn(line: string, asked: Asked | null): Reply {
   const fields = objectIn(line);
   if (typeof fields === "string") {
-    const expected = asked === null ? "no line" : usualAnswer(asked.id);
+    const expected = asked === null ? "no line" : defaultAnswer(asked.id);
     return mistake(line, `which is not ${fields}; expected ${expected}. Write logs to standard error`);
   }
   if (asked === null) return mistake(line, "although no request was open; expected one line for each request");
@@ -84,7 +84,7 @@ export function replyIn(line: string, asked: Asked | null): Reply {
   if (kind === "ok") return { kind, output: value };
   // `"fail": false` may well mean success, and a write that counts as failed would accuse the system.
   if (typeof value !== "string") return mistake(line, `but "${kind}" takes the reason as a string`);
-  return { kind, error: shown(value, mostReasonLength) };
+  return { kind, error: shown(value, maxReasonLength) };
 }
 
 /** The object in a line, or what the line is not. */

@@ -12,7 +12,7 @@ export const runningName = "running";
 
 /** It stands for the whole system. */
 const node = nodeName("system");
-const untouchable = "Minos did not start this system, and strikes none of its parts";
+const untouchable = "Minos did not start this system, and injects faults into none of its parts";
 
 /** The start of each key of a run. The id has the time and the process, so no two runs share it. */
 const prefixOf = (runId: string): string => `minos-${createHash("sha256").update(runId).digest("hex").slice(0, 12)}-`;
@@ -26,7 +26,7 @@ export function runningSystem(given: DescribedClient): { readonly system: System
     // The system is up already, so a long wait would only hide a wrong address.
     timing: { ...known.timing, bootTimeoutMs: 15_000 },
     defaults: { ...known.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
-    refuses: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
+    validateSize: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false, prefix: prefixOf(site.runId) }),
   };
   return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };
@@ -51,7 +51,7 @@ function clusterOf({ system, nodes, runId, directory, plan, signatures }: Cluste
       resume: refuse,
       observe: async () => ({ node, state: "running", ...unseen }),
     },
-    refuses: () => untouchable,
+    whyUnsupported: () => untouchable,
     async boot(signal) {
       const beganMs = performance.now();
       clients?.warmUp(plan?.concurrency ?? 1);

@@ -71,7 +71,7 @@ class Waiting {
     else await Promise.all(firsts.map((lease) => this.#untilOne([lease], signal, read)));
     // A process that cannot open now gets another try with its first operation.
     await Promise.all(leases.map((lease) => lease.prepare(timing.bootTimeoutMs)));
-    this.#demandProtocol();
+    this.#assertProtocol();
   }
 
   /** Tries the leases in turn, until one has no error. */
@@ -80,7 +80,7 @@ class Waiting {
       for (const lease of leases) {
         signal.throwIfAborted();
         const error = await attempt(lease);
-        this.#demandProtocol();
+        this.#assertProtocol();
         if (error === null) return;
         [this.why, this.#hasError] = [error, true];
       }
@@ -88,7 +88,7 @@ class Waiting {
     }
   }
 
-  #demandProtocol(): void {
+  #assertProtocol(): void {
     const mistake = this.options.mistake();
     if (mistake !== null) throw new SystemFailed(mistake, seeProtocol);
   }

@@ -5,7 +5,7 @@ import { sendSignal, UsageError, type ClientProcess } from "../../index.js";
 import type { RunProcesses } from "../../local/index.js";
 
 /** Throws UsageError on Windows, which has neither the shell nor the process groups. */
-export function demandShell(): void {
+export function assertShellAvailable(): void {
   if (process.platform === "win32") throw new UsageError("--client needs Linux or macOS", "use WSL");
 }
 

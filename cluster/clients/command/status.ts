@@ -59,10 +59,10 @@ function problemOf(output: JsonValue): string | null {
 }
 
 /** The node with this name, host, `host:port` or URL. Null if there is none. */
-function nodeAt(word: string, addresses: ReadonlyMap<NodeName, Address>): NodeName | null {
-  const [, host = word, port] = /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?\/?$/.exec(word) ?? [];
+function nodeAt(target: string, addresses: ReadonlyMap<NodeName, Address>): NodeName | null {
+  const [, host = target, port] = /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?\/?$/.exec(target) ?? [];
   const fitting = [...addresses].filter(([node, address]) =>
-    [node, address.host].some((one) => one === host || one === word),
+    [node, address.host].some((one) => one === host || one === target),
   );
   const [found] = fitting.length === 1 ? fitting : fitting.filter(([, address]) => address.port === Number(port));
   return found?.[0] ?? null;

@@ -1,6 +1,6 @@
 // Makes systems of a client's description.
 import { ClusterError, type PlanDefaults, type System } from "../../index.js";
-import { CommandClients, usualRecoveryMs, usualTimeoutMs } from "./clients.js";
+import { CommandClients, defaultRecoveryMs, defaultTimeoutMs } from "./clients.js";
 import type { DescribedClient } from "./describe.js";
 
 /** The workload that the client asks for, else `fallback`. Without either, a plan takes one that fits its functions. */
@@ -23,7 +23,9 @@ export function withClient<Given extends System>(system: Given, described: Descr
     clientCommand: described.command,
     clientsRoute: routes,
     repeatsRequests: false,
-    ...(fixed === null ? {} : { cannotTake: { ...system.cannotTake, "change-members": fixed, "spare-nodes": fixed } }),
+    ...(fixed === null
+      ? {}
+      : { unsupportedFaults: { ...system.unsupportedFaults, "change-members": fixed, "spare-nodes": fixed } }),
     defaults: { ...defaults, ...defaultsOf(described, hasAll ? workload : undefined) },
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false }),
   };
@@ -48,8 +50,8 @@ export function systemOfClient(name: string, described: DescribedClient): System
     timing: { electionTimeoutMs: 2_000, bootTimeoutMs: 60_000 },
     defaults: {
       rate_per_s: 100,
-      operation_timeout_ms: usualTimeoutMs,
-      recovery_bound_ms: usualRecoveryMs,
+      operation_timeout_ms: defaultTimeoutMs,
+      recovery_bound_ms: defaultRecoveryMs,
       ...defaultsOf(described),
     },
     crashPatterns: [],
@@ -58,7 +60,7 @@ export function systemOfClient(name: string, described: DescribedClient): System
     electsLeaders: described.hasStatus,
     clientCommand: described.command,
     clientsRoute: described.routes,
-    refuses: () => null,
+    validateSize: () => null,
     groupOfKey: () => 0,
     launch: unknown("start a node"),
     status: unknown("ask a node itself"),

@@ -13,7 +13,7 @@ import type { InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
 import { complaintIn, interceptorFailureCode, interceptorProgram } from "./program.js";
 
 const answerWithinMs = 10_000;
-const mostLineLength = 1_000;
+const maxLineLength = 1_000;
 
 /** A signal can interrupt a call that the interceptor has not received yet. No local disk does that. */
 const interrupted = /\bEINTR\b|interrupted system call/i;
@@ -79,14 +79,14 @@ export class NodeInterceptor {
     chmodSync(this.options.directory, 0o710);
   }
 
-  /** Put these words before the node's command. Both paths are those that the node sees. */
-  words(dataDirectory: string, folder = this.folder): readonly string[] {
+  /** Put these arguments before the node's command. Both paths are those that the node sees. */
+  args(dataDirectory: string, folder = this.folder): readonly string[] {
     return [join(folder, "minos-interceptor"), folder, dataDirectory];
   }
 
   async arm(order: InterceptorOrder): Promise<void> {
     const { point, skip } = order;
-    if (/\p{Cc}/u.test(point) || point.length > mostLineLength || !Number.isSafeInteger(skip) || skip < 0)
+    if (/\p{Cc}/u.test(point) || point.length > maxLineLength || !Number.isSafeInteger(skip) || skip < 0)
       throw new ClusterError(`an interceptor cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
     this.#forNextStart = order;
     const session = this.#session;
@@ -184,7 +184,7 @@ export class NodeInterceptor {
     let rest = "";
     socket.on("data", (chunk) => {
       const lines = (rest + chunk.toString("latin1")).split("\n");
-      rest = (lines.pop() ?? "").slice(0, mostLineLength);
+      rest = (lines.pop() ?? "").slice(0, maxLineLength);
       for (const line of lines) this.#take(session, line);
     });
     // A write to an interceptor that has just ended fails and discards its last lines. Only a read proves its death.
@@ -202,15 +202,15 @@ export class NodeInterceptor {
 
   #take(session: Session, line: string): void {
     const { node, report, emit } = this.options;
-    const [, word, digits, point = ""] = /^(\w+) (\d+) ([ -~]{0,200})$/.exec(line) ?? [];
+    const [, event, digits, point = ""] = /^(\w+) (\d+) ([ -~]{0,200})$/.exec(line) ?? [];
     const number = Number(digits);
-    if (word === "seen") report({ type: "seen", node, point });
-    else if (word === "reached" && session.order?.number === number) this.#reach(session, session.order.act, point);
-    else if (word === "ended") session.hasEnded = true;
-    else if (word === "done") {
+    if (event === "seen") report({ type: "seen", node, point });
+    else if (event === "reached" && session.order?.number === number) this.#reach(session, session.order.act, point);
+    else if (event === "ended") session.hasEnded = true;
+    else if (event === "done") {
       session.waiting.get(number)?.(true);
       session.waiting.delete(number);
-    } else if (word === "denied" && !this.#hasToldDenial) {
+    } else if (event === "denied" && !this.#hasToldDenial) {
       this.#hasToldDenial = true;
       emit({
         type: "notice",

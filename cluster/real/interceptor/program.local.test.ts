@@ -32,8 +32,8 @@ async function behindInterceptor(
   });
   await interceptor.open();
   if (order !== undefined) await interceptor.arm(order);
-  const [program = "", ...words] = interceptor.words(data);
-  const ended = promisify(execFile)(program, [...words, "sh", "-c", script], { cwd: data });
+  const [program = "", ...args] = interceptor.args(data);
+  const ended = promisify(execFile)(program, [...args, "sh", "-c", script], { cwd: data });
   return { interceptor, exits, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
 }
 

@@ -8,7 +8,7 @@ import type { InterceptorEvent, InterceptorOrder, Interceptors, Point } from "./
 import { NodeInterceptor } from "./node-interceptor.js";
 
 /** The limit for the points of files, and again for those of log lines. */
-const mostPoints = 512;
+const maxPoints = 512;
 
 export class RealInterceptors implements Interceptors {
   readonly #interceptors = new Map<NodeName, NodeInterceptor>();
@@ -67,11 +67,11 @@ export class RealInterceptors implements Interceptors {
   #report(event: InterceptorEvent): void {
     const kind = event.point.startsWith("log ") ? "lines" : "files";
     const known = this.#known[kind];
-    if (known.size < mostPoints) known.add(event.point);
+    if (known.size < maxPoints) known.add(event.point);
     if (event.type === "reached" || known.has(event.point)) for (const listener of this.#listeners) listener(event);
     else if (!this.#hasToldLimit) {
       this.#hasToldLimit = true;
-      this.emit({ type: "notice", detail: `Minos learns only the first ${mostPoints} crash points of ${kind}` });
+      this.emit({ type: "notice", detail: `Minos learns only the first ${maxPoints} crash points of ${kind}` });
     }
   }
 }

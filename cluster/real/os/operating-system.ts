@@ -74,11 +74,11 @@ export function reportingFailure(os: OperatingSystem, report: (sentence: string)
   };
 }
 
-/** Ignores a process that is gone or another user's. Pids are reused, so look just before. */
+/** Ignores a process that is gone or another user's. Pids are reused, so check just before. */
 export function sendSignal({ pid }: Pick<ProcessFacts, "pid">, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // The next look shows whether the signal had its effect.
+    // The next poll shows whether the signal had its effect.
   }
 }

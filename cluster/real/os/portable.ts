@@ -10,7 +10,7 @@ import { batched } from "./turns.js";
 const env = { TZ: "UTC", LC_CTYPE: process.platform === "linux" ? "C.UTF-8" : "UTF-8" };
 const runOptions = { encoding: "utf8", env, maxBuffer: 64 << 20 } as const;
 /** Ctrl-C reaches our children too, and Minos must still heal and end its nodes. */
-const mostTries = 4;
+const maxTries = 4;
 const retryPauseMs = 100;
 const answerWithinMs = 20_000;
 const avoidedForMs = 120_000;
@@ -31,7 +31,7 @@ const hangs = (name: Tool): ClusterError =>
   new ClusterError(`${name} gave no answer within ${answerWithinMs / 1000} s`, `try ${name} in a terminal`);
 
 /** Each of many waiting questions would take the whole time limit again, so they fail at once. */
-function refuseIfHung(name: Tool): void {
+function assertNotHung(name: Tool): void {
   if (performance.now() - (hungAtMs.get(name) ?? -Infinity) < avoidedForMs) throw hangs(name);
 }
 
@@ -44,10 +44,10 @@ const fails = (name: Tool, how: unknown, complaint: string): ClusterError =>
 
 async function run(name: Tool, args: readonly string[]): Promise<string> {
   for (let tries = 1; ; tries += 1) {
-    refuseIfHung(name);
+    assertNotHung(name);
     const answer = await runOnce(name, args);
     if (typeof answer === "string") return answer;
-    if (tries === mostTries) throw answer;
+    if (tries === maxTries) throw answer;
     await elapse(retryPauseMs);
   }
 }
@@ -71,7 +71,7 @@ function runOnce(name: Tool, args: readonly string[]): Promise<string | ClusterE
 }
 
 function runSync(name: Tool, args: readonly string[]): string {
-  refuseIfHung(name);
+  assertNotHung(name);
   const limit = { timeout: answerWithinMs, killSignal: "SIGKILL" } as const;
   const { error, status, signal, stdout, stderr } = spawnSync(pathOf(name), args, { ...runOptions, ...limit });
   if (error === undefined && status === 0) return stdout;

@@ -20,7 +20,7 @@ test("an established socket is read with its cookie and its bytes", () => {
   ]);
 });
 
-test("without -e the four-tuple is the identity, and words that are missing count as nothing", () => {
+test("without -e the four-tuple is the identity, and fields that are missing count as nothing", () => {
   const [socket] = parseSs("ESTAB 0 0 10.77.1.2:7001 10.77.1.9:41000 cubic wscale:7,7 rto:204");
   expect(socket).toMatchObject({
     id: "10.77.1.2:7001-10.77.1.9:41000",

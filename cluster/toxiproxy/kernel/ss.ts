@@ -47,11 +47,11 @@ function parseLine(line: string): TcpSocket | null {
   const local = splitAddress(localText);
   const peer = splitAddress(peerText);
   if (local === null || peer === null) return null;
-  const word = (name: keyof typeof fields): string | null => fields[name].exec(line)?.[1] ?? null;
-  const count = (name: keyof typeof fields): number => Number(word(name) ?? 0);
-  const cookie = word("sk");
+  const field = (name: keyof typeof fields): string | null => fields[name].exec(line)?.[1] ?? null;
+  const count = (name: keyof typeof fields): number => Number(field(name) ?? 0);
+  const cookie = field("sk");
   // Left out by ss when it is 0; then nothing but a SYN can have been acknowledged either.
-  const sent = word("bytes_sent") ?? (count("bytes_acked") <= 1 ? "0" : null);
+  const sent = field("bytes_sent") ?? (count("bytes_acked") <= 1 ? "0" : null);
   return {
     id: cookie === null ? `${localText}-${peerText}` : `sk:${cookie}`,
     state,

@@ -243,12 +243,12 @@ export class ProxyServer {
   }
 }
 
-async function readBody(request: IncomingMessage, bytesMax: number): Promise<string> {
+async function readBody(request: IncomingMessage, maxBytes: number): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw new ApiError(`bad request body: more than ${bytesMax} bytes`, 400);
+    if (bytes > maxBytes) throw new ApiError(`bad request body: more than ${maxBytes} bytes`, 400);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");

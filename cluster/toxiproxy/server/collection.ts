@@ -19,7 +19,7 @@ export class ProxyCollection {
 
   constructor(private readonly limits: ProxyServerLimits) {
     this.counters = new CounterBook(limits.proxies * 4);
-    this.surroundings = { budget: new HeldBytes(limits), connectionsMax: limits.connections, connections: 0 };
+    this.surroundings = { budget: new HeldBytes(limits), maxConnections: limits.connections, connections: 0 };
   }
 
   private exclusively<T>(act: () => Promise<T>): Promise<T> {
@@ -124,7 +124,7 @@ async function start(proxy: Proxy): Promise<void> {
   }
 }
 
-/** The operating system's reason in the words of Go's network library. */
+/** The operating system's reason, as Go's network library describes it. */
 function listenFailure(listen: string, error: unknown): string {
   const code = error instanceof Error && "code" in error ? error.code : null;
   const message = messageOf(error);

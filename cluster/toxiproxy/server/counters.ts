@@ -33,14 +33,14 @@ export const noCounts = (): ProxyCounters => ({
 export class CounterBook {
   private readonly byName = new Map<string, ProxyCounters>();
 
-  constructor(private readonly namesMax: number) {}
+  constructor(private readonly maxNames: number) {}
 
   of(name: string): ProxyCounters {
     const known = this.byName.get(name);
     if (known !== undefined) return known;
     const fresh = noCounts();
     // At the limit, forget the oldest name.
-    if (this.byName.size >= this.namesMax) {
+    if (this.byName.size >= this.maxNames) {
       const oldest = this.byName.keys().next();
       if (oldest.done !== true) this.byName.delete(oldest.value);
     }

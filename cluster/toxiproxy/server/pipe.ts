@@ -19,7 +19,7 @@ export interface Toxic {
 }
 
 /** The source is paused when this many bytes wait for the destination's kernel. */
-const destinationBytesMax = 256 << 10;
+const maxDestinationBytes = 256 << 10;
 
 interface PlacedToxic {
   readonly toxic: Toxic;
@@ -119,7 +119,7 @@ export class Pipe implements StageHost {
 
   /** Ignores the socket's own mark (16 KiB): each chunk exceeds it and would pause the source. */
   private destinationIsFull(): boolean {
-    return this.destination.writableLength >= destinationBytesMax;
+    return this.destination.writableLength >= maxDestinationBytes;
   }
 
   private maybeResume(): void {

@@ -13,7 +13,7 @@ import { Wire } from "./wire.js";
 /** What the proxies of one server share. */
 export interface ProxySurroundings {
   readonly budget: HeldBytes;
-  readonly connectionsMax: number;
+  readonly maxConnections: number;
   connections: number;
 }
 
@@ -79,7 +79,7 @@ export class Proxy {
   /** Takes a paused socket that has read nothing. */
   accept(accepted: Socket): void {
     const { surroundings, counters } = this;
-    if (surroundings.connections >= surroundings.connectionsMax) {
+    if (surroundings.connections >= surroundings.maxConnections) {
       accepted.destroy();
       return;
     }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Address } from "../types.js";
 
-const mostConnectionsPerAddress = 1_024;
+const maxConnectionsPerAddress = 1_024;
 const socketOptions = { allowHalfOpen: true, noDelay: true };
 
 export class Relay {
@@ -23,7 +23,7 @@ export class Relay {
       this.#track(accepted);
       void targetOf(accepted).then((target) => target !== null && this.#join(accepted, target, mayPass));
     });
-    server.maxConnections = mostConnectionsPerAddress;
+    server.maxConnections = maxConnectionsPerAddress;
     this.#servers.push(server);
     await once(server.listen(address), "listening");
     // A failed accept concerns only one connection.

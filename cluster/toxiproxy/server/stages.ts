@@ -5,7 +5,7 @@ import type { Chunk, StageHost } from "./stage.js";
 type Attributes = Readonly<Record<string, number>>;
 
 /** A whole number between -most and most. */
-const vary = (most: number): number => (most > 0 ? Math.floor(Math.random() * 2 * most) - most : 0);
+const vary = (max: number): number => (max > 0 ? Math.floor(Math.random() * 2 * max) - max : 0);
 
 /** Delays each chunk by latency ± jitter ms from its arrival, and keeps the order. */
 class LatencyStage extends DelayingStage {
@@ -42,11 +42,11 @@ class BandwidthStage extends DelayingStage {
   private headDueAtMs: number | null = null;
 
   protected split(chunk: Chunk): readonly Chunk[] {
-    const most = this.value("rate") * 100;
-    if (most <= 0 || chunk.bytes.length <= most) return [chunk];
+    const max = this.value("rate") * 100;
+    if (max <= 0 || chunk.bytes.length <= max) return [chunk];
     const parts: Chunk[] = [];
-    for (let from = 0; from < chunk.bytes.length; from += most)
-      parts.push({ bytes: chunk.bytes.subarray(from, from + most), at: chunk.at });
+    for (let from = 0; from < chunk.bytes.length; from += max)
+      parts.push({ bytes: chunk.bytes.subarray(from, from + max), at: chunk.at });
     return parts;
   }
 

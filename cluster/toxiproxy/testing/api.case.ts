@@ -19,7 +19,7 @@ const error = (status: number, text: string): Answer => ({
   type: plain,
   body: `{"error":"${text}","status":${status}}\n`,
 });
-/** Only these words are compared, because the real server goes on in the words of Go's JSON decoder. */
+/** Only this text is compared, because the real server goes on with the message of Go's JSON decoder. */
 const badBody = "bad request body";
 const noContent: Answer = { status: 204, type: null, body: "" };
 const notFound: Answer = { status: 404, type: plain, body: "404 page not found\n" };

@@ -1,6 +1,6 @@
 // What the mesh promises, shown on whichever proxy server it is given: three nodes that dial each
 // other through their link proxies; each test cuts, looks at both ends of the wires, heals and
-// looks again. Only real bytes count.
+// polls again. Only real bytes count.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { LinkMesh } from "../mesh.js";
 import { createMesh } from "./leased.js";

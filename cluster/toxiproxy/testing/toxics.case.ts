@@ -68,9 +68,9 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
 
     test("the end of one side ends the other, after all bytes: half-close is not kept", async () => {
       const { near, far } = await open();
-      near.socket.end("last words");
+      near.socket.end("last bytes");
       await far.closes();
-      expect(far.text).toBe("last words");
+      expect(far.text).toBe("last bytes");
       await near.closes();
     });
 

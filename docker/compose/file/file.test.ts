@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { label, newIdentity } from "../../index.js";
 import { tinySystem } from "../../../test/tiny-system/description.js";
-import { refusalsOf } from "../refusals.js";
+import { unsupportedReasonsOf } from "../unsupported.js";
 import { derive } from "./derive.js";
 import { firstPortOf, graceMsOf, withSingleContainers, type Model, type Service } from "./model.js";
 import { allAwaited, keyOf, nextWave } from "./order.js";
 import { rolesOf, type ServiceChoice } from "./roles.js";
-import { allowances, refuseUnsafe } from "./safety.js";
+import { allowances, assertSafe } from "./safety.js";
 
 const plain: Service = { image: "db", networks: { default: null } };
 const modelOf = (services: Readonly<Record<string, Service>>, more: object = {}): Model => ({
@@ -62,7 +62,7 @@ describe("roles", () => {
     [{ nodes: [] }, /no service gets faults/],
     [{ client: "app" }, /app has several replicas/],
     [{ election_timeout: "2" }, /"2" is not a duration/],
-    [{ allow: ["all"] }, /unknown word "all"/],
+    [{ allow: ["all"] }, /unknown value "all"/],
   ])("x-minos %j is refused", (own, message) => {
     expect(() => rolesWith(own)).toThrow(message);
   });
@@ -95,17 +95,17 @@ describe("safety", () => {
     ["external-networks", { network_mode: "container:other" }],
     ["external-networks", { network_mode: "shop_default" }],
     ["host-network", { network_mode: "host" }],
-  ] as const)("only %s allows %j", (word, service) => {
+  ] as const)("only %s allows %j", (allowance, service) => {
     const model = modelOf({ db: service }, { volumes, networks });
-    expect(() => refuseUnsafe(model, "c.yml", ["published-ports"])).toThrow(
-      expect.objectContaining({ hint: expect.stringContaining(`--allow ${word}`) as unknown }),
+    expect(() => assertSafe(model, "c.yml", ["published-ports"])).toThrow(
+      expect.objectContaining({ hint: expect.stringContaining(`--allow ${allowance}`) as unknown }),
     );
-    refuseUnsafe(model, "c.yml", [word]);
+    assertSafe(model, "c.yml", [allowance]);
   });
 
   test("nothing allows a service of a provider", () => {
     const model = modelOf({ db: { provider: { type: "cloud" } } });
-    expect(() => refuseUnsafe(model, "c.yml", allowances)).toThrow(/a provider makes db/);
+    expect(() => assertSafe(model, "c.yml", allowances)).toThrow(/a provider makes db/);
   });
 
   test("a run shares no name and no port with the user's project, and all that it makes has its labels", () => {
@@ -195,12 +195,12 @@ test.each([
   ["power-cut", { a: data("one"), b: {} }, {}, /b has no volume|lacks|needs Linux/],
   ["power-cut", { a: data("one"), b: data("one") }, {}, /a shares its volume with b|lacks|needs Linux/],
 ] as const)("%s is refused where it could miss: %j", (ability, services, more, reason) => {
-  expect(refusalsOf(projectOf(modelOf(services, more)), tinySystem())[ability]).toMatch(reason);
+  expect(unsupportedReasonsOf(projectOf(modelOf(services, more)), tinySystem())[ability]).toMatch(reason);
 });
 
 test("a service is not removed from its group if Minos cannot bring it back", () => {
   const membership = { removedNode: "loses-disk", change: async () => undefined } as const;
-  expect(refusalsOf(projectOf(modelOf({ db: {} })), { ...tinySystem(), membership })).toMatchObject({
+  expect(unsupportedReasonsOf(projectOf(modelOf({ db: {} })), { ...tinySystem(), membership })).toMatchObject({
     "change-members": expect.stringContaining("decides its command"),
     "replace-member": expect.stringContaining("files of a service"),
   });

@@ -4,7 +4,7 @@ import { ClusterError, findProgram, sendSignal } from "../../../cluster/index.js
 import type { Model } from "./model.js";
 
 export interface ComposeCall {
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** A project that Compose reads from its input, so that its secrets are in no file. */
   readonly model?: Model;
   readonly environment?: Readonly<Record<string, string>>;
@@ -31,7 +31,7 @@ export interface ComposeProgram {
 export const installCompose =
   "install Docker Compose 2 or later: Docker's package docker-compose-plugin, or `bash docker/prepare.sh`";
 const tellEveryMs = 15_000;
-const mostPrintedCharacters = 8 << 20;
+const maxPrintedCharacters = 8 << 20;
 
 let found: Promise<ComposeProgram> | null = null;
 
@@ -46,7 +46,7 @@ async function search(): Promise<ComposeProgram> {
   let old: string | null = null;
   for (const command of [["docker", "compose"], ["docker-compose"]] as const) {
     if (findProgram(command[0]) === null) continue;
-    const { isOk, output } = await perform(command, { words: ["version", "--short"] });
+    const { isOk, output } = await perform(command, { args: ["version", "--short"] });
     const version = output.trim();
     if (isOk && !/^v?1\./.test(version)) return { version, call: (call) => perform(command, call) };
     if (isOk) old = version;
@@ -58,13 +58,13 @@ async function search(): Promise<ComposeProgram> {
 }
 
 function perform([program, ...first]: readonly [string, ...string[]], call: ComposeCall): Promise<Printed> {
-  const { words, model, environment, signal, tell, timeoutMs = 30_000 } = call;
+  const { args, model, environment, signal, tell, timeoutMs = 30_000 } = call;
   const project = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
   // dockerode knows no contexts, and both must talk to the same engine.
   const engine = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
   const env = { ...process.env, ...environment, ...engine, COMPOSE_ANSI: "never" };
   // In a group of its own, Ctrl-C does not reach it, and we can end the plugin together with `docker`.
-  const child = spawn(program, [...first, ...project, ...words], { env, detached: true });
+  const child = spawn(program, [...first, ...project, ...args], { env, detached: true });
   child.stdin.on("error", () => undefined).end(model === undefined ? "" : JSON.stringify(model));
   const printed = { stdout: "", stderr: "" };
   let latest = "";
@@ -75,7 +75,7 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
   for (const name of ["stdout", "stderr"] as const)
     child[name].setEncoding("utf8").on("data", (text: string) => {
       latest = text;
-      printed[name] = (printed[name] + text).slice(-mostPrintedCharacters);
+      printed[name] = (printed[name] + text).slice(-maxPrintedCharacters);
     });
   const stop = (): void => {
     if (child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");

@@ -7,7 +7,7 @@ import { cachedImageLabels, repository } from "../../index.js";
 import { graceMsOf, mapValues, without, withSingleContainers, type Model, type Service } from "./model.js";
 import { findCompose, linesOf, type ComposeCall, type Printed } from "./program.js";
 import { extensionOf, rolesOf, type Roles, type ServiceChoice } from "./roles.js";
-import { refuseUnsafe } from "./safety.js";
+import { assertSafe } from "./safety.js";
 
 type Watch = Pick<ComposeCall, "signal" | "tell">;
 
@@ -26,7 +26,7 @@ export interface Project {
   /** Those of these variables that the file does not mention. */
   unused(variables: readonly string[]): Promise<readonly string[]>;
   /** Calls Compose on a derived project, with the folder and the variables of this one. */
-  call(words: readonly string[], derived: Model, watch?: Watch): Promise<Printed>;
+  call(args: readonly string[], derived: Model, watch?: Watch): Promise<Printed>;
   /** Builds the images at the first call, so that no run tests old code. Rejects with ClusterError. */
   build(watch?: Watch): Promise<void>;
 }
@@ -47,8 +47,8 @@ export async function readProject(
     throw new UsageError(`--compose: there is no file ${file}`, "give the path of a file such as docker-compose.yml");
   const program = await findCompose();
   const read = async (...options: readonly string[]): Promise<Model> => {
-    const words = ["--file", resolve(file), ...options, "config", "--format", "json"];
-    const { isOk, output, errors } = await program.call({ words, environment: variables });
+    const args = ["--file", resolve(file), ...options, "config", "--format", "json"];
+    const { isOk, output, errors } = await program.call({ args, environment: variables });
     if (!isOk) throw new UsageError(`Docker Compose refuses ${file}: ${errors.slice(-printedLines).join("; ")}`);
     const model = JSON.parse(output) as Partial<Model> & Pick<Model, "name">;
     return { ...model, services: model.services ?? {} };
@@ -59,12 +59,12 @@ export async function readProject(
   if (client !== undefined && !(client in given.services))
     given = withService(given, await read("--profile", "*"), client);
   const roles = rolesOf(given, file, choice);
-  refuseUnsafe(given, file, roles.allowed);
+  assertSafe(given, file, roles.allowed);
   const model = withSingleContainers(withOwnImages(given));
-  const call: Project["call"] = (words, derived, watch) =>
+  const call: Project["call"] = (args, derived, watch) =>
     program.call({
       ...watch,
-      words: ["--project-directory", dirname(resolve(file)), ...words],
+      args: ["--project-directory", dirname(resolve(file)), ...args],
       model: derived,
       environment: variables,
       timeoutMs: downloadMs,
@@ -83,8 +83,8 @@ export async function readProject(
       const absent = absentFrom(readFileSync(file, "utf8"), names);
       if (absent.length === 0) return absent;
       // The file may include others.
-      const words = ["--file", resolve(file), "config", "--no-interpolate"];
-      return absentFrom((await program.call({ words, environment: variables })).output, absent);
+      const args = ["--file", resolve(file), "config", "--no-interpolate"];
+      return absentFrom((await program.call({ args, environment: variables })).output, absent);
     },
     build: (watch) => {
       built ??= buildImages(call, model, watch);
@@ -129,8 +129,8 @@ async function buildImages(call: Project["call"], model: Model, watch?: Watch): 
   const all = Object.entries(model.services).filter(([, { build }]) => build !== undefined);
   const distinct = new Map(all.map(([name, { image }]) => [image, name]));
   if (distinct.size === 0) return;
-  const words = ["build", ...distinct.values()];
-  const { isOk, output, errors } = await call(words, model, watch);
+  const args = ["build", ...distinct.values()];
+  const { isOk, output, errors } = await call(args, model, watch);
   if (!isOk)
     throw new ClusterError(
       `Docker Compose could not build ${[...distinct.values()].join(", ")}`,

@@ -5,7 +5,7 @@ import {
   either,
   nodeName,
   nodeNamePattern,
-  unknownWord,
+  unknownName,
   UsageError,
   type NodeName,
   parseDuration,
@@ -21,7 +21,7 @@ export interface ServiceChoice {
   readonly serve?: readonly string[] | undefined;
   /** The services that are left alone. */
   readonly exclude?: readonly string[] | undefined;
-  /** How the file may reach beyond the run (docs/compose.md). It adds to the list of `x-minos`. */
+  /** Which resources of this machine the file may use (docs/compose.md). It adds to the list of `x-minos`. */
   readonly allow?: readonly string[] | undefined;
 }
 
@@ -88,7 +88,7 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
   const resolve = (list: readonly string[] | undefined, place: string): readonly NodeName[] | undefined =>
     list?.flatMap((name) => {
       const found = replicas.get(name) ?? (all.includes(name) ? [name] : undefined);
-      if (found === undefined) throw unknownWord("service", name, replicas.keys(), `${place}: `);
+      if (found === undefined) throw unknownName("service", name, replicas.keys(), `${place}: `);
       return found.map(nodeName);
     });
   const listOf = (option: "targets" | "serve" | "exclude", field: "nodes" | "serve" | "exclude") =>
@@ -142,9 +142,9 @@ const jobsOf = ({ services }: Model): readonly string[] =>
     ),
   );
 
-const allowedBy = (words: readonly string[] = [], place: string): readonly Allowance[] =>
-  words.map((word) => {
-    const known = allowances.find((one) => one === word);
-    if (known === undefined) throw new UsageError(`${place}: unknown word "${word}"; use ${either(allowances)}`);
+const allowedBy = (names: readonly string[] = [], place: string): readonly Allowance[] =>
+  names.map((name) => {
+    const known = allowances.find((one) => one === name);
+    if (known === undefined) throw new UsageError(`${place}: unknown value "${name}"; use ${either(allowances)}`);
     return known;
   });

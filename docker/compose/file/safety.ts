@@ -18,8 +18,8 @@ interface Reach {
   readonly instead: string;
 }
 
-/** Throws UsageError with each way in which the services reach beyond the run without leave. */
-export function refuseUnsafe(model: Model, file: string, allowed: readonly Allowance[]): void {
+/** Throws UsageError that lists each resource of this machine that the services use without permission. */
+export function assertSafe(model: Model, file: string, allowed: readonly Allowance[]): void {
   const provided = Object.keys(model.services).find((name) => model.services[name]?.["provider"] !== undefined);
   if (provided !== undefined)
     throw new UsageError(
@@ -32,7 +32,7 @@ export function refuseUnsafe(model: Model, file: string, allowed: readonly Allow
   if (found.length === 0) return;
   const distinct = (of: (reach: Reach) => string): readonly string[] => [...new Set(found.map(of))];
   throw new UsageError(
-    `${file} reaches beyond the run, where faults could do harm: ${distinct(({ what }) => what).join("; ")}`,
+    `${file} uses resources of this machine that faults could damage: ${distinct(({ what }) => what).join("; ")}`,
     `${distinct(({ instead }) => instead).join("; ")}; or accept the risk with --allow ${distinct(({ needs }) => needs).join(",")}`,
   );
 }

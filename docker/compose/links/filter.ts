@@ -7,12 +7,12 @@ import { ask, packetToolFiles, type Images } from "../../index.js";
 import { isFilterable } from "./filter-program.js";
 
 const answerWithinMs = 10_000;
-const mostComplaintCharacters = 400;
+const maxComplaintCharacters = 400;
 
 /** `docker/scripts/filter.pl` lists the requests. */
 export interface Filter {
-  /** Resolves with the words of the answer. Rejects if the filter has ended or stays silent. */
-  ask(...words: readonly (string | number)[]): Promise<readonly string[]>;
+  /** Resolves with the fields of the answer. Rejects if the filter has ended or stays silent. */
+  ask(...fields: readonly (string | number)[]): Promise<readonly string[]>;
   close(): void;
 }
 
@@ -34,16 +34,16 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
   let complaint = "";
   const ended = () => new ClusterError(`the packet filter of ${service} has ended${complaint}`);
   createInterface({ input: output }).on("line", (line) => {
-    const [id = "", ...words] = line.split(" ");
-    if (!/^\d+$/.test(id)) complaint += `: ${line}`.slice(0, mostComplaintCharacters - complaint.length);
-    open.get(id)?.(words);
+    const [id = "", ...fields] = line.split(" ");
+    if (!/^\d+$/.test(id)) complaint += `: ${line}`.slice(0, maxComplaintCharacters - complaint.length);
+    open.get(id)?.(fields);
   });
   stream.on("error", () => undefined).once("close", () => open.forEach((end) => end(ended())));
   // dockerode writes the options of `attach` to the program's input, without a line end.
   stream.write("\n");
   let lastId = 0;
   return {
-    ask: (...words) =>
+    ask: (...fields) =>
       new Promise((resolve, reject) => {
         if (stream.destroyed) return reject(ended());
         const id = String(++lastId);
@@ -56,7 +56,7 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
         const silent = `the packet filter of ${service} gave no answer within ${answerWithinMs} ms`;
         const timer = setTimeout(() => end(new ClusterError(silent)), answerWithinMs);
         open.set(id, end);
-        stream.write(`${id} ${words.join(" ")}\n`);
+        stream.write(`${id} ${fields.join(" ")}\n`);
       }),
     close: () => stream.destroy(),
   };

@@ -51,7 +51,7 @@ export class FilteredLinks implements LinkProxies {
   readonly #links = new Map<string, LinkState>();
   /** The kinds of links on which a service has sent a byte. Faults of the others change nothing. */
   readonly #used = new Set<LinkKind>();
-  #isStruck = false;
+  #hasHadFault = false;
 
   private constructor(private readonly options: FilteredLinksOptions) {
     for (const from of options.ends)
@@ -69,9 +69,9 @@ export class FilteredLinks implements LinkProxies {
     return new FilteredLinks(options);
   }
 
-  /** Whether faults have struck links between nodes that sent each other nothing. */
-  get isStruckInVain(): boolean {
-    return this.#isStruck && !this.#used.has("of-nodes");
+  /** Whether faults have hit links between nodes that sent each other nothing. */
+  get hasHitOnlyUnusedLinks(): boolean {
+    return this.#hasHadFault && !this.#used.has("of-nodes");
   }
 
   async cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated> {
@@ -121,9 +121,9 @@ export class FilteredLinks implements LinkProxies {
 
   readonly packets: Packets = {
     drop: async (links, percent) => {
-      const struck = new Set(links.map((link) => this.#stateOf(link)));
+      const targeted = new Set(links.map((link) => this.#stateOf(link)));
       for (const { state, counts } of await this.#read())
-        if (struck.has(state)) state.loss = percent === null ? null : { percent, since: counts };
+        if (targeted.has(state)) state.loss = percent === null ? null : { percent, since: counts };
       await this.#change(links, {});
     },
     observe: async () =>
@@ -175,7 +175,7 @@ export class FilteredLinks implements LinkProxies {
         );
       }),
     ).then((all) => all.flat());
-    this.#isStruck ||= readings.some(
+    this.#hasHadFault ||= readings.some(
       ({ state: { link, cut, shape, loss } }) => this.#kindOf(link) === "of-nodes" && (cut ?? shape ?? loss) !== null,
     );
     // Probes must not confirm faults between services that talk only through something else.

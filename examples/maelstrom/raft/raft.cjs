@@ -1,5 +1,5 @@
 // A Raft node for the workload lin-kv. All operations go through the log. It survives kills, because it appends
-// its term, vote and log to a file. It never syncs that file, so a power cut breaks it. plant.cjs plants bugs.
+// its term, vote and log to a file. It never syncs that file, so a power cut breaks it. mutate.cjs adds bugs.
 const fs = require("node:fs");
 const readline = require("node:readline");
 

@@ -29,7 +29,7 @@ const needlessHooks = /^((ts-node|source-map-support|tsconfig-paths)\/register|t
 const isFileless = (name: string): boolean => isBuiltin(name) || needlessHooks.test(name);
 
 /** Modules come from the real disk. A program that loads its saved state as one would seem to have lost it. */
-function refuseIfWritten({ name, from }: Request): void {
+function assertNotWritten({ name, from }: Request): void {
   const given = name.startsWith("file:") ? fileURLToPath(name) : name;
   if (!given.startsWith(".") && !isAbsolute(given)) return;
   const path = resolvePath(dirname(from), given);
@@ -68,7 +68,7 @@ export class Modules {
     const { name, from, by } = request;
     if (isFileless(name)) return name;
     if (/^(https?|npm|jsr|bun|data):/.test(name)) refuse(`it imports ${name}`);
-    refuseIfWritten(request);
+    assertNotWritten(request);
     const file = this.program.resolve(request);
     if (file?.endsWith(".node") === true) refuse(`it loads the native addon ${file}`);
     if (file !== null) return file;

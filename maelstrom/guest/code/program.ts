@@ -16,7 +16,7 @@ export class GuestProgram {
   constructor(
     readonly file: string,
     /** Its arguments. */
-    readonly words: readonly string[],
+    readonly args: readonly string[],
   ) {}
 
   sourceOf(file: string): Source {
@@ -40,25 +40,22 @@ const harmlessOptions =
   /^(-[SyT]|--(yes|esm|swc|transpile-only|enable-source-maps|no-(warnings|deprecation|install)|disable-warning=.*|trace-.*|max[-_].*|experimental-(strip|transform)-types))$/;
 const typeScriptLoaders = /(?:^| )(?:-r|--require|--import|--loader)[ =]\S*(?:tsx|ts-node)\S*/g;
 
-const nameOf = (word: string): string => basename(word).replace(/\.(exe|cmd)$/i, "");
-const isRunner = (word: string): boolean => word === process.execPath || runners.test(nameOf(word));
-const isStarter = (word: string): boolean => isRunner(word) || launchers.test(nameOf(word));
+const nameOf = (arg: string): string => basename(arg).replace(/\.(exe|cmd)$/i, "");
+const isRunner = (arg: string): boolean => arg === process.execPath || runners.test(nameOf(arg));
+const isStarter = (arg: string): boolean => isRunner(arg) || launchers.test(nameOf(arg));
 
-/** Throws unless these words only start Node.js. */
-function checkRunner(words: readonly string[]): void {
-  const names = words.map((word) => (word === process.execPath ? "node" : isAbsolute(word) ? nameOf(word) : word));
+/** Throws unless these arguments only start Node.js. */
+function checkRunner(args: readonly string[]): void {
+  const names = args.map((arg) => (arg === process.execPath ? "node" : isAbsolute(arg) ? nameOf(arg) : arg));
   const rest = names.join(" ").replaceAll(typeScriptLoaders, "").split(" ");
-  const other = rest.find((word) => !isStarter(word) && !harmlessOptions.test(word));
+  const other = rest.find((arg) => !isStarter(arg) && !harmlessOptions.test(arg));
   if (other === undefined && rest.some(isRunner)) return;
   throw new NotSimulated(other ? `it is started with ${other}` : "it is no program for Node.js");
 }
 
 function programOf(command: readonly string[]): GuestProgram {
-  const isScript = (word: string, at: number): boolean =>
-    isAbsolute(word) &&
-    existsSync(word) &&
-    statSync(word).isFile() &&
-    (at > 0 || command.length === 1 || !isStarter(word));
+  const isScript = (arg: string, at: number): boolean =>
+    isAbsolute(arg) && existsSync(arg) && statSync(arg).isFile() && (at > 0 || command.length === 1 || !isStarter(arg));
   const at = command.findIndex(isScript);
   const file = command[at];
   if (file === undefined) throw new NotSimulated("its command names no file of JavaScript or TypeScript");

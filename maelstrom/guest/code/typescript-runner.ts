@@ -11,7 +11,7 @@ export function nearest(name: string, path: string): string | undefined {
   return existsSync(join(folder, name)) ? join(folder, name) : nearest(name, folder);
 }
 
-/** The words of a command that stand before the absolute path of its file. */
+/** The arguments of a command that stand before the absolute path of its file. */
 export function typeScriptRunner(file: string): [string, ...string[]] {
   const tsx = pathToFileURL(createRequire(import.meta.url).resolve("tsx")).href;
   // tsx would look for this file in the node's working folder.

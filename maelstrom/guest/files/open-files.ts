@@ -22,7 +22,7 @@ interface OpenFile {
 /** A call, with its paths as the program gave them. */
 type Call = readonly [syscall: string, path?: string, dest?: string];
 
-const fileBytesAtMost = 256 * 2 ** 20;
+const maxFileBytes = 256 * 2 ** 20;
 const systemErrors = new Map([...getSystemErrorMap()].map(([errno, [code, text]]) => [code, { errno, text }]));
 
 export function fail(code: string, [syscall, path, dest]: Call): never {
@@ -206,7 +206,7 @@ export class OpenFiles {
 }
 
 function changing(content: Content, size: number): Content {
-  if (size > fileBytesAtMost) refuse(`it writes a file of more than ${fileBytesAtMost / 2 ** 20} MiB`);
+  if (size > maxFileBytes) refuse(`it writes a file of more than ${maxFileBytes / 2 ** 20} MiB`);
   content.changedNs = running().loop.nowNs;
   return content;
 }

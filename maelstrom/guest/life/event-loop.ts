@@ -31,12 +31,12 @@ interface Owner {
   onEnd(end: GuestEnd): void;
 }
 
-/** Each look at the clock takes this long, so that a loop that waits for a time ends. */
-const lookNs = 200;
+/** Each reading of the clock takes this long, so that a loop that waits for a time ends. */
+const readClockNs = 200;
 /** A guest whose time is further ahead than this is busy: the world must catch up before it hears of the guest. */
-const aheadNsAtMost = 20_000;
+const maxAheadNs = 20_000;
 /** Each round of an unbroken chain of immediates takes longer, or a program that polls would nearly stop the clock. */
-const roundNs = { first: 2_000, growth: 50, atMost: 1_000_000 };
+const roundNs = { first: 2_000, growth: 50, max: 1_000_000 };
 
 export class EventLoop {
   readonly bornNs: number;
@@ -72,8 +72,8 @@ export class EventLoop {
   }
 
   /** The time for a program that asks. It grows with each call. */
-  lookNs(): number {
-    return (this.#ownNs = this.nowNs + lookNs);
+  readClockNs(): number {
+    return (this.#ownNs = this.nowNs + readClockNs);
   }
 
   /** Gives `run` a turn at once, or as soon as the guest is neither paused nor busy. */
@@ -90,7 +90,7 @@ export class EventLoop {
   immediately(run: () => void): Task {
     const task = { dueNs: this.nowNs, run, planned: undefined };
     this.#immediates.push(task);
-    const afterNs = Math.min(roundNs.first + roundNs.growth * this.#rounds, roundNs.atMost);
+    const afterNs = Math.min(roundNs.first + roundNs.growth * this.#rounds, roundNs.max);
     // Each task begins with the waiting immediates, so an empty one is enough.
     this.#round ??= this.at(this.nowNs + afterNs, () => undefined);
     return task;
@@ -115,7 +115,7 @@ export class EventLoop {
   /** Passes something to the world, when that has reached the guest's own time. */
   tell<Value>(listener: (value: Value) => void, value: Value): void {
     if (this.isOver) return;
-    if (this.#ownNs - this.clock.nowNs <= aheadNsAtMost) listener(value);
+    if (this.#ownNs - this.clock.nowNs <= maxAheadNs) listener(value);
     else this.clock.at(this.#ownNs, () => void (this.#isKilled || listener(value)));
   }
 
@@ -135,8 +135,8 @@ export class EventLoop {
 
   end(end: GuestEnd): void {
     if (this.isOver) return;
-    const isOwed = (): boolean => !this.#isKilled || end.type === "not-simulated";
-    this.clock.at(this.nowNs, () => void (isOwed() && this.owner.onEnd(end)));
+    const isDue = (): boolean => !this.#isKilled || end.type === "not-simulated";
+    this.clock.at(this.nowNs, () => void (isDue() && this.owner.onEnd(end)));
     this.#stop();
   }
 
@@ -182,7 +182,7 @@ export class EventLoop {
     this.#lastDueNs = task.dueNs;
     this.turn(task.run);
     if (this.references === 0 && !this.isOver) this.owner.onIdle();
-    if (this.#ownNs - this.clock.nowNs <= aheadNsAtMost) return;
+    if (this.#ownNs - this.clock.nowNs <= maxAheadNs) return;
     this.#busyUntilNs = this.#ownNs + 1;
     this.clock.at(this.#busyUntilNs, () => this.#release());
   }

@@ -58,7 +58,7 @@ export class Realm {
     return this.#tests.every((isUnchanged) => isUnchanged());
   }
 
-  /** Gives fresh data of Minos's realm the prototypes of this one, which a strict comparison demands. */
+  /** Gives fresh data of Minos's realm the prototypes of this one, which a strict comparison requires. */
   adopt<Value>(value: Value): Value {
     const prototype = isObject(value) ? this.#prototypes.get(Object.getPrototypeOf(value)) : undefined;
     if (prototype === undefined) return value;

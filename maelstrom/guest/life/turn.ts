@@ -50,11 +50,11 @@ function emit(event: string, ...values: unknown[]): boolean {
 export const cwd = (): string => running().files.workingFolder;
 
 /** The members that are not in place: the guests' between turns, and the host's during a turn. */
-let spare = { nextTick: nextTick as unknown, emit: emit as unknown, cwd: cwd as unknown, stack: guestStack };
+let inactive = { nextTick: nextTick as unknown, emit: emit as unknown, cwd: cwd as unknown, stack: guestStack };
 
 function switchTo(life: Life | null): void {
-  const next = spare;
-  spare = { nextTick: host.nextTick, emit: host.emit, cwd: host.cwd, stack: Error.prepareStackTrace };
+  const next = inactive;
+  inactive = { nextTick: host.nextTick, emit: host.emit, cwd: host.cwd, stack: Error.prepareStackTrace };
   host.nextTick = next.nextTick;
   host.emit = next.emit;
   host.cwd = next.cwd;

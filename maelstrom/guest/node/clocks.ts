@@ -9,13 +9,13 @@ const epochMs = Date.UTC(2030, 0, 1);
 const bootNs = 1e12;
 
 export const unixMsOf = (timeNs: number): number => epochMs + timeNs / 1e6;
-const unixMs = (): number => Math.floor(unixMsOf(running().loop.lookNs()));
-export const machineNs = (): number => bootNs + running().loop.lookNs();
+const unixMs = (): number => Math.floor(unixMsOf(running().loop.readClockNs()));
+export const machineNs = (): number => bootNs + running().loop.readClockNs();
 
 /** Since the start of the process. */
 export function uptimeMs(): number {
   const { loop } = running();
-  return (loop.lookNs() - loop.bornNs) / 1e6;
+  return (loop.readClockNs() - loop.bornNs) / 1e6;
 }
 
 export function hrtime([seconds, nanoseconds]: readonly [number, number] = [0, 0]): number[] {

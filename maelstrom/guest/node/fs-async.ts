@@ -37,8 +37,8 @@ const isPieces = (data: unknown): data is AsyncIterable<unknown> =>
   !ArrayBuffer.isView(data) &&
   (Symbol.iterator in data || Symbol.asyncIterator in data);
 
-const writing = (usualFlag: string) => async (file: File | FileHandle, data: unknown, given?: GivenOptions) => {
-  const { flag = usualFlag, encoding, flush, signal } = optionsOf(given);
+const writing = (defaultFlag: string) => async (file: File | FileHandle, data: unknown, given?: GivenOptions) => {
+  const { flag = defaultFlag, encoding, flush, signal } = optionsOf(given);
   if (signal?.aborted === true) throw abortError(signal);
   const whole = isPieces(data) ? data : bytesOf(data, encoding);
   const isOpen = typeof fdOf(file) === "number";

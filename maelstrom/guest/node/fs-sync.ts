@@ -94,9 +94,9 @@ function readFileSync(file: File, given?: GivenOptions): Buffer | string {
 }
 
 const writing =
-  (usualFlag: string) =>
+  (defaultFlag: string) =>
   (file: File, data: unknown, given?: GivenOptions): void => {
-    const { flag = usualFlag, encoding, flush } = optionsOf(given);
+    const { flag = defaultFlag, encoding, flush } = optionsOf(given);
     const bytes = bytesOf(data, encoding);
     withFile(file, flag, (fd) => {
       files().write(fd, bytes, null);

@@ -71,7 +71,7 @@ export class GuestProcess {
       stderr: this.stderr,
       openStdin: () => this.stdin.resume(),
       pid: disk.nextPid(),
-      argv: [process.execPath, program.file, ...program.words],
+      argv: [process.execPath, program.file, ...program.args],
       execArgv: [],
       env: { ...program.environment },
     });
@@ -112,7 +112,7 @@ export class GuestProcess {
     const { loop, object } = this;
     if (loop.isOver) return;
     try {
-      if (types.isNativeError(error)) refuseIfGap(error);
+      if (types.isNativeError(error)) assertNoMissingFeature(error);
       object.emit("uncaughtExceptionMonitor", error, origin);
       if (!this.#isExiting && object.emit("uncaughtException", error, origin)) return;
       this.#report(inspect(error));
@@ -135,7 +135,7 @@ export class GuestProcess {
 }
 
 /** Ends the life as "not simulated" if the error comes from what a guest lacks. */
-function refuseIfGap({ message, code, operator }: Error & { code?: unknown; operator?: unknown }): void {
+function assertNoMissingFeature({ message, code, operator }: Error & { code?: unknown; operator?: unknown }): void {
   const name = /^(\w+) is not defined$/.exec(message)?.[1] ?? "";
   if (name === "Deno" || name === "Bun" || Object.hasOwn(globalThis, name)) refuse(`it needs ${name}`);
   if (code === "ERR_VM_DYNAMIC_IMPORT_CALLBACK_MISSING") refuse("it uses import() in code that it has generated");

@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import type { Task } from "../life/event-loop.js";
 import { checkCallback, running, type Callback } from "../life/turn.js";
 
-const delayMsAtMost = 2 ** 31 - 1;
+const maxDelayMs = 2 ** 31 - 1;
 
 /** Keeps the process alive while its task waits, unless the program calls `unref`. */
 abstract class Handle {
@@ -62,7 +62,7 @@ export class Timeout extends Handle {
     super();
     checkCallback(callback);
     const delayMs = Number(delay);
-    this._idleTimeout = delayMs >= 1 && delayMs <= delayMsAtMost ? delayMs : 1;
+    this._idleTimeout = delayMs >= 1 && delayMs <= maxDelayMs ? delayMs : 1;
     this.#call = callback.bind(this, ...values);
     this.#repeats = repeats;
     this.refresh();
@@ -149,10 +149,10 @@ const sleep = (delay: unknown, value?: unknown, options?: WaitOptions) =>
 const giveWay = (value?: unknown, options?: WaitOptions) => wait((done) => new Immediate(done, []), value, options);
 
 async function* repeat(delay: unknown, value?: unknown, options?: WaitOptions): AsyncGenerator {
-  let owed = 0;
+  let pending = 0;
   let wake: Callback | undefined;
   const count = (): void => {
-    owed += 1;
+    pending += 1;
     wake?.();
   };
   const interval = new Timeout(count, delay, [], true);
@@ -163,7 +163,7 @@ async function* repeat(delay: unknown, value?: unknown, options?: WaitOptions): 
   try {
     for (;;) {
       await wait(listen, undefined, options);
-      for (; owed > 0; owed -= 1) yield value;
+      for (; pending > 0; pending -= 1) yield value;
     }
   } finally {
     interval.close();

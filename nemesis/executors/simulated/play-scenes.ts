@@ -29,7 +29,7 @@ export interface ScenePlayerOptions {
 }
 
 /** The polling interval. */
-const lookMs = 10;
+const pollEveryMs = 10;
 /** A group with a majority must serve a request within this many election timeouts. */
 const servingBoundTimeouts = 2;
 
@@ -42,7 +42,7 @@ function servingBoundMs(electionTimeoutMs: number, settings: WorldSettings): num
 }
 
 /** Fewer requests than this leave it open whether the group could have served. */
-const askedLeast = 3;
+const minAsked = 3;
 
 /**
  * The members that must serve clients while these links are cut.
@@ -144,7 +144,7 @@ export class ScenePlayer {
       const members = this.#membersOf(scene.group);
       const leader = this.#whole(members, new Set()) ? leaderAmong(members) : null;
       if (leader !== null) return leader.node.name;
-      await world.delay(lookMs, signal);
+      await world.delay(pollEveryMs, signal);
     }
     return null;
   }
@@ -187,13 +187,13 @@ export class ScenePlayer {
     if (!signal.aborted) {
       const open = rest.filter((link) => world.link(link).cut === null);
       ends.push(await begin(cutLinks(world, spec, open), cause(scene)));
-      await this.#demandService(scene, new Set(links.map(linkName)), signal);
+      await this.#assertGroupServes(scene, new Set(links.map(linkName)), signal);
     }
     for (const end of ends) await end();
   }
 
   /** Checks that the group serves, as long as no other fault affects it. */
-  async #demandService(scene: ConnectivityScene, cut: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+  async #assertGroupServes(scene: ConnectivityScene, cut: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     const { world, serving, originNs, endMs } = this.options;
     const members = this.#membersOf(scene.group);
     const incarnations = members.map(({ incarnation }) => incarnation);
@@ -208,13 +208,13 @@ export class ScenePlayer {
     serving.begin(scene.group, serves, world.queue.nowNs - originNs);
     let pure = true;
     while (!signal.aborted && this.#nowMs < untilMs) {
-      await world.delay(lookMs, signal);
+      await world.delay(pollEveryMs, signal);
       pure &&= this.#whole(members, cut) && members.every(({ incarnation }, at) => incarnation === incarnations[at]);
       const idleMs = this.#nowMs - serving.sinceNs / 1e6;
       const [node] = members;
       if (!pure || node === undefined || !serving.everAsked) continue;
       // Too few requests prove nothing, so this does not count as a check.
-      if (idleMs > boundMs && serving.asked < askedLeast) continue;
+      if (idleMs > boundMs && serving.asked < minAsked) continue;
       world.invariants?.serves(
         node,
         idleMs <= boundMs,
@@ -274,7 +274,7 @@ export class ScenePlayer {
     const { world } = this.options;
     const untilMs = this.#nowMs + scene.for_ms;
     while (!signal.aborted && this.#nowMs < untilMs) {
-      await world.delay(lookMs, signal);
+      await world.delay(pollEveryMs, signal);
       const leading = leaderAmong(members.filter((node) => !hasFault(world, node, members)));
       if (leading !== null && leading.decided >= before + step.decides) return;
     }

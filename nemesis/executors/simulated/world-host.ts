@@ -10,7 +10,7 @@ import { isChangeOfMembers, type FaultHost, type BeginInjection, type Moment, ty
 import { NodeControl, type NodeControlOptions } from "../../faults/node-control.js";
 import type { ClusterView } from "../../faults/view.js";
 import type { ExecutorRun } from "../contract.js";
-import type { Observation } from "../../faults/watcher.js";
+import type { Observation } from "../../faults/confirmation.js";
 
 /** A world acts at once, so one node is back before the next one stops. */
 class WorldControl extends NodeControl {

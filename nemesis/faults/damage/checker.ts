@@ -37,12 +37,12 @@ export function damageChecker(
   const count = (wanted: string): number => damages.filter(({ start }) => start === wanted).length;
   const nodes = [...new Set(damages.map(({ node }) => node))].toSorted().join(", ");
   const sentence = `Damaged files on ${nodes}: ${damages.length}; the node started on ${count("ready")} and refused ${count("refused")}.`;
-  const spared = dataFiles.filter((pattern) => !damages.some(({ path }) => namesFile(pattern, path)));
+  const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => namesFile(pattern, path)));
   const warnings = [
     damagePromise === undefined
       ? `files were damaged, and the description of ${name} does not say what it promises then (damagePromise)`
       : `files were damaged. The documentation says: ${damagePromise.sentence} (${damagePromise.source})`,
-    ...(spared.length === 0 ? [] : [`no damage reached ${spared.join(", ")}`]),
+    ...(undamaged.length === 0 ? [] : [`no damage reached ${undamaged.join(", ")}`]),
     ...(count("down before") === 0 ? [] : [`${count("down before")} of the damages met a node that no longer started`]),
   ];
   const table = {

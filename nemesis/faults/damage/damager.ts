@@ -44,7 +44,7 @@ export class Damager {
         await disks.overwrite(node, file);
         this.#tries.set(pattern, triesOf(pattern) + 1);
         this.#last.set(node, file);
-        return { pattern, path, change: piece.words };
+        return { pattern, path, change: piece.description };
       }
     throw new ClusterError(
       `no file of ${node} with data matches ${patterns.join(", ") || "a crash point so far"}; name another, or damage it later`,

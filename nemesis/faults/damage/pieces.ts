@@ -7,12 +7,12 @@ export interface Piece {
   /** The whole file with the damage. */
   readonly after: Buffer;
   /** What has changed, such as "512 bytes zeroed at byte 1024". */
-  readonly words: string;
+  readonly description: string;
 }
 
 const page = Buffer.alloc(4096);
 /** Two pieces may be equal, or a piece may hold only zeros. */
-const mostDraws = 64;
+const maxDraws = 64;
 
 /** The starts of the pages with data. Logs reserve megabytes of zeros, where damage would test nothing. */
 function usedPages(file: Buffer): readonly number[] {
@@ -37,24 +37,24 @@ export function damagePiece(file: Buffer, how: DamageWay, pieceBytes: number, ra
   };
   if (how === "truncate") {
     const at = place();
-    return { after: file.subarray(0, at), words: `cut from ${file.length} to ${at} bytes` };
+    return { after: file.subarray(0, at), description: `cut from ${file.length} to ${at} bytes` };
   }
   const after = Buffer.from(file);
   if (how === "flip") {
     const [at, bit] = [place(), random.integer(0, 7)];
     after.writeUInt8(file.readUInt8(at) ^ (1 << bit), at);
-    return { after, words: `bit ${bit} of byte ${at} flipped` };
+    return { after, description: `bit ${bit} of byte ${at} flipped` };
   }
   const aligned = (): number => size * Math.floor(place() / size);
-  for (let draw = 0; draw < mostDraws; draw += 1) {
+  for (let draw = 0; draw < maxDraws; draw += 1) {
     const [at, otherAt] = [aligned(), aligned()];
     const piece = file.subarray(at, at + size);
     const other = how === "zero" ? Buffer.alloc(piece.length) : file.subarray(otherAt, otherAt + size);
     if (piece.length !== other.length || piece.equals(other)) continue;
     other.copy(after, at);
-    if (how === "zero") return { after, words: `${piece.length} bytes zeroed at byte ${at}` };
+    if (how === "zero") return { after, description: `${piece.length} bytes zeroed at byte ${at}` };
     piece.copy(after, otherAt);
-    return { after, words: `${size} bytes swapped between bytes ${at} and ${otherAt}` };
+    return { after, description: `${size} bytes swapped between bytes ${at} and ${otherAt}` };
   }
   return null;
 }

@@ -5,9 +5,9 @@ import { isOfLog, type KnownPoint, type PointCoverage } from "./coverage.js";
 const injectionsAt = (points: readonly KnownPoint[]): number =>
   points.reduce((sum, { injections }) => sum + injections, 0);
 
-function inWords(points: readonly KnownPoint[], what: string): string {
+function describePoints(points: readonly KnownPoint[], what: string): string {
   const [injections, injected] = [injectionsAt(points), points.filter((one) => one.injections > 0).length];
-  return `${injections} ${injections === 1 ? "fault" : "faults"} at ${injected} of ${points.length} ${what}`;
+  return `${injections} ${injections === 1 ? "fault was" : "faults were"} injected at ${injected} of ${points.length} observed ${what}`;
 }
 
 /** For a run that aims at points. Without a fault at one, the run is unknown. */
@@ -19,7 +19,7 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "aims">):
       points.filter(({ point }) => !isOfLog(point)),
       points.filter(({ point }) => isOfLog(point)),
     ];
-    const sentence = `${inWords(files, "points")}${injectionsAt(lines) === 0 ? "" : `, and ${inWords(lines, "log lines")}`}.`;
+    const sentence = `${describePoints(files, "crash points")}${injectionsAt(lines) === 0 ? "" : `, and ${describePoints(lines, "log lines")}`}.`;
     const table = {
       title: `Crash points: ${sentence}`,
       columns: ["point", "seen during", "faults"],
@@ -29,13 +29,15 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "aims">):
         injections,
       ]),
     };
-    const inVain = [...coverage.aims].flatMap(([words, { hasHit }]) => (hasHit ? [] : words));
+    const inVain = [...coverage.aims].flatMap(([label, { hasHit }]) => (hasHit ? [] : label));
     const warnings =
       inVain.length === 0
         ? []
-        : [`these faults never reached their crash point, and only killed their node: ${inVain.join("; ")}`];
-    const owed = [...coverage.aims.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
-    if (injectionsAt(owed) > 0) return { valid: true, sentence, warnings, table };
+        : [
+            `no node reached the crash point that these faults waited for, so they became plain kills or power cuts: ${inVain.join("; ")}`,
+          ];
+    const required = [...coverage.aims.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
+    if (injectionsAt(required) > 0) return { valid: true, sentence, warnings, table };
     const reason = {
       code: "vacuous",
       cause: "fault-unconfirmed",

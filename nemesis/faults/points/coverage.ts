@@ -11,7 +11,7 @@ export interface KnownPoint {
   injections: number;
 }
 
-export interface Wish {
+export interface ChoiceOptions {
   /** `*` matches any text. Absent: any point of a file. */
   readonly pattern?: string | undefined;
   readonly occasion: Occasion;
@@ -27,8 +27,8 @@ const minVisits = 3;
 const triesPerMiss = 3;
 
 export const isOfLog = (point: Point): boolean => point.startsWith("log ");
-const isUsual = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
-const isOnlyOfOperations = ({ visits }: KnownPoint): boolean => !visits.has("serving") && !visits.has("start");
+const isDefault = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
+const isOnlyOfAdminActions = ({ visits }: KnownPoint): boolean => !visits.has("serving") && !visits.has("start");
 const fileOf = (point: Point): string => point.slice(point.indexOf(" ") + 1);
 
 /** The regular expression of a pattern in which `*` matches any text. */
@@ -43,7 +43,7 @@ function add<Key>(counts: Map<Key, number>, key: Key): void {
 }
 
 export class PointCoverage {
-  /** The ways in which faults have aimed, by their words. */
+  /** The ways in which faults have aimed, by their labels. */
   readonly aims = new Map<string, { readonly isAtFile: boolean; readonly hasHit: boolean }>();
   readonly #points = new Map<Point, KnownPoint>();
   /** A node without an entry serves. */
@@ -102,7 +102,7 @@ export class PointCoverage {
    * Chooses a point, and counts the try. Null if none fits.
    * Files take turns, and so do the calls of one file. A busy file gets more turns, because it holds the data.
    */
-  choose({ pattern, occasion, manner, prefersFresh = false }: Wish): Point | null {
+  choose({ pattern, occasion, manner, prefersFresh = false }: ChoiceOptions): Point | null {
     const keyOf = (name: string): string => `${occasion}, ${manner}, ${name}`;
     const triesOf = (name: string): number => this.#tries.get(keyOf(name)) ?? 0;
     const missesOf = (point: Point): number => triesPerMiss * (this.#misses.get(`${occasion}, ${point}`) ?? 0);
@@ -110,9 +110,9 @@ export class PointCoverage {
     for (const { point, visits } of this.#points.values())
       use.set(fileOf(point), (use.get(fileOf(point)) ?? 0) + (visits.get("serving") ?? 0));
     const injectionsOf = (point: Point): number => (prefersFresh ? this.#known(point).injections : 0);
-    // The points of an operation take their turns in the order of its steps.
+    // The points of an admin action take their turns in the order of its steps.
     const weightOf = (point: Point): number =>
-      occasion.startsWith("operation") && !isUsual(this.#known(point))
+      occasion.startsWith("operation") && !isDefault(this.#known(point))
         ? 1
         : Math.log10(10 + (use.get(fileOf(point)) ?? 0));
     const wearOf = (point: Point): number =>
@@ -125,12 +125,12 @@ export class PointCoverage {
     return chosen;
   }
 
-  #comeOn(occasion: Occasion, pattern: Wish["pattern"]): readonly Point[] {
+  #comeOn(occasion: Occasion, pattern: ChoiceOptions["pattern"]): readonly Point[] {
     const on = (when: Occasion): readonly KnownPoint[] =>
       [...(this.#watched.get(when) ?? [])].filter(({ point }) => matches(point, pattern));
-    // The load goes on during an operation, so only the other points are surely the operation's own.
-    const own = on(occasion).filter((one) => occasion === "start" || isOnlyOfOperations(one));
-    return (own.length === 0 ? on("serving").filter(isUsual) : own).map(({ point }) => point);
+    // The load goes on during an admin action, so only the other points are surely the action's own.
+    const own = on(occasion).filter((one) => occasion === "start" || isOnlyOfAdminActions(one));
+    return (own.length === 0 ? on("serving").filter(isDefault) : own).map(({ point }) => point);
   }
 
   missed(point: Point, occasion: Occasion): void {
@@ -138,10 +138,10 @@ export class PointCoverage {
   }
 
   /** Counts an injection. Null: it met no point. */
-  injected(how: string, pattern: Wish["pattern"], point: Point | null): void {
-    const words = `${how} at ${pattern ?? "a file"}`;
-    const hasHit = point !== null || this.aims.get(words)?.hasHit === true;
-    this.aims.set(words, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
+  injected(how: string, pattern: ChoiceOptions["pattern"], point: Point | null): void {
+    const label = `"${how}" at ${typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file"}`;
+    const hasHit = point !== null || this.aims.get(label)?.hasHit === true;
+    this.aims.set(label, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
     if (point !== null) this.#known(point).injections += 1;
   }
 }

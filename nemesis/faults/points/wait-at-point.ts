@@ -16,14 +16,14 @@ export interface Aim {
 
 /** The node's other threads run ahead for this long. */
 export const heldMs = 200;
-export const usualReleaseMs = 40;
+export const defaultReleaseMs = 40;
 /** How long to wait for a point that a plan names, and for one that Minos has chosen. */
 const patienceMs = { named: 5_000, chosen: 700 } as const;
-/** So many requests for the operation queue up behind a held call. */
+/** So many requests for the admin action queue up behind a held call. */
 const queued = 3;
-/** If the operation does not wait for a held call, the node is held at another point, up to this many. */
-const mostReleases = 3;
-const operationGapMs = 50;
+/** If the admin action does not wait for a held call, the node is held at another point, up to this many. */
+const maxReleases = 3;
+const adminActionGapMs = 50;
 
 export const isNamed = (point: string | undefined): point is Point => point?.includes("*") === false;
 
@@ -64,7 +64,7 @@ export class PointWait {
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
     if (isNamed(pattern)) return this.#waitAt(pattern, patienceMs.named);
-    if (isNew) await this.control.atMost(patienceMs.named, () => this.#operate());
+    if (isNew) await this.control.withTimeout(patienceMs.named, () => this.#operate());
     const anywhere = pattern ?? "write *";
     // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
     const prefersFresh = behindMs === undefined && !occasion.startsWith("operation");
@@ -92,7 +92,7 @@ export class PointWait {
         await cluster.processes.start(node);
         await control.untilJoined(node, reached);
       }
-      return await control.atMost(forMs, (done) => {
+      return await control.withTimeout(forMs, (done) => {
         void this.#keepOperating(done);
         return reached;
       });
@@ -113,36 +113,36 @@ export class PointWait {
   }
 
   /** Threads queue up behind the held call, and then run in an unusual order. */
-  async #holdAndRelease(triesLeft = mostReleases): Promise<Point | null> {
+  async #holdAndRelease(triesLeft = maxReleases): Promise<Point | null> {
     const { control } = this;
-    const { operation, release_ms: releaseMs = usualReleaseMs } = this.aim;
+    const { operation, release_ms: releaseMs = defaultReleaseMs } = this.aim;
     const point = await this.#reach();
     if (point === null) return null;
     const answered = (): Promise<unknown> => Promise.all(Array.from({ length: queued }, () => this.#operate()));
     const queue = operation === undefined ? new Promise<never>(() => undefined) : answered();
-    const hasQueued = (await control.atMost(heldMs, () => queue)) === null;
+    const hasQueued = (await control.withTimeout(heldMs, () => queue)) === null;
     await partOf(this.cluster, "interceptors").release(this.node);
     if (!hasQueued && triesLeft > 1 && !isNamed(this.aim.point)) {
       control.points.missed(point, this.#occasion);
       return this.#holdAndRelease(triesLeft - 1);
     }
     // Later work may repair what that order has left on the disk.
-    await control.atMost(releaseMs, () => queue);
+    await control.withTimeout(releaseMs, () => queue);
     return point;
   }
 
   async #keepOperating(done: AbortSignal): Promise<void> {
     while (this.aim.operation !== undefined && !done.aborted) {
       await this.#operate();
-      await this.control.wait(operationGapMs);
+      await this.control.wait(adminActionGapMs);
     }
   }
 
-  /** The fault is meant to break the operation off, so its error says nothing. */
+  /** The fault is meant to break the admin action off, so its error says nothing. */
   async #operate(): Promise<void> {
     const { operation } = this.aim;
     if (operation === undefined) return;
-    await partOf(this.cluster, "operations")
+    await partOf(this.cluster, "adminActions")
       .perform(operation, this.node, this.#over.signal)
       .catch(() => undefined);
   }

@@ -4,8 +4,8 @@ import type { HuntInput } from "./random-faults.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
 
 /** The least offset and drift that a fault may have. */
-const leastOffsetMs = 100;
-const leastMsPerS = 20;
+const minOffsetMs = 100;
+const minMsPerS = 20;
 const dayMs = 86_400_000;
 
 type Timed = Pick<BuiltInFault, "at_ms" | "for_ms" | "glitch"> & { readonly target: Target };
@@ -46,7 +46,7 @@ export function drawClocks(
       [{ by: "random", count: 1 }, 1],
     ]);
     const timed = { at_ms: Math.round(atMs), for_ms: lastsMs, glitch: true, target };
-    return lastsMs < 1 ? [] : drawKind(random, timed, boundMs ?? dayMs ** random.unit() + leastOffsetMs);
+    return lastsMs < 1 ? [] : drawKind(random, timed, boundMs ?? dayMs ** random.unit() + minOffsetMs);
   });
   return [...clocks, ...restarts];
 }
@@ -56,16 +56,16 @@ function leaderHitBy(fault: BuiltInFault): number | "random" | null {
   return fault.kind === "pause" && fault.target.by === "leader" ? (fault.target.group ?? 0) : null;
 }
 
-/** A fault that makes a clock wrong by up to `mostMs`; none if each fault would exceed that. */
-function drawKind(random: Random, timed: Timed, mostMs: number): readonly BuiltInFault[] {
+/** A fault that makes a clock wrong by up to `maxMs`; none if each fault would exceed that. */
+function drawKind(random: Random, timed: Timed, maxMs: number): readonly BuiltInFault[] {
   // A lease seems too long if its holder's clock goes back, or if the others' go forward.
   const sign = (timed.target.by === "leader" ? -1 : 1) * random.pick([1, 1, 1, -1]);
-  const kind = mostMs < leastOffsetMs ? "drift" : random.pick(["jump", "jump", "strobe", "drift"] as const);
-  const offset_ms = sign * Math.floor(mostMs);
+  const kind = maxMs < minOffsetMs ? "drift" : random.pick(["jump", "jump", "strobe", "drift"] as const);
+  const offset_ms = sign * Math.floor(maxMs);
   if (kind === "jump") return [{ ...timed, kind: "clock-jump", offset_ms }];
   if (kind === "strobe") return [{ ...timed, kind: "clock-strobe", offset_ms, period_ms: random.integer(100, 400) }];
-  const msPerS = Math.min(900, Math.floor((1000 * mostMs) / timed.for_ms));
-  return msPerS < leastMsPerS ? [] : [{ ...timed, kind: "clock-drift", ms_per_s: sign * msPerS }];
+  const msPerS = Math.min(900, Math.floor((1000 * maxMs) / timed.for_ms));
+  return msPerS < minMsPerS ? [] : [{ ...timed, kind: "clock-drift", ms_per_s: sign * msPerS }];
 }
 
 /** Cuts off one leader after another, each for longer than its lease can seem to last. */

@@ -56,7 +56,7 @@ export function drawChanges(input: HuntInput, spares: number): readonly BuiltInF
   });
 }
 
-const triggersMax = 8;
+const maxTriggers = 8;
 
 /** Draws triggers that wait for the first messages of a change. `names`: the kinds of those. */
 export function drawChangeTriggers(
@@ -67,7 +67,7 @@ export function drawChangeTriggers(
   const random = createRandom(seed, "member triggers");
   if (names.length === 0) return [];
   const targeted = faults.filter(({ kind }) => kind.startsWith("member-") && random.chance(0.4));
-  return targeted.slice(0, triggersMax).map(({ at_ms, for_ms }) => ({
+  return targeted.slice(0, maxTriggers).map(({ at_ms, for_ms }) => ({
     on: random.pick(names),
     what: random.pick(["sent", "received"] as const),
     strikes: random.pick(["sender", "receiver"] as const),

@@ -1,4 +1,5 @@
-// The nemesis of a hunt in the simulation. Each part has a random stream of its own, so a new part leaves the others as they are.
+// The nemesis of a hunt in the simulation. Each part has a random stream of its own, so a new part leaves the others as
+// they are.
 import type { DeterministicSystem } from "../../../cluster/index.js";
 import { drawSettings } from "../../../cluster/simulation/index.js";
 import { createRandom } from "../../../history/index.js";
@@ -13,7 +14,7 @@ import { drawLateAnswers } from "./late-answers.js";
 import { drawSlowLeaders, drawSplits, flakyWorld } from "./links.js";
 import { drawChanges, drawChangeTriggers, drawSpares } from "./members.js";
 import { drawRests, putRests, restMs } from "./quiet-periods.js";
-import { drawDamage, drawRandomFaults, leastFaultsOf, longAbsence } from "./random-faults.js";
+import { drawDamage, drawRandomFaults, minFaultsOf, longAbsence } from "./random-faults.js";
 import { drawScenes } from "./scenes.js";
 import { drawFileTriggers, drawTriggers } from "./triggers.js";
 
@@ -60,7 +61,7 @@ export const hunt = (options: HuntOptions): HuntNemesis => ({
     const { scenes, needsAllMembers, isAlone, wantedSpares } = outlineOfHunt(seed, options, limits);
     const rests = isAlone ? [] : drawRests(createRandom(seed, "rests"), timeLimitMs);
     const busyMs = timeLimitMs - restMs(rests);
-    const input = { seed, groups, timeLimitMs: busyMs, electionTimeoutMs, leastFaults: leastFaultsOf(timeLimitMs) };
+    const input = { seed, groups, timeLimitMs: busyMs, electionTimeoutMs, minFaults: minFaultsOf(timeLimitMs) };
     const hasStorage = deterministic.storage !== undefined;
     const onFiles =
       isAlone || !hasStorage ? [] : drawFileTriggers(createRandom(seed, "files"), timeLimitMs, electionTimeoutMs);

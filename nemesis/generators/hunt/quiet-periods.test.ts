@@ -31,7 +31,7 @@ test("each of 200 one-minute schedules has two rests of ten seconds and at least
     expect(restMs(rests)).toBeGreaterThanOrEqual(20_000);
     const timeLimitMs = 60_000 - restMs(rests);
     const faults = putRests(
-      drawRandomFaults({ seed, groups: 2, timeLimitMs, electionTimeoutMs: 500, leastFaults: 10 }),
+      drawRandomFaults({ seed, groups: 2, timeLimitMs, electionTimeoutMs: 500, minFaults: 10 }),
       rests,
     );
     expect(faults.length).toBeGreaterThanOrEqual(10);

@@ -8,7 +8,7 @@ export interface HuntInput {
   readonly timeLimitMs: number;
   readonly electionTimeoutMs: number;
   /** Minimum number of faults; default: ten per full minute. */
-  readonly leastFaults?: number;
+  readonly minFaults?: number;
 }
 
 const shapes: readonly PartitionShape[] = [
@@ -20,12 +20,12 @@ const shapes: readonly PartitionShape[] = [
   "one-way-out",
 ];
 /** More faults than this in one schedule say nothing new. */
-const faultsMax = 400;
+const maxFaults = 400;
 /** Includes faults that find no target. */
-const leastFaultsPerMinute = 10;
+const minFaultsPerMinute = 10;
 
-export function leastFaultsOf(timeLimitMs: number): number {
-  return Math.floor(timeLimitMs / 60_000) * leastFaultsPerMinute;
+export function minFaultsOf(timeLimitMs: number): number {
+  return Math.floor(timeLimitMs / 60_000) * minFaultsPerMinute;
 }
 
 /** A number from `low` to `high`. Each order of magnitude is as likely as another. */
@@ -72,11 +72,11 @@ export function drawRandomFaults(input: HuntInput): readonly BuiltInFault[] {
   }
   const endMs = timeLimitMs - electionTimeoutMs;
   let atMs = random.exponential(meanGapMs);
-  for (; atMs < endMs && faults.length < faultsMax; atMs += random.exponential(meanGapMs))
+  for (; atMs < endMs && faults.length < maxFaults; atMs += random.exponential(meanGapMs))
     faults.push(drawFault(timedUntil(endMs, atMs, logUniform(random, 0.1, 20) * electionTimeoutMs)));
   // A long run without faults is useless, so add faults at random times up to the minimum.
-  const least = input.leastFaults ?? leastFaultsOf(timeLimitMs);
-  while (faults.length < least) {
+  const min = input.minFaults ?? minFaultsOf(timeLimitMs);
+  while (faults.length < min) {
     const forMs = Math.round(electionTimeoutMs * (1 + 2 * random.unit()));
     const at_ms = random.integer(0, Math.floor(endMs) - forMs);
     faults.push(drawFault({ at_ms, for_ms: forMs, glitch: true }));

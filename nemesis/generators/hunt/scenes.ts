@@ -3,7 +3,7 @@ import type { Random } from "../../../history/index.js";
 import { cutModes } from "../../faults/partitions.js";
 import {
   connectivityCases,
-  scenesMax,
+  maxScenes,
   stepActions,
   stepTargets,
   type ConnectivityScene,
@@ -23,7 +23,7 @@ const sceneEveryMs = 10_000;
 /** Draws scenes for a third of the seeds, unless the load is short. Kinds are not mixed. */
 export function drawScenes(random: Random, { groups, timeLimitMs, electionTimeoutMs }: SceneInput): readonly Scene[] {
   if (!random.chance(1 / 3) || timeLimitMs < 12 * electionTimeoutMs) return [];
-  const count = Math.min(scenesMax, Math.max(1, Math.floor(timeLimitMs / sceneEveryMs)));
+  const count = Math.min(maxScenes, Math.max(1, Math.floor(timeLimitMs / sceneEveryMs)));
   const partMs = timeLimitMs / count;
   let connectivity: boolean | null = null;
   return Array.from({ length: count }, (_, index): Scene => {

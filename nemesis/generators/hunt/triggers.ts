@@ -40,8 +40,8 @@ export function drawTriggers(
     if (!random.chance(0.4)) return [trigger];
     // A twin targets the other node of the event, for example a crash and a cut in one round trip.
     const { do: action, mode, delay_ms, for_ms } = drawOne();
-    const strikes = trigger.strikes === "sender" ? ("receiver" as const) : ("sender" as const);
-    return [trigger, { ...trigger, strikes, do: action, mode, delay_ms, for_ms }];
+    const otherEnd = trigger.strikes === "sender" ? ("receiver" as const) : ("sender" as const);
+    return [trigger, { ...trigger, strikes: otherEnd, do: action, mode, delay_ms, for_ms }];
   });
 }
 

@@ -52,8 +52,8 @@ function minorityOf(
   random: Random,
 ): readonly NodeName[] {
   const order = random.shuffle(members);
-  const spared = order.find((node) => servers.includes(node));
-  return order.filter((node) => node !== spared).slice(majoritySize(members.length) - members.length);
+  const undamaged = order.find((node) => servers.includes(node));
+  return order.filter((node) => node !== undamaged).slice(majoritySize(members.length) - members.length);
 }
 
 function damageOf(node: NodeName, { system, capabilities }: ScheduleLimits, random: Random): BuiltInFault {

@@ -32,9 +32,9 @@ test("a pause and a partition outlast the lease", () => {
   expect(new Set(long.map(({ kind }) => kind))).toEqual(new Set(["pause", "partition"]));
 });
 
-test("a fault is aimed into each operation of the system", () => {
-  const operations = ["a", "b", "c"].map((name) => ({ name, on: "any" as const }));
-  const aimed = deep({ operations }).flatMap((fault) => ("operation" in fault ? fault.operation : []));
+test("a fault is aimed into each admin action of the system", () => {
+  const adminActions = ["a", "b", "c"].map((name) => ({ name, on: "any" as const }));
+  const aimed = deep({ adminActions }).flatMap((fault) => ("operation" in fault ? fault.operation : []));
   expect(new Set(aimed)).toEqual(new Set(["a", "b", "c"]));
 });
 
@@ -52,13 +52,13 @@ test("a plan with paced and timed faults is refused", () => {
 });
 
 test("only a load with watchers gets a snapshot and then compactions before its rounds", () => {
-  const operations = [{ name: "compact", on: "any" }] as const;
-  expect(JSON.stringify(deep({ operations }))).not.toMatch(/left-behind|kill-after/);
-  expect(deep({ operations, workload: workloads.get("watch") }).slice(0, 2)).toMatchObject([
+  const adminActions = [{ name: "compact", on: "any" }] as const;
+  expect(JSON.stringify(deep({ adminActions }))).not.toMatch(/left-behind|kill-after/);
+  expect(deep({ adminActions, workload: workloads.get("watch") }).slice(0, 2)).toMatchObject([
     { kind: "left-behind" },
     { kind: "kill-after" },
   ]);
   expect(
-    JSON.stringify(deep({ operations: [], workload: workloads.get("watch"), capabilities: unable("lose-majority") })),
+    JSON.stringify(deep({ adminActions: [], workload: workloads.get("watch"), capabilities: unable("lose-majority") })),
   ).not.toMatch(/left-behind|kill-after/);
 });

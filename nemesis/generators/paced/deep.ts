@@ -3,7 +3,7 @@ import { needsLeader, type CapabilityName, type GroupLayout } from "../../../clu
 import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { needsOf, type BuiltInFault, type Fault, type Target } from "../../faults/index.js";
-import { mostUpMs } from "../../faults/kill-again.js";
+import { maxUpMs } from "../../faults/kill-again.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { countToOutlast, floorsBeyondPace, pacedFor } from "./common.js";
 import { hasWatchers } from "../../../workloads/index.js";
@@ -12,7 +12,7 @@ import type { Nemesis } from "../nemesis.js";
 type CrashPoint = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 
 /** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
-const leastMeanMs = 400;
+const minMeanMs = 400;
 /** Only few compactions end at the edge of a batch, so the first round has many. */
 const firstCompactions = 24;
 const atOnce = { ...pacedFor(1), droppable: true } as const;
@@ -31,7 +31,7 @@ export const deep = {
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const interceptors = limits.capabilities["crash-points"];
   if (!interceptors.able) throw new Error(`--nemesis deep needs crash points: ${interceptors.reason}`);
-  const count = countToOutlast("deep", limits, leastMeanMs);
+  const count = countToOutlast("deep", limits, minMeanMs);
   const isAble = (name: CapabilityName): boolean =>
     limits.capabilities[name].able && (name !== "power-cut" || limits.system.claimsDurability === true);
   if (limits.system.needsSurvivor === true && limits.groups.some(({ members }) => members.length < 3))
@@ -74,7 +74,7 @@ class Round {
 
   /** A slow system may not get through one round, so the faults that end in an election come early in it. */
   draw(): readonly Fault[] {
-    const quick = [...this.random.shuffle([...this.#atPoints(), ...this.#operations(), this.#lostAnswers()])];
+    const quick = [...this.random.shuffle([...this.#atPoints(), ...this.#adminActions(), this.#lostAnswers()])];
     const [recovery, absence] = [[this.#killAll(), ...this.#inCatchUp()], this.#pastLease()];
     // Where safety rests on a lease, that is the first thing to try.
     const slow = [
@@ -86,13 +86,13 @@ class Round {
 
   /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */
   #atWatchers(): readonly Fault[] {
-    const { workload, operations = [] } = this.limits;
+    const { workload, adminActions = [] } = this.limits;
     if (workload === undefined || !hasWatchers(workload)) return [];
     const target = this.#follower;
     const snapshot: readonly Fault[] = this.#hasMinority
       ? [{ kind: "left-behind", ...atOnce, target, writes: 300 }]
       : [];
-    if (!operations.some(({ name }) => name === "compact")) return snapshot;
+    if (!adminActions.some(({ name }) => name === "compact")) return snapshot;
     const kill: Fault = { kind: "kill-after", ...atOnce, target, operation: "compact" };
     return [...snapshot, ...Array.from({ length: Math.ceil(firstCompactions / (1 + this.number)) }, () => kill)];
   }
@@ -124,11 +124,11 @@ class Round {
     ];
   }
 
-  /** Operations join two in each round, in the order of the description. So an early find has few possible causes. */
-  #operations(): readonly Fault[] {
-    const { operations = [] } = this.limits;
-    const fresh = operations.slice(2 * this.number, 2 * this.number + 2);
-    return (fresh.length > 0 ? fresh : this.random.shuffle(operations).slice(0, 2)).flatMap(({ name, on }) => {
+  /** Each round adds two admin actions, in the order of the description. So an early find has few possible causes. */
+  #adminActions(): readonly Fault[] {
+    const { adminActions = [] } = this.limits;
+    const fresh = adminActions.slice(2 * this.number, 2 * this.number + 2);
+    return (fresh.length > 0 ? fresh : this.random.shuffle(adminActions).slice(0, 2)).flatMap(({ name, on }) => {
       const target = needsLeader[on] ? this.#leader : this.#follower;
       const ways = needsLeader[on] ? (["hang"] as const) : (["hang", "release", "release"] as const);
       return [
@@ -143,7 +143,7 @@ class Round {
   }
 
   #killAll(): Fault {
-    const upMs = Math.min(mostUpMs, Math.ceil((this.limits.electionTimeoutMs * this.random.integer(50, 75)) / 100));
+    const upMs = Math.min(maxUpMs, Math.ceil((this.limits.electionTimeoutMs * this.random.integer(50, 75)) / 100));
     return { kind: "kill-again", ...atOnce, target: { by: "name", nodes: this.layout.members }, times: 2, up_ms: upMs };
   }
 

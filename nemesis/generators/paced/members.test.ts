@@ -4,7 +4,7 @@ import { limitsOf, systemWith, unable } from "../../testing/schedule-limits.js";
 
 const limits = limitsOf(3, 3);
 
-test("even the shortest run replaces the leader, leaves one member, and injects a fault amid a change", () => {
+test("even the shortest run replaces the leader, leaves one member, and injects a fault during a change", () => {
   expect(
     members.draw(1, { ...limits, timeLimitMs: 100 }).faults.filter(({ droppable }) => droppable !== true),
   ).toMatchObject([

@@ -2,7 +2,7 @@
 import { UnsupportedFault, type GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
-import { mostAmidMs } from "../../faults/amid.js";
+import { maxAmidMs } from "../../faults/amid.js";
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { canDo, countToOutlast, droppableAfter, floorsBeyondPace, pacedFor } from "./common.js";
@@ -10,9 +10,9 @@ import { keepsLeaders } from "../timetable/presets.js";
 import type { Nemesis } from "../nemesis.js";
 
 /** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
-const leastMeanMs = 300;
-/** The time limit does not drop the first faults of a run. They replace the leader, leave one member, and come amid a change. */
-const owedFaults = 3;
+const minMeanMs = 300;
+/** The time limit does not drop the first faults of a run. They replace the leader, leave one member, and come during a change. */
+const requiredFaults = 3;
 /** A system may refuse changes until its members have been connected for a while. An earlier fault would miss the change. */
 const maxQuietMs = 5_000;
 
@@ -35,7 +35,7 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const changes = capabilities["change-members"];
   if (!changes.able) throw new UnsupportedFault(`--nemesis members: the cluster cannot do it: ${changes.reason}`);
   const groups = limits.groups.filter((group) => group.members.length >= 3);
-  const count = Math.max(owedFaults, countToOutlast("members", limits, leastMeanMs));
+  const count = Math.max(requiredFaults, countToOutlast("members", limits, minMeanMs));
   const faults: Fault[] = [];
   for (let number = 0; faults.length < count; number += 1) {
     const group = groups[number % groups.length];
@@ -47,12 +47,12 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
       ...(limits.system.electsLeaders === false ? round.flatMap((one) => withoutLeader([one], group, random)) : round),
     );
   }
-  return droppableAfter(owedFaults, faults.slice(0, count));
+  return droppableAfter(requiredFaults, faults.slice(0, count));
 }
 
 function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random): readonly Fault[] {
   const { group } = layout;
-  const electedMs = Math.min(mostAmidMs, 2 * limits.electionTimeoutMs);
+  const electedMs = Math.min(maxAmidMs, 2 * limits.electionTimeoutMs);
   const anyone = () => ({ by: random.pick(["leader", "follower"] as const), group });
   const [kill, cut] = [{ amid: "kill" }, { amid: "partition", amid_ms: electedMs }] as const;
   const disturbed = random

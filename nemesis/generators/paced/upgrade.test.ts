@@ -43,7 +43,7 @@ async function upgraded(moves: readonly Move[], trouble: Trouble = {}) {
     for_ms: 100,
   }));
   const { time, cluster, nemesis, records } = setUp(faults, {
-    lies: { rejects: trouble.cannotStart ? ["start"] : [] },
+    defects: { rejects: trouble.cannotStart ? ["start"] : [] },
   });
   let old = trouble.staysOld;
   const system: System = {

@@ -62,7 +62,7 @@ const modeOf = ({ random }: Round) => (random.chance(0.7) ? "drop" : "stall");
 const minorityOf = ({ nodes }: Round): number => Math.max(1, Math.floor((nodes - 1) / 2));
 
 function partition(round: Round, times: Times, ...shapes: readonly PartitionShape[]): Fault {
-  const shape = round.random.shuffle(shapes).find((one) => shapeNamed(one).leastMembers <= round.nodes) ?? "halves";
+  const shape = round.random.shuffle(shapes).find((one) => shapeNamed(one).minMembers <= round.nodes) ?? "halves";
   return { kind: "partition", ...times, shape, mode: modeOf(round), group: 0, scope: "group" };
 }
 
@@ -111,7 +111,7 @@ export function anyFault(round: Round, kind: string, atMs: number, forMs: number
   return slowLinks(times, elections(round, 0.1, 0.5, 1, 3), target);
 }
 
-/** Takes the leader away for long enough that the others elect a new one. It spares the links, for triggers. */
+/** Takes the leader away for long enough that the others elect a new one. It leaves the links intact, for triggers. */
 function depose(round: Round, atMs: number): Fault {
   const [kind, times] = [oneOf(round, "pause", "kill", "power-cut"), during(round, atMs, elections(round, 1.2))];
   return kind === undefined ? cutOffLeader(round, times) : { kind, ...times, target: leader };

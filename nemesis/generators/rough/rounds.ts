@@ -1,7 +1,8 @@
-// Fills a load with rounds of rough faults. After each round the nodes get a quiet period, to show what it has done to them.
+// Fills a load with rounds of rough faults. After each round the nodes get a quiet period, to show what it has done to
+// them.
 import { createRandom } from "../../../history/index.js";
 import { anyFault, exile, patterns, type Round } from "./patterns.js";
-import { triggersMax } from "../../triggers.js";
+import { maxTriggers } from "../../triggers.js";
 import type { HuntNemesis } from "../nemesis.js";
 import type { Schedule } from "../../schedule.js";
 
@@ -10,7 +11,7 @@ export const roughOptions = {
   /** If true, a kill becomes a pause until some node keeps state in a file. */
   killsNeedFiles: "kills_need_files",
   /** The kinds of faults without which the run is unknown. */
-  owedKinds: "owed_kinds",
+  requiredKinds: "owed_kinds",
 } as const;
 
 export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
@@ -51,7 +52,7 @@ function drawRough(
     const fitting =
       random.shuffle(electionTimesMs).find((ms) => 3 * electionsPerRound * ms <= timeLimitMs) ?? electionTimesMs[0];
     const electionMs = Math.max(fitting, timeLimitMs / maxElections);
-    const wantedMs = Math.ceil(Math.max(electionsPerRound * electionMs, timeLimitMs / triggersMax));
+    const wantedMs = Math.ceil(Math.max(electionsPerRound * electionMs, timeLimitMs / maxTriggers));
     const isLast = fromMs + 1.5 * wantedMs > timeLimitMs;
     const lengthMs = isLast ? timeLimitMs - fromMs : wantedMs;
     const toMs = fromMs + (isLast && endsInFault ? lengthMs : Math.ceil(lengthMs * (1 - quietShare)));

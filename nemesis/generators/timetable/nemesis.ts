@@ -1,4 +1,4 @@
-// The nemeses that fill a timetable from fault templates: most presets, and kinds that are asked for by name.
+// The nemeses that fill a fixed schedule from fault templates: most presets, and kinds that are asked for by name.
 import { createRandom, type Random } from "../../../history/index.js";
 import { UnsupportedFault } from "../../../cluster/index.js";
 import { kindsOn, type Template } from "./templates.js";
@@ -20,7 +20,7 @@ export function ofKinds(names: readonly string[]): Nemesis {
       ...(names.includes("partition") ? {} : { cut_links_proved: "no fault that cuts links was asked for" }),
     },
     draw(seed, limits) {
-      demand(names, limits);
+      assertDrawable(names, limits);
       // A run without the fault that its author is trying out must not pass for one with it.
       const own = names.filter((kind) => !builtInKinds.has(kind));
       const hasOwn = (drawn: Faults): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
@@ -34,7 +34,7 @@ export function ofKinds(names: readonly string[]): Nemesis {
           : names.filter((kind) => !drawn.some((one) => one.kind === kind) && !canDraw(kind, limits));
       if (unfit.length > 0)
         throw new Error(
-          `--nemesis: ${unfit.join(", ")} cannot strike groups of this size: use more nodes, or leave it out`,
+          `--nemesis: ${unfit.join(", ")} cannot be injected into groups of this size: use more nodes, or leave it out`,
         );
       if (hasOwn(drawn)) return { timing: "timetable", faults: drawn };
       throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${own.join(", ")}: raise the time limit`);
@@ -56,11 +56,11 @@ function canDraw(kind: string, limits: ScheduleLimits): boolean {
   );
 }
 
-const mostDraws = 200;
+const maxDraws = 200;
 
 /** The first schedule of a seed that is good, or else its first one. */
 function drawUntil(isGood: (drawn: Faults) => boolean, seed: number, draw: (random: Random) => Faults): Faults {
-  for (let attempt = 0; attempt < mostDraws; attempt += 1) {
+  for (let attempt = 0; attempt < maxDraws; attempt += 1) {
     const drawn = draw(createRandom(seed, attempt === 0 ? "nemesis" : `nemesis ${attempt}`));
     if (isGood(drawn)) return drawn;
   }
@@ -75,7 +75,7 @@ const ofPreset = (
   description,
   floorsBeyond,
   draw(seed, limits) {
-    demand(marks, limits);
+    assertDrawable(marks, limits);
     // Otherwise only the boot shows whether the clocks can be moved, and that is too late for a preset.
     const canMoveClocks = limits.isVirtual === true || limits.system.reportsClock === true;
     const able = [...limits.kinds.values()].filter(
@@ -120,7 +120,7 @@ const supported = (mix: readonly Template[], limits: ScheduleLimits): readonly T
   );
 
 /** Throws an Error with one sentence for each of the kinds that no schedule would contain. */
-function demand(kinds: readonly string[], limits: ScheduleLimits): void {
+function assertDrawable(kinds: readonly string[], limits: ScheduleLimits): void {
   const missing = kinds.flatMap((kind) => {
     const isDrawn = hasTemplate(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
     const unable = whyUnable(kind, limits);

@@ -1,4 +1,4 @@
-// A preset is a mix of fault templates, and says which floors of test strength its faults cannot reach.
+// A preset is a mix of fault templates, and says which test-strength requirements its faults cannot meet.
 import type { CutMode, GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../history/index.js";
 import { again, kindsOn, one, type Template, type DrawFaults } from "./templates.js";

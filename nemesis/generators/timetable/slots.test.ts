@@ -141,12 +141,12 @@ describe("a drawn schedule", () => {
   });
 
   test("holds at least 6 faults in 20 s, 9 in 30 s and 20 in 60 s on six nodes", () => {
-    for (const [timeLimitMs, least] of [
+    for (const [timeLimitMs, min] of [
       [20_000, 6],
       [30_000, 9],
       [60_000, 20],
     ] as const)
-      for (const seed of seeds) expect(draw(seed, limitsOf(6, 3, timeLimitMs)).length).toBeGreaterThanOrEqual(least);
+      for (const seed of seeds) expect(draw(seed, limitsOf(6, 3, timeLimitMs)).length).toBeGreaterThanOrEqual(min);
   });
 
   test("is decided by its seed", () => {
@@ -273,9 +273,9 @@ describe("a drawn schedule", () => {
   });
 
   test("contains every named kind, or says why it cannot", () => {
-    const usual = limitsOf();
+    const defaults = limitsOf();
     const spares = [nodeName("spare")];
-    const limits = { ...usual, groups: usual.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
+    const limits = { ...defaults, groups: defaults.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
     const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "fill-disk", "slow-disk", "upgrade-node"];
     for (const kind of builtInKinds.keys()) {
       const ask = () => drawn({ ...limits, seed: 3, nemesis: kind });

@@ -1,4 +1,5 @@
-// Draws fault templates into the slots of a timetable. All choices come from one random stream, so the seed determines the schedule.
+// Draws fault templates into the slots of a fixed schedule. All choices come from one random stream, so the seed
+// determines the schedule.
 import type { Random } from "../../../history/index.js";
 import type { Template, Slot } from "./templates.js";
 import {
@@ -38,7 +39,7 @@ const firstFaultAfterMs = 800;
 const sparseLane = 0.3;
 
 /** A group needs this many faults to get a closing template. */
-const leastForClosing = 5;
+const minForClosing = 5;
 
 interface SlotTimes {
   readonly atMs: number;
@@ -58,18 +59,18 @@ function drawSlots(input: ScheduleLimits, lane: number, lanes: number, random: R
   const roomMs = input.timeLimitMs - firstFaultAfterMs - lastFaultBeforeEndMs + gapMs;
   const fitting = Math.max(0, Math.floor(roomMs / slotMs));
   const count = fitting > 4 && random.chance(sparseLane) ? fitting - 1 : fitting;
-  let spareMs = roomMs - count * slotMs;
-  const staggerMs = Math.max(0, Math.min(spareMs, slotMs)) / lanes;
+  let slackMs = roomMs - count * slotMs;
+  const staggerMs = Math.max(0, Math.min(slackMs, slotMs)) / lanes;
   const offsetMs = random.integer(Math.floor(lane * staggerMs), Math.floor((lane + 1) * staggerMs));
-  spareMs -= offsetMs;
+  slackMs -= offsetMs;
   let atMs = firstFaultAfterMs + offsetMs;
   const slots: SlotTimes[] = [];
   for (let slot = 0; slot < count; slot += 1) {
     // Take at most a fair share, so that early slots leave time for later ones.
     const take = (): number => {
-      const shareMs = Math.floor(spareMs / (count - slot));
+      const shareMs = Math.floor(slackMs / (count - slot));
       const takenMs = random.integer(0, shareMs);
-      spareMs -= takenMs;
+      slackMs -= takenMs;
       return takenMs;
     };
     const forMs = faultMs + take();
@@ -97,7 +98,7 @@ export function drawTimetable(mix: readonly Template[], input: ScheduleLimits, r
         members,
         spares,
         kinds,
-        operations: input.operations,
+        adminActions: input.adminActions,
         shortestMs: shortestFaultMs(input),
       })),
     )
@@ -151,7 +152,7 @@ function lateLast(drawn: readonly Template[]): Template[] {
 function lastSlots(slots: readonly { readonly group: number }[]): readonly number[] {
   const byGroup = new Map<number, number[]>();
   for (const [index, { group }] of slots.entries()) byGroup.set(group, [...(byGroup.get(group) ?? []), index]);
-  return [...byGroup.values()].flatMap((own) => (own.length < leastForClosing ? [] : own.slice(-1)));
+  return [...byGroup.values()].flatMap((own) => (own.length < minForClosing ? [] : own.slice(-1)));
 }
 
 /** Groups of one or two get only essential templates, and link faults need a second node. */

@@ -9,10 +9,10 @@ import { definitionOf, type Fault, type FaultKinds, type PartitionShape } from "
 import { partitionShapes } from "../../faults/partition-shapes.js";
 import { cutModes } from "../../faults/partitions.js";
 
-/** The part of a timetable that one template fills. */
+/** The part of a fixed schedule that one template fills. */
 export interface Slot {
   readonly kinds: FaultKinds;
-  readonly operations?: Draw["operations"] | undefined;
+  readonly adminActions?: Draw["adminActions"] | undefined;
   /** The group that it disturbs. */
   readonly group: number;
   readonly members: readonly NodeName[];
@@ -56,14 +56,14 @@ export interface Features {
 /** How far one fault may differ from the roughness. */
 const spread = 0.2;
 
-function drawOf({ group, members, random, operations = [] }: Slot, features: Features): Draw {
+function drawOf({ group, members, random, adminActions = [] }: Slot, features: Features): Draw {
   const { modes = cutModes, shapes = partitionShapes, roles = oneNode, roughness } = features;
   const choose = <T>(items: readonly T[]): T => (items.length === 1 ? items[0] : undefined) ?? random.pick(items);
   return {
     group,
     members,
     random,
-    operations,
+    adminActions,
     mode: () => choose(modes),
     shape: () => choose(shapes),
     between: (mild, rough) => {
@@ -90,7 +90,7 @@ export const one = (kind: string, features: Features = {}): Template => ({
 
 /** Typical time to confirm the start and end of one repetition. */
 const repeatAllowanceMs = 900;
-const mostRepeats = 5;
+const maxRepeats = 5;
 
 /** Repeats the fault of a template at the same targets, as often as fits into the slot and its reserve. */
 export const again = (template: Template): Template => ({
@@ -99,7 +99,7 @@ export const again = (template: Template): Template => ({
     const { random, atMs, forMs, series } = slot;
     const [onMs, offMs] = [random.integer(150, 400), random.integer(150, 400)];
     const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
-    const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(mostRepeats, Math.max(2, room)) };
+    const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(maxRepeats, Math.max(2, room)) };
     return template.draw(slot).flatMap((fault) => repeated(timing, () => fault, series));
   },
 });

@@ -4,7 +4,7 @@ import { createRandom, readHistory, type JsonValue, type Random } from "../../..
 import { judgeDocument } from "../judge-document.js";
 import {
   eventLayout,
-  inJepsenWords,
+  inJepsenFormat,
   jepsenLayout,
   nested,
   operationLayout,
@@ -42,7 +42,7 @@ const maps = (isEdn: boolean): Reader => ({
     lines(
       (hasPairs ? rows.map(inPairs) : rows).map((row) => {
         const fields = Object.entries(row).map(
-          ([name, value]) => `${isEdn ? `:${name}` : `"${name}":`} ${inJepsenWords(name, value, isEdn)}`,
+          ([name, value]) => `${isEdn ? `:${name}` : `"${name}":`} ${inJepsenFormat(name, value, isEdn)}`,
         );
         return `{${fields.join(", ")}}`;
       }),
@@ -56,7 +56,7 @@ const columns = (before: string): Reader => ({
     lines(
       rows.map(inPairs).map((row) => {
         const cells = ["process", "type", "f", "value", "error"].flatMap((name) =>
-          row[name] === undefined ? [] : inJepsenWords(name, row[name], true),
+          row[name] === undefined ? [] : inJepsenFormat(name, row[name], true),
         );
         return before + cells.join("\t");
       }),

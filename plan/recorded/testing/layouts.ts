@@ -291,8 +291,8 @@ export function nested(row: Row): Row {
   return whole;
 }
 
-/** A field of Jepsen's, in its words. */
-export function inJepsenWords(name: string, value: JsonValue, isEdn: boolean): string {
+/** A field as Jepsen writes it. */
+export function inJepsenFormat(name: string, value: JsonValue, isEdn: boolean): string {
   const word = name === "f" && value === "get" ? "read" : name === "f" && value === "put" ? "write" : value;
   if (!isEdn) return JSON.stringify(word);
   return typeof word === "string" && /^[a-z]{2,}$/.test(word) ? `:${word}` : jsonToEdn(word);

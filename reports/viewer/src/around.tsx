@@ -3,15 +3,15 @@ import { areTransactions, isOnKey, keysOf, outcomeFail, outcomeInfo, outcomeOk, 
 import { duration, seconds } from "./format.js";
 import { badgeOf, describe, operationOf, type Run } from "./load.js";
 import { Table } from "./parts.js";
-import type { Viewed, ViewStore } from "./view.js";
+import type { Viewed, ViewModel } from "./view.js";
 
 /** Signs of the outcomes, so that they differ by more than colour. */
 export const outcomeSigns = ["✓", "✕", "?", "…"] as const;
 
 function OutcomeSign({ outcome }: { readonly outcome: number }) {
-  const word = outcome === outcomeOk ? "ok" : outcome === outcomeFail ? "fail" : "info";
+  const label = outcome === outcomeOk ? "ok" : outcome === outcomeFail ? "fail" : "info";
   return (
-    <span class={`outcome outcome-${word}`}>
+    <span class={`outcome outcome-${label}`}>
       <span aria-hidden="true">{outcomeSigns[outcome]}</span> {outcomes[outcome]}
     </span>
   );
@@ -27,27 +27,35 @@ interface Properties extends Viewed {
 }
 
 /** Selects an operation and, when it is out of sight, moves the pictures to it. */
-export function showOperation(store: ViewStore, run: Run, row: number): void {
+export function showOperation(viewModel: ViewModel, run: Run, row: number): void {
   const { callNs, endNs } = operationOf(run, row);
   const took = (endNs ?? callNs) - callNs;
-  const { fromNs, toNs, key } = store.view;
-  if (!isOnKey(run.operations, row, key)) store.set({ key: null });
+  const { fromNs, toNs, key } = viewModel.view;
+  if (!isOnKey(run.operations, row, key)) viewModel.set({ key: null });
   const span = toNs - fromNs;
   if (callNs < fromNs || callNs > toNs || took / span < 0.002) {
     const wanted = Math.min(span, Math.max(took * 20, 4e6));
-    store.show(callNs - wanted * 0.45, callNs + wanted * 0.55);
+    viewModel.show(callNs - wanted * 0.45, callNs + wanted * 0.55);
   }
-  store.set({ pinned: row });
+  viewModel.set({ pinned: row });
 }
 
 /** Takes the reader to a moment in the timeline. */
 export function jumpToTimeline(): void {
-  const calm = matchMedia("(prefers-reduced-motion: reduce)").matches;
-  document.querySelector("#timeline")?.scrollIntoView({ behavior: calm ? "auto" : "smooth", block: "start" });
+  const reducesMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
+  document.querySelector("#timeline")?.scrollIntoView({ behavior: reducesMotion ? "auto" : "smooth", block: "start" });
   document.querySelector<HTMLElement>("#timeline-lanes")?.focus({ preventScroll: true });
 }
 
-export function OperationsTable({ run, store, rows, caption, marked, selected = null, showKey = false }: Properties) {
+export function OperationsTable({
+  run,
+  viewModel,
+  rows,
+  caption,
+  marked,
+  selected = null,
+  showKey = false,
+}: Properties) {
   const described = rows.map((row) => ({
     row,
     number: marked?.get(row),
@@ -61,10 +69,10 @@ export function OperationsTable({ run, store, rows, caption, marked, selected = 
     const left = ((callNs - from) / span) * 100;
     const open = outcome >= outcomeInfo;
     const width = open ? 100 - left : (((endNs ?? callNs) - callNs) / span) * 100;
-    const look = open ? " bar-open" : outcome === outcomeFail ? " bar-fail" : "";
+    const outcomeClass = open ? " bar-open" : outcome === outcomeFail ? " bar-fail" : "";
     return (
       <span
-        class={`bar bar-${name === "get" ? "get" : "put"}${look}${number === undefined ? "" : " bar-core"}`}
+        class={`bar bar-${name === "get" ? "get" : "put"}${outcomeClass}${number === undefined ? "" : " bar-core"}`}
         style={{ left: `${left}%`, width: `max(3px, ${width}%)` }}
         aria-hidden="true"
       />
@@ -75,27 +83,27 @@ export function OperationsTable({ run, store, rows, caption, marked, selected = 
       kind="operations"
       caption={caption}
       rows={described}
-      lookOf={({ row, number }) => `${number === undefined ? "" : "core"}${row === selected ? " selected" : ""}`}
+      cssClassOf={({ row, number }) => `${number === undefined ? "" : "core"}${row === selected ? " selected" : ""}`}
       columns={[
         {
           name: "called",
-          look: "number",
+          cssClass: "number",
           of: ({ row, callNs }) => (
-            <button type="button" class="plain" onClick={() => showOperation(store, run, row)}>
+            <button type="button" class="plain" onClick={() => showOperation(viewModel, run, row)}>
               {seconds(callNs, 4)}
             </button>
           ),
         },
         {
           name: "took",
-          look: "number",
+          cssClass: "number",
           of: ({ callNs, endNs }) => (endNs === null ? "–" : duration(endNs - callNs)),
         },
         { name: "process", of: ({ process, node }) => `${process}${node === null ? "" : ` on ${node}`}` },
-        ...(showKey ? [{ name: "key", look: "value", of: ({ key }: One) => key }] : []),
+        ...(showKey ? [{ name: "key", cssClass: "value", of: ({ key }: One) => key }] : []),
         {
           name: "operation",
-          look: "value",
+          cssClass: "value",
           of: ({ number, asked }) => (
             <>
               {number !== undefined && <span class="badge">{badgeOf(run, number)}</span>}
@@ -105,9 +113,9 @@ export function OperationsTable({ run, store, rows, caption, marked, selected = 
         },
         ...(areTransactions(run.operations)
           ? []
-          : [{ name: "answer", look: "value", of: ({ answered }: One) => answered }]),
+          : [{ name: "answer", cssClass: "value", of: ({ answered }: One) => answered }]),
         { name: "outcome", of: ({ outcome }) => <OutcomeSign outcome={outcome} /> },
-        { name: `${seconds(from)} – ${seconds(from + span)}`, look: "bar-column", of: bar },
+        { name: `${seconds(from)} – ${seconds(from + span)}`, cssClass: "bar-column", of: bar },
       ]}
     />
   );
@@ -117,12 +125,12 @@ export function OperationsTable({ run, store, rows, caption, marked, selected = 
 export function around({ operations }: Run, rows: readonly number[], before: number, after: number): readonly number[] {
   const last = Math.max(...rows);
   const found = new Set(rows);
-  const look = (step: 1 | -1, most: number): void => {
-    const wanted = found.size + most;
+  const collect = (step: 1 | -1, max: number): void => {
+    const wanted = found.size + max;
     for (let row = last + step; row >= 0 && row < operations.count && found.size < wanted; row += step)
       if (keysOf(operations, last).some((key) => isOnKey(operations, row, key))) found.add(row);
   };
-  look(-1, before);
-  look(1, after);
+  collect(-1, before);
+  collect(1, after);
   return [...found].sort((a, b) => a - b);
 }

@@ -98,13 +98,13 @@ export function nameStrip(chart: Chart, name: string, x: number, top: number, ta
 }
 
 /** Letters stay readable if they are squeezed this much. */
-const mostSqueeze = 1.2;
+const maxSqueeze = 1.2;
 
 /** Draws a name within `roomPx`. A long one loses its middle, because services often differ only at their end. */
 export function drawName(context: Pen, name: string, x: number, y: number, roomPx: number): void {
   let shown = name;
   for (let kept = Math.min(name.length - 1, 40); kept >= 2; kept--) {
-    if (context.measureText(shown).width <= roomPx * mostSqueeze) break;
+    if (context.measureText(shown).width <= roomPx * maxSqueeze) break;
     shown = `${name.slice(0, Math.floor(kept / 2))}…${name.slice(-Math.ceil(kept / 2))}`;
   }
   context.fillText(shown, x, y, roomPx);

@@ -1,7 +1,7 @@
 // Draws the operations of a violation on a time axis with shortened gaps, for the page and for
 // exported pictures. A solid arrow shows real-time order. A dashed arrow leads from a write to an
 // operation that saw its value.
-import { mono, words, type Ink, type Shape } from "../../picture/shapes.js";
+import { mono, textShape, type Ink, type Shape } from "../../picture/shapes.js";
 import { coreSpan, edgesOf, type CoreOperation, type Edge } from "./core.js";
 import { faultsDuring, mergedSpans, targetText, type FaultSpan, type Span } from "./faults.js";
 import { duration, seconds } from "./format.js";
@@ -10,7 +10,7 @@ import { shortAxis, type ShortAxis } from "./short-axis.js";
 
 /** Room above the operations for the names of the faults that acted meanwhile. */
 const bandHeight = 17;
-const bandsMax = 4;
+const maxBands = 4;
 const rowHeight = 50;
 const barHeight = 16;
 /** Times and shortened gaps below the axis. */
@@ -33,7 +33,7 @@ interface Frame {
 
 function bandsOf(run: Run, core: readonly CoreOperation[]): readonly FaultSpan[] {
   const { fromNs, toNs } = coreSpan(core);
-  return faultsDuring(run.faults, fromNs, toNs).slice(0, bandsMax);
+  return faultsDuring(run.faults, fromNs, toNs).slice(0, maxBands);
 }
 
 export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
@@ -73,13 +73,13 @@ function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
   const named = bands.flatMap((band, place) => {
     const [x, y] = [Math.min(fromX(band), right - 190) + 6, place * bandHeight];
     const name = `${band.record.title} · ${targetText(band.record.targets)}`;
-    return [stretch(band, y, bandHeight - 3, "fault"), words(x, y + 11, name, "fault-text", small)];
+    return [stretch(band, y, bandHeight - 3, "fault"), textShape(x, y + 11, name, "fault-text", small)];
   });
   return [...mergedSpans(bands).map((span) => stretch(span, 0, bottom, "fault-tint-strong")), ...named];
 }
 
 function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
-  const label = (x: number, y: number, text: string): Shape => words(x, y, text, "muted", { ...small, ...centred });
+  const label = (x: number, y: number, text: string): Shape => textShape(x, y, text, "muted", { ...small, ...centred });
   const shapes = axis.stops.map(({ x }) => line(`M${x},${top + 4} V${bottom}`, "grid"));
   shapes.push(line(`M${left},${bottom} H${right}`, "muted"));
   for (const { x, gapNs } of axis.shortened)
@@ -120,7 +120,7 @@ function drawOperation(frame: Frame, own: CoreOperation, fill: Ink): Shape[] {
   const width = Math.max(axis.x(own.endNs) - x, 4);
   const bar = { class: "interval", x, y: y - barHeight / 2, width, height: barHeight, rx: 2 };
   const atRight = x > left + (right - left) * 0.6;
-  const label = words(
+  const label = textShape(
     atRight ? x + width : x,
     y - 14,
     labelOf(run, own.operation).slice(0, isNarrow ? 40 : 90),
@@ -138,8 +138,8 @@ function drawOperation(frame: Frame, own: CoreOperation, fill: Ink): Shape[] {
   );
   return [
     { tag: "circle", attributes: { cx: 13, cy: y, r: 10 }, fill: "bad" },
-    words(13, y + 4, badgeOf(run, own.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),
-    words(32, y + 4, isNarrow ? "" : whoOf(operationOf(run, own.operation)), "muted", { "font-size": 12 }),
+    textShape(13, y + 4, badgeOf(run, own.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),
+    textShape(32, y + 4, isNarrow ? "" : whoOf(operationOf(run, own.operation)), "muted", { "font-size": 12 }),
     Number.isFinite(own.endNs)
       ? { tag: "rect", attributes: bar, fill }
       : { tag: "rect", attributes: { ...bar, "fill-opacity": 0.25, "stroke-dasharray": "4 3" }, fill, stroke: "info" },

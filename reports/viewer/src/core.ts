@@ -102,18 +102,18 @@ export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge
   return edges;
 }
 
-/** An operation in a sentence: `put 17`, `get (returned 15)`, `cas 3 → 5 (refused: saw 4)`. */
+/** An operation in a sentence: `put 17`, `get (returned 15)`, `cas 3 → 5 (mismatch: saw 4)`. */
 export function phraseOf(run: Run, operation: number): string {
   const { asked, answered, refusal, isDone } = describe(run, operation);
   const outcome = run.operations.outcome[operation] ?? 0;
-  if (outcome >= outcomeInfo) return `${asked} (outcome unknown)`;
+  if (outcome >= outcomeInfo) return `${asked} (indeterminate)`;
   if (outcome === outcomeFail) return `${asked} (failed)`;
   if (isRead(nameOf(run.operations, operation))) return `${asked} (returned ${answered})`;
   if (isDone) return asked;
-  return refusal === null ? `${asked} (returned ${answered})` : `${asked} (refused: ${refusal})`;
+  return refusal === null ? `${asked} (returned ${answered})` : `${asked} (${refusal})`;
 }
 
-export function edgeSentence(run: Run, { kind, from, to }: Edge): string {
+export function describeEdge(run: Run, { kind, from, to }: Edge): string {
   const a = phraseOf(run, from.operation);
   if (kind === "precedes")
     return `${a} had ended ${duration(to.callNs - from.endNs)} before ${phraseOf(run, to.operation)} began, so it comes first.`;

@@ -1,4 +1,4 @@
-// Faults in words and as spans on the time axis.
+// Faults as text and as spans on the time axis.
 import type { FaultRecord } from "../../payload.js";
 
 export interface Span {
@@ -53,7 +53,7 @@ export function faultSpans(faults: readonly FaultRecord[], endNs: number): reado
   return faults.map((record) => {
     const fromNs = record.requestedNs;
     const last = record.confirmedOffNs ?? record.healRequestedNs;
-    const toNs = last ?? (record.state === "void" ? fromNs : endNs);
+    const toNs = last ?? (record.state === "skipped" ? fromNs : endNs);
     return { record, fromNs, toNs, nodes: singledOut(record.targets) };
   });
 }
@@ -62,7 +62,7 @@ export function faultSpans(faults: readonly FaultRecord[], endNs: number): reado
 export function mergedSpans(faults: readonly FaultSpan[]): readonly Span[] {
   const merged: { fromNs: number; toNs: number }[] = [];
   for (const { fromNs, toNs, record } of faults.toSorted((a, b) => a.fromNs - b.fromNs)) {
-    if (record.state === "void") continue;
+    if (record.state === "skipped") continue;
     const last = merged.at(-1);
     if (last !== undefined && fromNs <= last.toNs) last.toNs = Math.max(last.toNs, toNs);
     else merged.push({ fromNs, toNs });
@@ -72,5 +72,5 @@ export function mergedSpans(faults: readonly FaultSpan[]): readonly Span[] {
 
 /** Faults that acted at some moment of a span. */
 export function faultsDuring(faults: readonly FaultSpan[], fromNs: number, toNs: number): readonly FaultSpan[] {
-  return faults.filter((fault) => fault.record.state !== "void" && fault.fromNs <= toNs && fault.toNs >= fromNs);
+  return faults.filter((fault) => fault.record.state !== "skipped" && fault.fromNs <= toNs && fault.toNs >= fromNs);
 }

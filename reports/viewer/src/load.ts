@@ -152,7 +152,7 @@ const done = (answered: string): Answer => ({ answered, refusal: null, isDone: t
 function answeredOf(operations: Operations, row: number, name: string): Answer {
   const outcome = outcomes[operations.outcome[row] ?? 0] ?? "ok";
   if (outcome === "open") return answer("never ended");
-  if (outcome === "info") return answer("unknown");
+  if (outcome === "info") return answer("indeterminate");
   if (outcome === "fail") return answer("failed");
   if (areTransactions(operations)) return done("committed");
   const output = operations.output(row);
@@ -162,7 +162,7 @@ function answeredOf(operations: Operations, row: number, name: string): Answer {
     const word = status.slice(1, -1);
     if (word === "ok") return done(word);
     if (observed === null) return { ...answer(word), refusal: word };
-    return { ...answer(`${word}, saw ${observed}`), refusal: `saw ${observed}` };
+    return { ...answer(`${word}, saw ${observed}`), refusal: `${word}: saw ${observed}` };
   }
   const previous = jsonField(output, "previous");
   if (previous !== null) return done(`ok, replaced ${previous}`);

@@ -12,7 +12,7 @@ import "./style/media.css";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { isRecorded, pageClock } from "../../payload.js";
-import { isolationOf, verdictNames, verdictTitles } from "../../verdict-words.js";
+import { isolationOf, verdictNames, verdictTitles } from "../../verdict-labels.js";
 import { hasStatus, type Run } from "./load.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
@@ -29,7 +29,7 @@ import { Why } from "./sections/why.js";
 import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
 import { showUnreadable } from "./unpack.js";
-import { ViewStore, type Viewed } from "./view.js";
+import { ViewModel, type Viewed } from "./view.js";
 import { Isolation } from "./transactions/isolation.js";
 
 /** The page's interface for the benchmark and the tests. */
@@ -38,7 +38,7 @@ export interface PageHandle {
   readonly readyMs: number;
   /** Draws this span of the timeline at once. */
   draw(fromNs: number, toNs: number): void;
-  readonly view: () => ViewStore["view"];
+  readonly view: () => ViewModel["view"];
   readonly endNs: number;
 }
 
@@ -89,21 +89,21 @@ function focusSearch(event: KeyboardEvent): void {
 }
 
 /** It is rendered once and stays, as do its sections. So they never remove their listeners. */
-function Page({ run, store }: Viewed) {
+function Page({ run, viewModel }: Viewed) {
   const { valid } = run.payload.verdict;
   const parts = partsOf(run);
   useEffect(() => {
     addEventListener("keydown", focusSearch);
-    followAddress(run, store);
+    followAddress(run, viewModel);
     requestAnimationFrame(() => {
       document.documentElement.dataset["ready"] = "true";
       window.minos = {
         operations: run.operations.count,
         readyMs: performance.now(),
         endNs: run.endNs,
-        view: () => store.view,
+        view: () => viewModel.view,
         draw: (fromNs, toNs) => {
-          store.show(fromNs, toNs);
+          viewModel.show(fromNs, toNs);
           timeline.current?.draw();
         },
       };
@@ -114,7 +114,7 @@ function Page({ run, store }: Viewed) {
       <a class="skip" href="#timeline-lanes">
         Skip to the timeline
       </a>
-      <Top run={run} store={store} />
+      <Top run={run} viewModel={viewModel} />
       <nav class="sections" aria-label="Sections">
         <a href="#top" class={`nav-verdict verdict-${verdictNames[`${valid}`]}`}>
           <VerdictSign valid={valid} size={18} /> {verdictTitles[`${valid}`]}
@@ -127,7 +127,7 @@ function Page({ run, store }: Viewed) {
       </nav>
       <main>
         {parts.map(([id, , Component]) => (
-          <Component key={id} run={run} store={store} />
+          <Component key={id} run={run} viewModel={viewModel} />
         ))}
       </main>
     </div>
@@ -141,6 +141,6 @@ if (app !== null) {
     watchPalette();
     watchPageScroll();
     watchScrollers(app);
-    render(<Page run={run} store={new ViewStore(run.endNs)} />, app);
+    render(<Page run={run} viewModel={new ViewModel(run.endNs)} />, app);
   }, showUnreadable);
 }

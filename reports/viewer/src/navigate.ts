@@ -1,5 +1,5 @@
 // Moving about in time with wheel, drag, touch and keys: the same in every picture.
-import { timeScale, type ViewStore } from "./view.js";
+import { timeScale, type ViewModel } from "./view.js";
 
 interface PointerHandlers {
   /** The pointer went down and up without moving. */
@@ -49,12 +49,12 @@ export function handleKey(event: KeyboardEvent, actions: Readonly<Record<string,
 }
 
 /** Adds zooming and panning to an element. It also shares the time under the pointer. */
-export function navigate(element: HTMLElement, store: ViewStore, handlers: PointerHandlers): void {
+export function navigate(element: HTMLElement, viewModel: ViewModel, handlers: PointerHandlers): void {
   const at = (event: MouseEvent): { readonly x: number; readonly y: number } => {
     const box = element.getBoundingClientRect();
     return { x: event.clientX - box.left, y: event.clientY - box.top };
   };
-  const scale = () => timeScale(store.view, element.clientWidth);
+  const scale = () => timeScale(viewModel.view, element.clientWidth);
   const pointers = new Map<number, { x: number; y: number }>();
   let travelled = 0;
 
@@ -70,14 +70,17 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
       const unit = event.deltaMode === 1 ? 16 : event.deltaMode === 2 ? 400 : 1;
       const meant = event.ctrlKey || lastPointerMove > lastPageScroll;
       const outward = event.deltaY > 0;
-      if (!meant || (!sideways && outward && store.wholeShown)) return;
+      if (!meant || (!sideways && outward && viewModel.wholeShown)) return;
       event.preventDefault();
       if (sideways) {
         const delta = event.deltaX === 0 ? event.deltaY : event.deltaX;
-        store.pan(delta * unit * scale().nsPerPx);
+        viewModel.pan(delta * unit * scale().nsPerPx);
       } else {
         const delta = Math.max(-240, Math.min(240, event.deltaY * unit));
-        store.zoom(Math.exp(delta * (event.ctrlKey ? 0.008 : 0.002)), scale().ns(Math.max(at(event).x, scale().left)));
+        viewModel.zoom(
+          Math.exp(delta * (event.ctrlKey ? 0.008 : 0.002)),
+          scale().ns(Math.max(at(event).x, scale().left)),
+        );
       }
     },
     pointerdown(event) {
@@ -91,7 +94,7 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
       const before = pointers.get(event.pointerId);
       if (before === undefined) {
         const { left, right, ns } = scale();
-        store.set({ hoverNs: now.x < left || now.x > right ? null : ns(now.x) });
+        viewModel.set({ hoverNs: now.x < left || now.x > right ? null : ns(now.x) });
         handlers.hover?.(now.x, now.y);
         return;
       }
@@ -100,14 +103,14 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
         if (other !== undefined) {
           const spread = Math.max(10, Math.abs(now.x - other.x));
           const spreadBefore = Math.max(10, Math.abs(before.x - other.x));
-          store.zoom(spreadBefore / spread, scale().ns((now.x + other.x) / 2));
+          viewModel.zoom(spreadBefore / spread, scale().ns((now.x + other.x) / 2));
           travelled = clickSlackPx * 2;
         }
       } else {
         travelled += Math.abs(now.x - before.x) + Math.abs(now.y - before.y);
         if (travelled > clickSlackPx) {
           element.classList.add("dragging");
-          store.pan((before.x - now.x) * scale().nsPerPx);
+          viewModel.pan((before.x - now.x) * scale().nsPerPx);
           if (event.pointerType === "mouse") handlers.scroll?.(before.y - now.y);
         }
       }
@@ -116,27 +119,27 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
     pointerup: (event) => up(event, true),
     pointercancel: (event) => up(event, false),
     pointerleave() {
-      store.set({ hoverNs: null });
+      viewModel.set({ hoverNs: null });
       handlers.leave?.();
     },
-    dblclick: (event) => store.zoom(event.shiftKey ? 4 : 0.25, scale().ns(at(event).x)),
+    dblclick: (event) => viewModel.zoom(event.shiftKey ? 4 : 0.25, scale().ns(at(event).x)),
   });
 }
 
 /** The keys that zoom and pan. */
-export function moves(store: ViewStore, isFast: boolean): Readonly<Record<string, () => void>> {
-  const { fromNs, toNs, hoverNs } = store.view;
+export function moves(viewModel: ViewModel, isFast: boolean): Readonly<Record<string, () => void>> {
+  const { fromNs, toNs, hoverNs } = viewModel.view;
   const step = (toNs - fromNs) * (isFast ? 0.5 : 0.1);
-  const closer = (): void => store.zoom(0.5, hoverNs ?? undefined);
-  const further = (): void => store.zoom(2, hoverNs ?? undefined);
-  const whole = (): void => store.showAll();
+  const closer = (): void => viewModel.zoom(0.5, hoverNs ?? undefined);
+  const further = (): void => viewModel.zoom(2, hoverNs ?? undefined);
+  const whole = (): void => viewModel.showAll();
   return {
     "+": closer,
     "=": closer,
     "-": further,
     _: further,
-    ArrowLeft: () => store.pan(-step),
-    ArrowRight: () => store.pan(step),
+    ArrowLeft: () => viewModel.pan(-step),
+    ArrowRight: () => viewModel.pan(step),
     "0": whole,
     Home: whole,
   };

@@ -1,4 +1,4 @@
-// Tests that the drawn linearization points are possible, and that a refused write sets no value.
+// Tests that the drawn linearization points are possible, and that a write that did not match sets no value.
 import { expect, test } from "vitest";
 import { encodePayload } from "../../encode-payload.js";
 import { unpackSections } from "../../pack-sections.js";
@@ -24,7 +24,7 @@ test("an order's moments lie in their intervals and go on in time, and its value
   }
 });
 
-test("a cas that was refused wrote nothing", () => {
+test("a cas that did not match wrote nothing", () => {
   const rows = Array.from({ length: operations.count }, (_, row) => row);
   const cas = rows.filter((row) => operations.functions[operations.function[row] ?? 0] === "cas");
   const refused = cas.filter((row) => operations.output(row)?.includes("mismatch"));

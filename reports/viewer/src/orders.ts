@@ -9,7 +9,7 @@ export interface OrderRow {
   readonly operation: number;
   /** Place in the order, from 1; null: it has none. */
   readonly place: number | null;
-  /** Why it has no place. */
+  /** Why it cannot be linearized. */
   readonly reason: string | null;
   /** The JSON of the value after it took effect; null if unknown. */
   readonly value: string | null;
@@ -23,11 +23,11 @@ export interface OrderRow {
 /** Only a register's value follows from a single operation. */
 const registerFunctions = new Set(["get", "read", "put", "write", "cas"]);
 
-/** The last `most` steps of an order, and the operations that cannot be placed. */
-export function orderRows(run: Run, partial: PartialLinearization, most: number): readonly OrderRow[] {
+/** The last `max` steps of an order, and the operations that cannot be placed. */
+export function orderRows(run: Run, partial: PartialLinearization, max: number): readonly OrderRow[] {
   const { operations } = run;
   const { notPlaced } = partial;
-  const order = partial.order.slice(-most);
+  const order = partial.order.slice(-max);
   const before = partial.before + partial.order.length - order.length;
   const placed = order.filter((operation) => operation < operations.count);
   const left = notPlaced.filter(({ operation }) => operation < operations.count);

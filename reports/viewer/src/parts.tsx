@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { painted, type Shape } from "../../picture/shapes.js";
-import { verdictNames } from "../../verdict-words.js";
+import { verdictNames } from "../../verdict-labels.js";
 import { plural } from "./format.js";
 
 type Titled = RenderableProps<{ id?: string; title: string }>;
@@ -25,7 +25,7 @@ export function Section({ id, title, about, children }: Titled & { id: string; a
 export interface Column<Row> {
   readonly name: ComponentChildren;
   /** Classes of its cells. If they begin with `number`, the column is right-aligned. */
-  readonly look?: string;
+  readonly cssClass?: string;
   /** Its cells are the row headers. */
   readonly isHead?: boolean;
   readonly of: (row: Row) => ComponentChildren;
@@ -41,7 +41,7 @@ interface TableProperties<Row> {
   readonly caption?: ComponentChildren;
   /** Identifies rows when their order changes. */
   readonly idOf?: (row: Row) => string | number;
-  readonly lookOf?: (row: Row) => string;
+  readonly cssClassOf?: (row: Row) => string;
   /** Details that a button expands below a row; null for a row without details. */
   readonly more?: { readonly name: string; readonly of: (row: Row) => ComponentChildren };
   /** The column by which it is sorted at first. */
@@ -50,7 +50,7 @@ interface TableProperties<Row> {
   readonly first?: { readonly rows: number; readonly what: string };
 }
 
-const isNumber = (look: string | undefined): boolean => look?.startsWith("number") === true;
+const isNumber = (cssClass: string | undefined): boolean => cssClass?.startsWith("number") === true;
 
 /** A table that scrolls sideways if it is too wide. */
 export function Table<Row>(properties: TableProperties<Row>) {
@@ -69,14 +69,14 @@ export function Table<Row>(properties: TableProperties<Row>) {
           {caption !== undefined && <caption>{caption}</caption>}
           <thead>
             <tr>
-              {columns.map(({ name, look, order }, column) => {
+              {columns.map(({ name, cssClass, order }, column) => {
                 const isBy = column === by.column;
-                const sort = (): void => setBy({ column, descending: isBy ? !by.descending : isNumber(look) });
+                const sort = (): void => setBy({ column, descending: isBy ? !by.descending : isNumber(cssClass) });
                 return (
                   <th
                     key={column}
                     scope="col"
-                    class={isNumber(look) ? "number" : look === "bar-column" ? look : undefined}
+                    class={isNumber(cssClass) ? "number" : cssClass === "bar-column" ? cssClass : undefined}
                     aria-sort={
                       order === undefined ? undefined : isBy ? (by.descending ? "descending" : "ascending") : "none"
                     }
@@ -116,19 +116,22 @@ export function Table<Row>(properties: TableProperties<Row>) {
   );
 }
 
-function Line<Row>({ row, columns, lookOf, more }: TableProperties<Row> & { readonly row: Row }) {
+function Line<Row>({ row, columns, cssClassOf, more }: TableProperties<Row> & { readonly row: Row }) {
   const [open, setOpen] = useState(false);
   const below = more?.of(row) ?? null;
   return (
     <>
-      <tr class={lookOf?.(row)} aria-current={lookOf?.(row)?.split(" ").includes("current") ? "step" : undefined}>
-        {columns.map(({ of, look, isHead }, column) =>
+      <tr
+        class={cssClassOf?.(row)}
+        aria-current={cssClassOf?.(row)?.split(" ").includes("current") ? "step" : undefined}
+      >
+        {columns.map(({ of, cssClass, isHead }, column) =>
           isHead === true ? (
-            <th key={column} scope="row" class={look}>
+            <th key={column} scope="row" class={cssClass}>
               {of(row)}
             </th>
           ) : (
-            <td key={column} class={look}>
+            <td key={column} class={cssClass}>
               {of(row)}
             </td>
           ),

@@ -86,19 +86,19 @@ export class SvgPen {
     );
   }
 
-  fillText(text: string, x: number, y: number, widthMax?: number): void {
+  fillText(text: string, x: number, y: number, maxWidth?: number): void {
     const [, weight = "", size = "10", family = ""] = /^(bold )?([\d.]+)px (.*)$/.exec(this.font) ?? [];
     const anchor = anchors[this.textAlign];
-    const tight = widthMax !== undefined && this.measureText(text).width > widthMax;
-    const words = [
+    const tight = maxWidth !== undefined && this.measureText(text).width > maxWidth;
+    const attributes = [
       `x="${short(x)}" y="${short(y + (this.textBaseline === "middle" ? Number(size) * 0.35 : 0))}"`,
       `font-family="${escaped(family)}" font-size="${size}"`,
       ...(weight === "" ? [] : ['font-weight="bold"']),
       ...(anchor === undefined ? [] : [`text-anchor="${anchor}"`]),
-      ...(tight ? [`textLength="${short(widthMax)}" lengthAdjust="spacingAndGlyphs"`] : []),
+      ...(tight ? [`textLength="${short(maxWidth)}" lengthAdjust="spacingAndGlyphs"`] : []),
       this.#fill(),
     ];
-    this.#put(`<text ${words.join(" ")}>${escaped(text)}</text>`);
+    this.#put(`<text ${attributes.join(" ")}>${escaped(text)}</text>`);
   }
 
   measureText(text: string): TextMetrics {

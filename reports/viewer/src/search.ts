@@ -16,13 +16,13 @@ function inText(word: string): (text: string | null) => boolean {
   return (text) => text !== null && text.toLowerCase().includes(lower);
 }
 
-/** Tests each word of a dictionary once, and then only looks rows up. */
-function byWord(
-  words: readonly string[],
+/** Tests each entry of a dictionary once, and then only looks rows up. */
+function byDictionary(
+  entries: readonly string[],
   column: { readonly [row: number]: number },
   fits: (word: string) => boolean,
 ): Test {
-  const fitting = words.map((word) => fits(word));
+  const fitting = entries.map((word) => fits(word));
   return (row) => fitting[column[row] ?? -1] === true;
 }
 
@@ -44,16 +44,16 @@ function testOf(run: Run, term: string): Test {
     case "thread":
       return (row) => String(operations.thread[row]) === rest;
     case "node":
-      return byWord(operations.nodes, operations.node, (node) => node === rest);
+      return byDictionary(operations.nodes, operations.node, (node) => node === rest);
     case "outcome":
-      return byWord(outcomes, operations.outcome, (outcome) => outcome === rest);
+      return byDictionary(outcomes, operations.outcome, (outcome) => outcome === rest);
     case "function":
-      return byWord(operations.functions, operations.function, (name) => name === rest);
+      return byDictionary(operations.functions, operations.function, (name) => name === rest);
     case "value":
       return inValue;
     default: {
-      const name = byWord(operations.functions, operations.function, (word) => word === term);
-      const outcome = byWord(outcomes, operations.outcome, (word) => word === term);
+      const name = byDictionary(operations.functions, operations.function, (word) => word === term);
+      const outcome = byDictionary(outcomes, operations.outcome, (word) => word === term);
       const key = byKey(run, (word) => plainKey(word) === term);
       const any = inText(term);
       return (row) =>

@@ -20,11 +20,11 @@ export function shortAxis(core: readonly Timed[], left: number, right: number): 
     ...new Set(core.flatMap(({ callNs, endNs }) => (Number.isFinite(endNs) ? [callNs, endNs] : [callNs]))),
   ].sort((a, b) => a - b);
   const gaps = times.slice(1).map((time, index) => time - (times[index] ?? 0));
-  const least = Math.max(1000, Math.min(...gaps, Number.POSITIVE_INFINITY));
-  const weights = gaps.map((gap) => 1 + Math.log2(1 + gap / least));
+  const min = Math.max(1000, Math.min(...gaps, Number.POSITIVE_INFINITY));
+  const weights = gaps.map((gap) => 1 + Math.log2(1 + gap / min));
   const total = weights.reduce((sum, weight) => sum + weight, 0) || 1;
   const nsPerPx = gaps.map((gap, index) => gap / (((weights[index] ?? 1) / total) * (right - left)));
-  const usual = Math.min(...nsPerPx, Number.POSITIVE_INFINITY);
+  const typical = Math.min(...nsPerPx, Number.POSITIVE_INFINITY);
   let x = left;
   const stops = times.map((ns, index) => {
     if (index > 0) x += ((weights[index - 1] ?? 0) / total) * (right - left);
@@ -33,7 +33,7 @@ export function shortAxis(core: readonly Timed[], left: number, right: number): 
   const shortened = gaps.flatMap((gapNs, index) => {
     const a = stops[index]?.x ?? 0;
     const b = stops[index + 1]?.x ?? 0;
-    return (nsPerPx[index] ?? 0) > usual * 12 && b - a > 50 ? [{ x: (a + b) / 2, gapNs }] : [];
+    return (nsPerPx[index] ?? 0) > typical * 12 && b - a > 50 ? [{ x: (a + b) / 2, gapNs }] : [];
   });
   const points = stops.map(({ ns, x: at }) => [ns, at] as const);
   return { stops, shortened, x: (ns) => (Number.isFinite(ns) ? interpolated(points, ns) : right + 18) };

@@ -1,6 +1,6 @@
 // Draws sequences below each other, for the page and for exported pictures.
 import type { Cell, SideBySide } from "../../../checker/index.js";
-import { fitted, mono, words, type Shape } from "../../picture/shapes.js";
+import { fitted, mono, textShape, type Shape } from "../../picture/shapes.js";
 
 const captionHeight = 22;
 const labelHeight = 18;
@@ -17,11 +17,11 @@ export function sideBySideShapes({ caption, rows }: SideBySide, width: number): 
   const drawn = rows.flatMap(({ label, cells }, row) => {
     const y = captionHeight + row * rowHeight;
     return [
-      words(0, y + 12, label, "text", { "font-size": 12, "font-weight": 600 }),
+      textShape(0, y + 12, label, "text", { "font-size": 12, "font-weight": 600 }),
       ...cells.flatMap((cell, at) => (cell === null ? [] : drawCell(cell, 1 + at * step, y + labelHeight, step - gap))),
     ];
   });
-  return [words(0, 12, caption, "muted", { "font-size": 12 }), ...drawn];
+  return [textShape(0, 12, caption, "muted", { "font-size": 12 }), ...drawn];
 }
 
 function drawCell({ title, text, mark }: Cell, x: number, y: number, width: number): Shape[] {
@@ -37,8 +37,8 @@ function drawCell({ title, text, mark }: Cell, x: number, y: number, width: numb
       fill: mark === "wrong" ? "bad-soft" : "panel",
       stroke: mark === undefined ? "muted" : "bad",
     },
-    words(middle, y + 15, fitted(title, width, { size: 11 }), "muted", { ...centred, "font-size": 11 }),
-    words(middle, y + 32, fitted(text, width, { size: 13, mono: true }), "text", {
+    textShape(middle, y + 15, fitted(title, width, { size: 11 }), "muted", { ...centred, "font-size": 11 }),
+    textShape(middle, y + 32, fitted(text, width, { size: 13, mono: true }), "text", {
       ...centred,
       "font-size": 13,
       "font-family": mono,

@@ -5,7 +5,7 @@ import { chartOf, contextOf, fit, keepDrawn, type Chart } from "./canvas.js";
 import { debounced, type Viewed } from "./view.js";
 
 interface Properties extends Viewed {
-  readonly look: string;
+  readonly cssClass: string;
   readonly label: string;
   readonly height: number;
   /** Called after each render, and whenever the time span, the width or the colours change. */
@@ -17,7 +17,7 @@ interface Properties extends Viewed {
 }
 
 export function TimeChart(properties: RenderableProps<Properties>) {
-  const { run, store, look, label, height, isSlow = false, attach, children } = properties;
+  const { run, viewModel, cssClass, label, height, isSlow = false, attach, children } = properties;
   const latest = useRef(properties);
   latest.current = properties;
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -28,14 +28,14 @@ export function TimeChart(properties: RenderableProps<Properties>) {
     const context = contextOf(canvas.current);
     redraw.current = keepDrawn(holder, () => {
       const width = holder.clientWidth;
-      if (width > 0) latest.current.draw(chartOf(fit(context, width, height), run, store.view, width, height));
+      if (width > 0) latest.current.draw(chartOf(fit(context, width, height), run, viewModel.view, width, height));
     });
-    store.listenToSpan(isSlow ? debounced(redraw.current) : redraw.current);
+    viewModel.listenToSpan(isSlow ? debounced(redraw.current) : redraw.current);
     attach?.(holder);
   }, []);
   useEffect(() => redraw.current?.());
   return (
-    <div class={look}>
+    <div class={cssClass}>
       <canvas ref={canvas} role="img" aria-label={label} style={{ height: `${height}px` }} />
       {children}
     </div>

@@ -29,7 +29,7 @@ export interface View extends Span {
 /** What most parts of the page need. */
 export interface Viewed {
   readonly run: Run;
-  readonly store: ViewStore;
+  readonly viewModel: ViewModel;
 }
 
 /** The limit of the zoom. Times have a resolution of a microsecond. */
@@ -50,7 +50,7 @@ export const nothingChosen = { lanes: "process", key: null, query: "", violation
 
 type Listener = (view: View, before: View) => void;
 
-export class ViewStore {
+export class ViewModel {
   #view: View;
   readonly #listeners = new Set<Listener>();
   readonly endNs: number;
@@ -125,12 +125,12 @@ export function debounced(act: () => void, quietMs = 90): () => void {
 }
 
 /** Renders again when the picked part of the view changes. */
-export function useView<Picked>(store: ViewStore, pick: (view: View) => Picked): Picked {
-  const [picked, setPicked] = useState(() => pick(store.view));
+export function useView<Picked>(viewModel: ViewModel, pick: (view: View) => Picked): Picked {
+  const [picked, setPicked] = useState(() => pick(viewModel.view));
   useEffect(() => {
-    setPicked(() => pick(store.view));
-    return store.listen((view) => setPicked(() => pick(view)));
-  }, [store]);
+    setPicked(() => pick(viewModel.view));
+    return viewModel.listen((view) => setPicked(() => pick(view)));
+  }, [viewModel]);
   return picked;
 }
 

@@ -6,7 +6,7 @@ import { outcomeOk } from "../../columns.js";
 import { encodePayload } from "../../encode-payload.js";
 import { unpackSections } from "../../pack-sections.js";
 import { sampleRun, type SampleOptions } from "../../testing/sample-run.js";
-import { coreOperations, edgeSentence, edgesOf, phraseOf } from "./core.js";
+import { coreOperations, describeEdge, edgesOf, phraseOf } from "./core.js";
 import { linkOf, viewOfLink } from "./deep-link.js";
 import { faultsDuring, faultSpans, mergedSpans, singledOut, targetText } from "./faults.js";
 import { count, duration, measure, timeTicks } from "./format.js";
@@ -16,7 +16,7 @@ import { recoveries } from "./performance/recovery.js";
 import { search } from "./search.js";
 import { sortMeasures, standingOf } from "./sort-measures.js";
 import { layOut, lowerBound, occupiedUntil, operationAt } from "./timeline/rows.js";
-import { ViewStore } from "./view.js";
+import { ViewModel } from "./view.js";
 
 const never = new AbortController().signal;
 
@@ -107,7 +107,7 @@ test("a violation's operations are described with the order that each forces", (
     "1 reads 3",
   ]);
   const [older, newer] = core.map(({ operation }) => phraseOf(run, operation));
-  const sentences = edges.map((edge) => edgeSentence(run, edge));
+  const sentences = edges.map((edge) => describeEdge(run, edge));
   expect(sentences[0]).toMatch(new RegExp(`^${older} had ended .* before ${newer} began, so it comes first.$`));
   const value = older?.replace("put ", "");
   expect(sentences[2]).toBe(`get returned ${value}, which ${older} had written, so it comes after it.`);
@@ -144,16 +144,16 @@ test("rates add up to the operations, and quantiles are in order", () => {
 });
 
 test("the view stays inside the run, keeps what is under the pointer, and never closes in to nothing", () => {
-  const store = new ViewStore(1e9);
-  store.zoom(0.1, 2e8);
-  const { fromNs, toNs } = store.view;
+  const viewModel = new ViewModel(1e9);
+  viewModel.zoom(0.1, 2e8);
+  const { fromNs, toNs } = viewModel.view;
   expect((2e8 - fromNs) / (toNs - fromNs)).toBeCloseTo((2e8 + 4e6) / 1.016e9, 6);
-  store.pan(1e12);
-  expect(store.view.toNs).toBeLessThanOrEqual(1.012e9 + 1);
-  for (let times = 0; times < 100; times++) store.zoom(0.1);
-  expect(store.view.toNs - store.view.fromNs).toBeGreaterThanOrEqual(19_999);
-  store.showAll();
-  expect(store.wholeShown).toBe(true);
+  viewModel.pan(1e12);
+  expect(viewModel.view.toNs).toBeLessThanOrEqual(1.012e9 + 1);
+  for (let times = 0; times < 100; times++) viewModel.zoom(0.1);
+  expect(viewModel.view.toNs - viewModel.view.fromNs).toBeGreaterThanOrEqual(19_999);
+  viewModel.showAll();
+  expect(viewModel.wholeShown).toBe(true);
 });
 
 test("a partition's target is the node that it cut off, as far as there is one", () => {

@@ -62,7 +62,7 @@ function puttingAndGetting(): Generator & { stop(): void } {
 }
 
 /** Successful operations needed before the load ends. */
-const leastOk = 20;
+const minOk = 20;
 
 /** Boots three nodes. `carryOut` runs the load with one fault and returns the records. */
 export async function withClients(
@@ -119,7 +119,7 @@ async function carryOut(
   const loading = loop.drive(load, signal);
   await nemesis.run(signal);
   // On a slow machine a fault spans too few operations for a meaningful verdict.
-  while (loop.counts.ok < leastOk && !signal.aborted) await setTimeout(10);
+  while (loop.counts.ok < minOk && !signal.aborted) await setTimeout(10);
   load.stop();
   await loading;
   expect((await nemesis.finalHeal(signal)).problems).toEqual([]);
@@ -144,7 +144,7 @@ export async function showClientFaults(create: (options: ClusterOptions) => Clus
         records.map(({ stage }) => stage),
         `${name}: ${JSON.stringify(records)}`,
       ).toEqual(stages);
-      expect(outcomes.ok, name).toBeGreaterThanOrEqual(leastOk);
+      expect(outcomes.ok, name).toBeGreaterThanOrEqual(minOk);
       // In a healthy system only operations of dead clients are unknown.
       expect({ name, info: outcomes.info, valid }).toEqual({ name, info: lost, valid: true });
       expect(lost > 0, name).toBe(fault.kind === "client-death");

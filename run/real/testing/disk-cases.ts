@@ -27,7 +27,7 @@ import {
   type HealReport,
   type ExecutorLimits,
 } from "../../../nemesis/index.js";
-import { lying } from "../../../nemesis/testing/lying-cluster.js";
+import { withStubs } from "../../../nemesis/testing/stubbed-cluster.js";
 import { expectedGroups } from "../../prepare.js";
 
 const nodes = nodeNames(5);
@@ -132,7 +132,7 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
       };
       const nemesis = createExecutor({
         kinds: builtInKinds,
-        cluster: lying(cluster, { resources: { fillDisk } }),
+        cluster: withStubs(cluster, { resources: { fillDisk } }),
         faults,
         random: createRandom(1, "nemesis"),
         groups: () => expectedGroups(nodes, nodes.length - sparesOf(system), sparesOf(system)),

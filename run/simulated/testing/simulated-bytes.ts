@@ -4,7 +4,7 @@ import { Trace } from "../../../cluster/simulation/index.js";
 import { simulateAndJudge } from "../../../plan/simulate-and-judge.js";
 import { huntPlan } from "../../../campaign/hunt/hunt-plan.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
-import { jsonLines } from "../../stored-runs/store.js";
+import { jsonLines } from "../../stored-runs/results-folder.js";
 
 export interface SeedBytes {
   readonly seed: number;

@@ -9,12 +9,12 @@ const frame = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, 
 const flag = { acknowledge: 1, endStream: 1, endHeaders: 4, padded: 8, priority: 32 } as const;
 const setting = { tableSize: 1, initialWindow: 4 } as const;
 const headBytes = 9;
-const mostPayloadBytes = 16_384;
+const maxPayloadBytes = 16_384;
 const firstWindow = 65_535;
 const largeWindow = 2 ** 30;
 const lastStream = 2 ** 31 - 1;
 /** etcd refuses requests above 1.5 MiB, and Minos asks for single keys. */
-const mostAnswerBytes = 16 * 2 ** 20;
+const maxAnswerBytes = 16 * 2 ** 20;
 /** The server pings after each request, unless a ping is open. A prompt answer would double the work of both. */
 const pingsEveryMs = 1_000;
 
@@ -138,7 +138,7 @@ export class Channel {
 
   #queueData(call: Call): void {
     for (;;) {
-      const room = Math.min(call.unsent.length, mostPayloadBytes, this.#window, this.#streamWindow - call.used);
+      const room = Math.min(call.unsent.length, maxPayloadBytes, this.#window, this.#streamWindow - call.used);
       if (room <= 0) return;
       const isLast = room === call.unsent.length;
       this.#queue(
@@ -179,7 +179,7 @@ export class Channel {
     while (at + headBytes <= bytes.length) {
       const head = bytes.readUInt32BE(at);
       const end = at + headBytes + (head >>> 8);
-      if (head >>> 8 > mostPayloadBytes) throw new Error("the server does not speak HTTP/2");
+      if (head >>> 8 > maxPayloadBytes) throw new Error("the server does not speak HTTP/2");
       if (end > bytes.length) break;
       const stream = bytes.readUInt32BE(at + 5) & lastStream;
       this.#take(head & 0xff, bytes.readUInt8(at + 4), stream, bytes.subarray(at + headBytes, end));
@@ -229,7 +229,7 @@ export class Channel {
     const content = contentOf(flags & flag.padded, payload);
     call.onStream?.(content);
     call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? nothing, content]) : emptyMessage;
-    if (call.answer.length > mostAnswerBytes) throw new Error(`an answer has more than ${mostAnswerBytes} bytes`);
+    if (call.answer.length > maxAnswerBytes) throw new Error(`an answer has more than ${maxAnswerBytes} bytes`);
     if ((flags & flag.endStream) !== 0) this.#end(call, new Error("the answer has no status"));
   }
 

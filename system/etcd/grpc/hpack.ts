@@ -12,9 +12,9 @@ export function decodeHeaders(block: Buffer): ReadonlyMap<string, string> {
   const headers = new Map<string, string>();
   let at = 0;
   const integer = (bits: number): number => {
-    const most = 2 ** bits - 1;
-    let value = block.readUInt8(at++) & most;
-    for (let [factor, goesOn] = [1, value === most]; goesOn; factor *= 0x80) {
+    const max = 2 ** bits - 1;
+    let value = block.readUInt8(at++) & max;
+    for (let [factor, goesOn] = [1, value === max]; goesOn; factor *= 0x80) {
       const byte = block.readUInt8(at++);
       value += (byte & 0x7f) * factor;
       goesOn = byte >= 0x80;

@@ -24,7 +24,7 @@ interface Held {
   clients: number;
 }
 
-const mostOwnChannels = 12;
+const maxOwnChannels = 12;
 const members = new Map<string, Member>();
 
 /** Rejects as `Channel.open` does. */
@@ -33,7 +33,7 @@ export async function leaseChannel(address: Address, signal: AbortSignal): Promi
   const member = members.get(name) ?? { clients: 0, shared: null };
   members.set(name, member);
   member.clients += 1;
-  const isShared = member.shared !== null || member.clients > mostOwnChannels;
+  const isShared = member.shared !== null || member.clients > maxOwnChannels;
   const held = member.shared ?? open(address, isShared);
   if (isShared) member.shared = held;
   held.clients += 1;

@@ -2,7 +2,7 @@
 import { Message } from "./protobuf.js";
 
 const headBytes = 5;
-const mostBytes = 16 * 2 ** 20;
+const maxBytes = 16 * 2 ** 20;
 
 /** Returns a function that takes the pieces of a stream. That throws for a compressed or a huge message. */
 export function eachMessage(take: (message: Message) => void): (piece: Buffer) => void {
@@ -11,8 +11,8 @@ export function eachMessage(take: (message: Message) => void): (piece: Buffer) =
     unread = Buffer.concat([unread, piece]);
     while (unread.length >= headBytes) {
       const end = headBytes + unread.readUInt32BE(1);
-      if (unread[0] !== 0 || end > mostBytes)
-        throw new Error(`a message is compressed, or has more than ${mostBytes} bytes`);
+      if (unread[0] !== 0 || end > maxBytes)
+        throw new Error(`a message is compressed, or has more than ${maxBytes} bytes`);
       if (end > unread.length) return;
       take(new Message(unread, headBytes, end));
       unread = unread.subarray(end);

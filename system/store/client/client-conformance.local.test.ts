@@ -7,7 +7,7 @@ import { useTurnClock } from "../../../cluster/testing/turn-clock.js";
 import { until } from "../../../cluster/testing/until.js";
 import { connect, defaultClientTiming } from "./index.js";
 import { startScriptedServer } from "./testing/scripted-server.js";
-import type { StoreScript, StoreServer } from "./testing/scripted-server.js";
+import type { StoreScript, ResultsServer } from "./testing/scripted-server.js";
 
 /** These tests count attempts. The timeout is long, so that only silence causes a retry. */
 const patient = { ...defaultClientTiming, attemptTimeoutMs: 500 };
@@ -32,7 +32,7 @@ describe("the store's client", () => {
     script: StoreScript,
     requests: readonly ClientRequest[],
     timeoutMs = 2_000,
-  ): Promise<{ server: StoreServer; replies: readonly ClientReply[] }> {
+  ): Promise<{ server: ResultsServer; replies: readonly ClientReply[] }> {
     const server = await startScriptedServer(script);
     cleanUps.push(() => server.stop());
     const client = connect(server.address, new AbortController().signal, patient);
@@ -194,8 +194,8 @@ describe("the store's client", () => {
   });
 });
 
-function group(requests: StoreServer["requests"]): Map<number, StoreServer["requests"][number][]> {
-  const groups = new Map<number, StoreServer["requests"][number][]>();
+function group(requests: ResultsServer["requests"]): Map<number, ResultsServer["requests"][number][]> {
+  const groups = new Map<number, ResultsServer["requests"][number][]>();
   for (const request of requests) groups.set(request.group, [...(groups.get(request.group) ?? []), request]);
   return groups;
 }

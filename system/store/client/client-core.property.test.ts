@@ -50,7 +50,7 @@ class World {
   /** Attempts that were answered by definite refusals alone. */
   refused = new Set<number>();
   /** Attempts for which some answer, also to a copy, left the outcome unknown. */
-  doubtful = new Set<number>();
+  uncertain = new Set<number>();
   answered = new Set<number>();
   replies: ClientReply[] = [];
   calls = 0;
@@ -58,7 +58,7 @@ class World {
   invoke(index: number): void {
     this.attempts = [];
     this.refused = new Set();
-    this.doubtful = new Set();
+    this.uncertain = new Set();
     this.answered = new Set();
     this.replies = [];
     this.calls = 0;
@@ -137,8 +137,8 @@ class World {
         const request = this.asked[step.which % Math.max(1, this.asked.length)];
         if (request === undefined) return;
         const { definite, reason } = step;
-        if (!definite || reason === "session-expired") this.doubtful.add(request.id);
-        if (this.doubtful.has(request.id)) this.refused.delete(request.id);
+        if (!definite || reason === "session-expired") this.uncertain.add(request.id);
+        if (this.uncertain.has(request.id)) this.refused.delete(request.id);
         else this.refused.add(request.id);
         this.feed({ type: "response", response: { type: "refused", id: request.id, definite, reason } });
         return;

@@ -1,4 +1,4 @@
-// Groups, and the group of a key: exact sizes, every node in one, refusals in words, a hash that is
+// Groups, and the group of a key: exact sizes, every node in one, error messages, a hash that is
 // never negative.
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// Shows that the catalog holds every bug of the list that can be planted, that each still fits the
+// Shows that the catalog holds every bug of the list that a patch can introduce, that each still fits the
 // store's sources in exactly one place, and that a patch which no longer fits is an error and not a
 // healthy system under a mutant's name.
 import { readFileSync } from "node:fs";
@@ -33,7 +33,7 @@ const classes: readonly string[] = [
 const checkers: readonly string[] =
   "linearizability isolation acknowledged agreement ballots availability catch-up crash invariants".split(" ");
 
-test("every bug of the list is planted", () => {
+test("every bug of the list has a mutant", () => {
   const must =
     "M01 M02 M03 M08 M09 M11 M13 M14 M15 M19 M20 M21 M22 M26 M30 M30+M31 M31 M33 M34 M38 M41 M42 M47 M51 M52 M53 M60 M61 M62 M63 M64 M65 M66 M70 M71 M72 M73 M74 M80 M82 M83 M84 M85 M86 M87 M88 M89 M90 M91 M92 M93";
   expect(idsOf("must").join(" ")).toBe(must);

@@ -1,4 +1,4 @@
-// The planted bugs and controls by id.
+// The mutants and controls by id.
 import { blindSpotBugs } from "./bugs/blind-spots.js";
 import { clientBugs } from "./bugs/clients.js";
 import { controls } from "./bugs/controls.js";

@@ -36,8 +36,8 @@ const bugs: readonly (readonly [id: string, settings: string, seed: number])[] =
   ["M93", "reads=index", 141],
 ];
 
-// By day, `minos ci` convicts them all by their regressions.
-test.each(bugs)("a hunt convicts %s with %s, and the run can be repeated", async (mutant, settings, seed) => {
+// By day, `minos ci` detects them all by their regressions.
+test.each(bugs)("a hunt detects %s with %s, and the run can be repeated", async (mutant, settings, seed) => {
   const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
   const plan = huntPlan(seed, { system, deterministic, settings, timeLimitMs: 10_000, ratePerS: 50 });

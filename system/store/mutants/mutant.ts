@@ -1,4 +1,4 @@
-// A planted bug, as data.
+// A mutant, as data.
 import type { Patch } from "../patch.js";
 
 /** `must` and `should` say how important it is to find a bug. A `control` is harmless. */
@@ -17,7 +17,7 @@ export interface Mutant {
   readonly kind: MutantKind;
   readonly title: string;
   /** Explains the bug and how a client sees it, or why a control is harmless. */
-  readonly story: string;
+  readonly description: string;
   /** The sequence of events that exposes the bug. */
   readonly schedule: string;
   /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */

@@ -1,6 +1,6 @@
-// Shows that each patch really plants its bug: the patched core, built and imported as a value, is
+// Shows that each patch really introduces its bug: the patched core, built and imported as a value, is
 // led through a directed scene (events of the protocol and of the machine, see testing/scenes.ts)
-// to the point where the suite's own checkers convict it, with a checker and a class that the
+// to the point where the suite's own checkers detect it, with a checker and a class that the
 // catalog names. The shipped core and both controls come through all of the scenes.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ import { buildOf, coreOf, mutantNamed } from "./testing/build-all.js";
 import { Play, type Judgement } from "./testing/play.js";
 import { scenes, type SceneName } from "./testing/scenes.js";
 
-const shown: readonly (readonly [string, SceneName])[] = [
+const reproduced: readonly (readonly [string, SceneName])[] = [
   ["M01", "shorterLogTakesOver"],
   ["M02", "deposedLeaderPromisesLate"],
   ["M03", "leaderPromisesAfterItsRestart"],
@@ -37,9 +37,9 @@ const shown: readonly (readonly [string, SceneName])[] = [
   ["M41", "leaderRestartsBeforeItsFsync"],
   ["M47", "leaderDown"],
 ];
-/** Shown elsewhere: at the disk, at the client, and in simulated runs (regressions/). */
+/** Reproduced elsewhere: at the disk, at the client, and in simulated runs (regressions/). */
 const elsewhere = "M22 M42 M48 M50 M51 M52 M53 M70 M71 M72 M73 M74".split(" ");
-/** Shown by hunts, in hunted.property.nightly.test.ts. */
+/** Reproduced by hunts, in hunted.property.nightly.test.ts. */
 const hunted =
   "M16 M18 M34 M38 M60 M61 M62 M63 M64 M65 M66 M80 M81 M82 M83 M84 M85 M86 M87 M88 M89 M90 M91 M92 M93".split(" ");
 const names = Object.keys(scenes) as SceneName[];
@@ -75,18 +75,18 @@ function expectClean({ violations, broken, stuck, completed }: Judgement): void 
   expect(completed).toBeGreaterThanOrEqual(3);
 }
 
-test("every bug of the catalog is shown, here or elsewhere", () => {
+test("every bug of the catalog is reproduced, here or elsewhere", () => {
   const bugs = [...mutants.values()].filter(({ kind }) => kind !== "control").map(({ id }) => id);
-  expect([...shown.map(([id]) => id), ...elsewhere, ...hunted].sort()).toEqual(bugs.sort());
+  expect([...reproduced.map(([id]) => id), ...elsewhere, ...hunted].sort()).toEqual(bugs.sort());
 });
 
 test.each(names)("the shipped store comes through: %s", (name) => {
   expectClean(Play.perform(scenes[name], 3, createCore));
 });
 
-// Each build costs more than its scene. By day, `minos ci` convicts each bug by its regression.
-describe.each(isNightly ? shown : shown.filter(([id]) => id === "M19" || id === "M41"))("%s", (id, name) => {
-  test(`is convicted by ${name}`, async () => {
+// Each build costs more than its scene. By day, `minos ci` detects each bug by its regression.
+describe.each(isNightly ? reproduced : reproduced.filter(([id]) => id === "M19" || id === "M41"))("%s", (id, name) => {
+  test(`is detected by ${name}`, async () => {
     const mutant = mutantNamed(id);
     const { violations, completed } = Play.perform(scenes[name], 3, await patched(mutant));
     expect(violations.length).toBeGreaterThan(0);

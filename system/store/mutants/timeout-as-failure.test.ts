@@ -1,6 +1,6 @@
-// Shows that M50 plants its bug, which no node sees: the patched client reports a write whose
+// Shows that M50 introduces its bug, which no node sees: the patched client reports a write whose
 // answer came too late as one that did not happen, another client reads it, and the verdict
-// convicts. The shipped client says that it does not know.
+// detects. The shipped client says that it does not know.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -63,7 +63,7 @@ test("the shipped client does not know, and the history is consistent", () => {
   expect(violationsAfter(reply)).toEqual([]);
 });
 
-test("M50 reports a failure, and its class convicts it", async () => {
+test("M50 reports a failure, which is detected with its class", async () => {
   const { ClientCore: Patched } = await loadClient(await buildOf(mutantNamed("M50"), folder));
   const reply = putWithoutAnswer(new Patched());
   expect(reply).toMatchObject({ outcome: "fail", error: "timeout" });

@@ -1,4 +1,4 @@
-// Shows that M22 plants its bug, which no core sees: the patched write-ahead log reads back a batch
+// Shows that M22 introduces its bug, which no core sees: the patched write-ahead log reads back a batch
 // of which only some sectors reached the disk. A node that starts from it serves a value that no
 // client wrote; the shipped one starts from what was durable.
 import * as fs from "node:fs";

@@ -33,9 +33,9 @@ function lead(node: DeterministicNode, disk: unknown, promised: (write: Write) =
   for (let step = 0; step < 200; step += 1) {
     const write = next ?? untilWrite(node);
     const before = system.inspectDisk?.(disk).promised[0];
-    const trial = structuredClone(disk);
-    system.applyBatch(trial, write.batch);
-    if (system.inspectDisk?.(trial).promised[0] !== before) promised(write);
+    const copy = structuredClone(disk);
+    system.applyBatch(copy, write.batch);
+    if (system.inspectDisk?.(copy).promised[0] !== before) promised(write);
     system.applyBatch(disk, write.batch);
     next = node.turn([{ type: "persisted", write: write.number }]).write;
     if (node.inspect()?.leads === true) return;

@@ -20,4 +20,4 @@ test.each([
   ["reads=fast", "not one of log, index, lease"],
   ["sessions=0", "at least 1"],
   ["spares", 'spares is ""'],
-])("%s is refused", (text, words) => expect(() => parseSettings(text)).toThrow(words));
+])("%s is refused", (text, message) => expect(() => parseSettings(text)).toThrow(message));

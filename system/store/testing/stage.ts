@@ -18,11 +18,11 @@ import {
 import { inspectCore } from "../runtime/deterministic.js";
 import { applyOperations, emptyLog, type LoggedState } from "../runtime/replay.js";
 import { limits, reads, tableOf, timing } from "./lone-core.js";
-import { describeMessage, describeOperation, describeRequest } from "./stage-words.js";
+import { describeMessage, describeOperation, describeRequest } from "./stage-text.js";
 
 const SILENT = new Set<PeerMessage["type"]>(["HeartbeatReq", "HeartbeatResp", "HeartbeatRequest", "HeartbeatReply"]);
 
-/** The shipped core, or one with a planted bug. */
+/** The shipped core, or one with a mutant. */
 export type MakeCore = typeof createCore;
 
 interface Actor {

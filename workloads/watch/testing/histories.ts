@@ -1,4 +1,4 @@
-// Runs the workload against directories in memory, which are correct unless they are told to lie.
+// Runs the workload against directories in memory, which are correct unless they are given a defect.
 import { judge, type Verdict } from "../../../checker/index.js";
 import type { EntryInput, Events, WatchEvent, WatchInput } from "../../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../../history/index.js";
@@ -28,8 +28,8 @@ export class Server {
     const from = this.watchers.get(watcher) ?? 0;
     if (from < this.oldest) return { events: [], oldest: this.oldest };
     this.watchers.set(watcher, Math.max(from, this.revision + 1));
-    const owed = this.log.slice(this.log.findLastIndex(({ event }) => event[0] < from) + 1);
-    return { events: owed.filter((one) => one.key === key).map(({ event }) => event) };
+    const expected = this.log.slice(this.log.findLastIndex(({ event }) => event[0] < from) + 1);
+    return { events: expected.filter((one) => one.key === key).map(({ event }) => event) };
   }
 }
 

@@ -12,14 +12,14 @@ import type { DescribedClient } from "../describe.js";
 import { systemOfClient } from "../system.js";
 import { builtInSignatures } from "../../../../workloads/index.js";
 
-export interface Seen {
+export interface ReceivedRequest {
   readonly id: number;
   readonly f: string;
   readonly [field: string]: JsonValue;
 }
 
 export interface Scripted {
-  readonly seen: Seen[];
+  readonly seen: ReceivedRequest[];
   isAlive: boolean;
   /** Called at the end of its input. Default: it exits. */
   atEnd: () => void;
@@ -28,7 +28,7 @@ export interface Scripted {
 }
 
 /** Gives the fields of the answer, a raw line, or null for nothing. Undefined is `ok` with null. */
-export type Script = (request: Seen, process: Scripted) => object | string | null | undefined;
+export type Script = (request: ReceivedRequest, process: Scripted) => object | string | null | undefined;
 
 export function scripted(script: Script) {
   const processes: Scripted[] = [];
@@ -36,11 +36,11 @@ export function scripted(script: Script) {
     const [input, output, errors] = [new PassThrough(), new PassThrough(), new PassThrough()];
     let end = (_how: number | string): void => undefined;
     const ended = new Promise<number | string>((resolve) => (end = resolve));
-    const stop = (how: number | string, lastWords = ""): void => {
+    const stop = (how: number | string, lastLogLines = ""): void => {
       if (!process.isAlive) return;
       process.isAlive = false;
       output.end();
-      errors.end(lastWords);
+      errors.end(lastLogLines);
       end(how);
     };
     const process: Scripted = {
@@ -48,12 +48,12 @@ export function scripted(script: Script) {
       isAlive: true,
       atEnd: () => process.exit(0),
       print: (text) => void (process.isAlive && output.write(text)),
-      exit: (code, lastWords) => stop(code, lastWords),
+      exit: (code, lastLogLines) => stop(code, lastLogLines),
     };
     processes.push(process);
     input.on("end", () => process.atEnd());
     input.on("data", (line: Buffer) => {
-      const request = JSON.parse(String(line)) as Seen;
+      const request = JSON.parse(String(line)) as ReceivedRequest;
       process.seen.push(request);
       const answer = script(request, process);
       if (typeof answer === "string") process.print(`${answer}\n`);

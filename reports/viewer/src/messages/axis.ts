@@ -23,7 +23,7 @@ const finestNs = 20_000;
 const shortenedFactor = 60;
 const shortenedMinPx = 16;
 
-export function messageAxis(fromNs: number, toNs: number, wanted: readonly Stop[], leastHeight: number): MessageAxis {
+export function messageAxis(fromNs: number, toNs: number, wanted: readonly Stop[], minHeight: number): MessageAxis {
   const rooms = new Map<number, number>([
     [fromNs, 12],
     [toNs, 0],
@@ -31,18 +31,18 @@ export function messageAxis(fromNs: number, toNs: number, wanted: readonly Stop[
   for (const { ns, room } of wanted) if (ns >= fromNs && ns <= toNs) rooms.set(ns, Math.max(room, rooms.get(ns) ?? 0));
   const times = [...rooms.keys()].sort((a, b) => a - b);
   const gaps = times.slice(1).map((ns, index) => ns - (times[index] ?? 0));
-  const least = gaps.map((gap, index) =>
+  const min = gaps.map((gap, index) =>
     Math.max(rooms.get(times[index] ?? 0) ?? 0, 4 + 3 * Math.log2(1 + gap / finestNs)),
   );
-  const needed = least.reduce((sum, room) => sum + room, 0);
-  const stretch = Math.max(1, leastHeight / Math.max(needed, 1));
+  const needed = min.reduce((sum, room) => sum + room, 0);
+  const stretch = Math.max(1, minHeight / Math.max(needed, 1));
   const height = needed * stretch;
   let at = 0;
   const stops = times.map((ns, index) => {
-    if (index > 0) at += (least[index - 1] ?? 0) * stretch;
+    if (index > 0) at += (min[index - 1] ?? 0) * stretch;
     return { ns, y: at };
   });
-  const rates = gaps.map((gap, index) => gap / Math.max(1, (least[index] ?? 1) * stretch));
+  const rates = gaps.map((gap, index) => gap / Math.max(1, (min[index] ?? 1) * stretch));
   const finest = Math.max(finestNs / 20, Math.min(...rates.filter((rate) => rate > 0), Number.POSITIVE_INFINITY));
   const shortened = gaps.flatMap((gapNs, index) => {
     const fromY = stops[index]?.y ?? 0;
@@ -55,14 +55,14 @@ export function messageAxis(fromNs: number, toNs: number, wanted: readonly Stop[
   return { height, stops, shortened, y: (ns) => interpolated(down, ns), ns: (y) => interpolated(up, y) };
 }
 
-/** Picks at most `most` times, evenly by index. */
-export function sampled(times: readonly number[], most: number): readonly number[] {
-  if (times.length <= most) return times;
-  return Array.from({ length: most }, (_, at) => times[Math.floor((at * times.length) / most)] ?? 0);
+/** Picks at most `max` times, evenly by index. */
+export function sampled(times: readonly number[], max: number): readonly number[] {
+  if (times.length <= max) return times;
+  return Array.from({ length: max }, (_, at) => times[Math.floor((at * times.length) / max)] ?? 0);
 }
 
 /** Estimates a sentence's height in pixels. The axis needs it before anything is rendered. */
-export function sentenceHeight(text: string, widthPx: number): number {
+export function captionHeight(text: string, widthPx: number): number {
   const perLine = Math.max(12, Math.floor(widthPx / 6.9));
   return Math.ceil(text.length / perLine) * 18 + 12;
 }

@@ -1,10 +1,10 @@
 // The diagram's legend, and its events as text.
 import type { Diagram } from "../../../trace/diagram.js";
 import { traceText } from "../../../trace/text.js";
-import { stretchLooks } from "./looks.js";
+import { stretchStyles } from "./styles.js";
 import { topics, type InView } from "./in-view.js";
 
-const linesMax = 400;
+const maxLines = 400;
 
 /** The visible events as lines of text. */
 function linesOf({ events }: Diagram, { shown, fromNs, toNs }: InView): readonly string[] {
@@ -16,7 +16,7 @@ function linesOf({ events }: Diagram, { shown, fromNs, toNs }: InView): readonly
     if ((event.what === "write" || event.what === "durable") && !shown.has("disk")) continue;
     if (event.what === "log" && !shown.has("log")) continue;
     lines.push(traceText(event));
-    if (lines.length === linesMax) break;
+    if (lines.length === maxLines) break;
   }
   return lines;
 }
@@ -26,8 +26,8 @@ export function AsText({ diagram, view }: { readonly diagram: Diagram; readonly 
   return (
     <>
       <pre tabIndex={0}>{lines.join("\n")}</pre>
-      {lines.length === linesMax && (
-        <p class="muted">The first {linesMax} lines; minos replay FILE --trace prints all.</p>
+      {lines.length === maxLines && (
+        <p class="muted">The first {maxLines} lines; minos replay FILE --trace prints all.</p>
       )}
     </>
   );
@@ -35,7 +35,7 @@ export function AsText({ diagram, view }: { readonly diagram: Diagram; readonly 
 
 /** What the signs on the lanes mean. */
 export function Legend() {
-  const looks = [
+  const legend = [
     ["leader", "leads"],
     ["candidate", "asks for promises"],
     ["down", "down"],
@@ -43,10 +43,10 @@ export function Legend() {
   ] as const;
   return (
     <ul class="legend messages-legend">
-      {looks.map(([look, meaning]) => (
-        <li key={look}>
+      {legend.map(([status, meaning]) => (
+        <li key={status}>
           <svg width="11" height="13" aria-hidden="true">
-            <rect x="1" y="1" width="9" height="11" {...stretchLooks[look]} />
+            <rect x="1" y="1" width="9" height="11" {...stretchStyles[status]} />
           </svg>{" "}
           {meaning}
         </li>

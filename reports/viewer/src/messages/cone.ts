@@ -9,16 +9,16 @@ export function coneOf({ messages, requests }: Shapes, origin: Moment, way: Cone
   const arrived = [...messages, ...requests].filter(({ receivedNs }) => receivedNs !== null);
   // A message arrives after it was sent, so one pass in this order is enough.
   if (way === "causes") {
-    const least = Number.NEGATIVE_INFINITY;
+    const min = Number.NEGATIVE_INFINITY;
     for (const { began, ended } of arrived.toSorted((a, b) => b.ended.timeNs - a.ended.timeNs))
-      if (ended.timeNs <= (edge.get(ended.lane) ?? least))
-        edge.set(began.lane, Math.max(edge.get(began.lane) ?? least, began.timeNs));
+      if (ended.timeNs <= (edge.get(ended.lane) ?? min))
+        edge.set(began.lane, Math.max(edge.get(began.lane) ?? min, began.timeNs));
     return edge;
   }
-  const most = Number.POSITIVE_INFINITY;
+  const max = Number.POSITIVE_INFINITY;
   for (const { began, ended } of arrived.toSorted((a, b) => a.began.timeNs - b.began.timeNs))
-    if (began.timeNs >= (edge.get(began.lane) ?? most))
-      edge.set(ended.lane, Math.min(edge.get(ended.lane) ?? most, ended.timeNs));
+    if (began.timeNs >= (edge.get(began.lane) ?? max))
+      edge.set(ended.lane, Math.min(edge.get(ended.lane) ?? max, ended.timeNs));
   return edge;
 }
 

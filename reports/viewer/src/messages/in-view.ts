@@ -1,9 +1,9 @@
-// Selects the shapes to draw for a time span and a set of topics. The story is always drawn, the
+// Selects the shapes to draw for a time span and a set of topics. The causal trace is always drawn, the
 // rest only as far as it stays readable. Pure.
 import { nearest } from "../../../order.js";
 import type { Step } from "../../../trace/steps.js";
 import type { Diagram } from "../../../trace/diagram.js";
-import { sentenceHeight } from "./axis.js";
+import { captionHeight } from "./axis.js";
 import type { Item, Shapes } from "./shapes.js";
 
 export type Topic = "agreement" | "requests" | "election" | "liveness" | "disk" | "log";
@@ -24,9 +24,9 @@ export const outsideTopics: typeof topics = [
 ];
 
 /** More lines would be unreadable. */
-const messagesMax = 260;
-const marksMax = 400;
-const requestsMax = 16;
+const maxMessages = 260;
+const maxMarks = 400;
+const maxRequests = 16;
 
 export interface InView extends Shapes {
   readonly shown: ReadonlySet<Topic>;
@@ -41,7 +41,7 @@ export interface InView extends Shapes {
   readonly leftOut: number;
 }
 
-const sentenceWidth = 350;
+const stepWidth = 350;
 
 export function inView(
   diagram: Diagram,
@@ -49,11 +49,11 @@ export function inView(
   shown: ReadonlySet<Topic>,
   fromNs: number,
   toNs: number,
-  /** If there are too many shapes, prefer those near this time; null: near the story. */
+  /** If there are too many shapes, prefer those near this time; null: near the causal trace. */
   aboutNs: number | null = null,
 ): InView {
   const within = (ns: number | null): boolean => ns !== null && ns >= fromNs && ns <= toNs;
-  const steps = (diagram.story?.steps ?? []).flatMap((step, at) =>
+  const steps = (diagram.causalTrace?.steps ?? []).flatMap((step, at) =>
     within(step.timeNs) ? [{ step, number: at + 1 }] : [],
   );
   const near = aboutNs === null ? steps.map(({ step }) => step.timeNs) : [aboutNs];
@@ -66,18 +66,18 @@ export function inView(
       ...near.flatMap((ns) => [Math.abs(began.timeNs - ns), Math.abs(ended.timeNs - ns)]),
       Number.MAX_SAFE_INTEGER,
     );
-  const messages = nearest(candidates, messagesMax, (message) => (message.step === null ? distance(message) : -1));
+  const messages = nearest(candidates, maxMessages, (message) => (message.step === null ? distance(message) : -1));
   const writes = shown.has("disk")
-    ? shapes.writes.filter(({ timeNs, toNs: to }) => timeNs <= toNs && (to ?? timeNs) >= fromNs).slice(0, marksMax)
+    ? shapes.writes.filter(({ timeNs, toNs: to }) => timeNs <= toNs && (to ?? timeNs) >= fromNs).slice(0, maxMarks)
     : [];
   const marks = nearest(
     shapes.marks.filter(({ timeNs, what }) => within(timeNs) && (what !== "log" || shown.has("log"))),
-    marksMax,
+    maxMarks,
     (mark) => (mark.what === "log" ? distance(mark) : -1),
   );
   const requests = nearest(
     shapes.requests.filter(({ sentNs, receivedNs }) => within(sentNs) || within(receivedNs)),
-    requestsMax,
+    maxRequests,
     distance,
   );
   const times = [
@@ -114,7 +114,7 @@ function shiftsOf(steps: InView["steps"]): ReadonlyMap<number, number> {
     if (step.timeNs !== lastNs) shift = 0;
     shifts.set(number, shift);
     lastNs = step.timeNs;
-    shift += sentenceHeight(step.text, sentenceWidth);
+    shift += captionHeight(step.text, stepWidth);
   }
   return shifts;
 }

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { drawTrace, type Diagram } from "../../../trace/diagram.js";
 import { lateAccept, TraceWriter } from "../../../testing/sample-trace.js";
-import { messageAxis, sampled, sentenceHeight } from "./axis.js";
+import { messageAxis, sampled, captionHeight } from "./axis.js";
 import { inView, itemsOf, type Topic } from "./in-view.js";
 import { shapesOf } from "./shapes.js";
 
@@ -22,7 +22,7 @@ function diagramOf(trace: ReturnType<typeof lateAccept>, violated = true): Diagr
   return diagram;
 }
 
-test("a message has both its ends, its fate, and its place in the story; one that was passed by a later one is marked", () => {
+test("a message has both its ends, its fate, and its place in the causal trace; one that was passed by a later one is marked", () => {
   const trace = new TraceWriter()
     .message(1, 9, "n1", "n2", "Accept", "1.n1", { held: true })
     .message(2, 3, "n1", "n2", "Decide", "1.n1")
@@ -52,14 +52,14 @@ test("a lane knows who led, was stopped or down, and a write whether it became d
     .add({ time_ns: 5e6, node: "n1", what: "crash", text: "SIGKILL", write: 2, batch: "lost" })
     .add({ time_ns: 6e6, node: "n1", what: "start", text: "start 2" }).document;
   const { stretches, writes, marks } = shapesOf(diagramOf(trace, false));
-  expect(stretches.filter(({ fromNs, toNs }) => toNs > fromNs).map(({ look, fromNs }) => [look, fromNs / 1e6])).toEqual(
-    [
-      ["leader", 0],
-      ["paused", 2],
-      ["leader", 3],
-      ["down", 5],
-    ],
-  );
+  expect(
+    stretches.filter(({ fromNs, toNs }) => toNs > fromNs).map(({ status, fromNs }) => [status, fromNs / 1e6]),
+  ).toEqual([
+    ["leader", 0],
+    ["paused", 2],
+    ["leader", 3],
+    ["down", 5],
+  ]);
   expect(writes.map(({ end, text }) => [end, text])).toEqual([
     ["durable", "promised 1.n1"],
     ["lost", "decided 1"],
@@ -82,10 +82,10 @@ test("the axis keeps order, gives each sentence its room, inverts, and says wher
   expect(axis.shortened.map(({ gapNs }) => gapNs)).toContain(900_000_000 - 2_000);
   expect(messageAxis(0, 100, [], 300).height).toBeCloseTo(300, 6);
   expect(sampled([1, 2, 3, 4, 5, 6], 3)).toEqual([1, 3, 5]);
-  expect(sentenceHeight("x".repeat(200), 350)).toBeGreaterThan(sentenceHeight("x", 350));
+  expect(captionHeight("x".repeat(200), 350)).toBeGreaterThan(captionHeight("x", 350));
 });
 
-test("the view always has the story, and other messages only of the chosen topics and time span", () => {
+test("the view always has the causal trace, and other messages only of the chosen topics and time span", () => {
   const diagram = diagramOf(lateAccept(true));
   const shapes = shapesOf(diagram);
   const kinds = (shown: readonly Topic[], fromNs: number, toNs: number): readonly string[] =>
@@ -102,7 +102,7 @@ test("the view always has the story, and other messages only of the chosen topic
   );
 });
 
-test("a crowded view draws the story and the nearest messages, and counts the rest", () => {
+test("a crowded view draws the causal trace and the nearest messages, and counts the rest", () => {
   const writer = new TraceWriter();
   for (const event of lateAccept(true).events) writer.add(event);
   for (let at = 0; at < 600; at += 1)

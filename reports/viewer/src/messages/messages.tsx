@@ -1,4 +1,4 @@
-// The space-time diagram of a simulated run or of programs, with its story and filters. It has its own time
+// The space-time diagram of a simulated run or of programs, with its causal trace and filters. It has its own time
 // window, because microseconds matter here.
 import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
@@ -8,12 +8,12 @@ import { hasStatus, type Run } from "../load.js";
 import { handleKey } from "../navigate.js";
 import { Alternative, Section, useWidth } from "../parts.js";
 import { keptInside } from "../view.js";
-import { messageAxis, sampled, sentenceHeight, type Stop } from "./axis.js";
+import { messageAxis, sampled, captionHeight, type Stop } from "./axis.js";
 import { AsText, Legend } from "./beside.js";
 import { coneOf, onNodes, withinCone, type ConeWay } from "./cone.js";
 import { useGestures } from "./gestures.js";
 import { inView, itemsOf, outsideTopics, topics, type InView, type Topic } from "./in-view.js";
-import { messageLook } from "./looks.js";
+import { messageStyle } from "./styles.js";
 import { headHeight, Picture, type Lane } from "./picture.js";
 import { clientLane, shapesOf, type Moment } from "./shapes.js";
 
@@ -21,7 +21,7 @@ const gutter = 118;
 const narrowGutter = 92;
 const captionWidth = 400;
 const narrowPx = 940;
-const leastHeight = 460;
+const minHeight = 460;
 
 export function Messages({ run }: { readonly run: Run }) {
   const { diagram } = run.payload;
@@ -30,9 +30,9 @@ export function Messages({ run }: { readonly run: Run }) {
   const about = `${hasStatus(run) ? "what happened inside, in virtual time" : "what the nodes sent and logged"}${more}`;
   return (
     <Section id="messages" title="Messages" about={about}>
-      {diagram.story?.cause != null && (
+      {diagram.causalTrace?.cause != null && (
         <p class="cause">
-          <strong>Cause:</strong> {diagram.story.cause}
+          <strong>Cause:</strong> {diagram.causalTrace.cause}
         </p>
       )}
       <Body run={run} diagram={diagram} />
@@ -52,9 +52,9 @@ const ways: readonly (readonly [ConeWay, string, string])[] = [
   ["effects", "Only what it led to", "e"],
 ];
 
-/** The nodes of the story's groups; null if these are all nodes or there is no story. */
-function nodesOfStory(run: Run, { story, nodes }: Diagram): readonly string[] | null {
-  const named = new Set(story?.steps.map(({ node }) => node));
+/** The nodes of the causal trace's groups; null if these are all nodes or there is no causal trace. */
+function nodesOfCausalTrace(run: Run, { causalTrace, nodes }: Diagram): readonly string[] | null {
+  const named = new Set(causalTrace?.steps.map(({ node }) => node));
   const own = new Set(
     run.payload.groups
       .map((group) => group.nodes.map(({ node }) => node))
@@ -66,10 +66,10 @@ function nodesOfStory(run: Run, { story, nodes }: Diagram): readonly string[] | 
 
 function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }) {
   const whole = useMemo(() => shapesOf(diagram), [diagram]);
-  const inStory = useMemo(() => nodesOfStory(run, diagram), [run, diagram]);
+  const inCausalTrace = useMemo(() => nodesOfCausalTrace(run, diagram), [run, diagram]);
   const [elsewhere, setElsewhere] = useState(false);
   const [cone, setCone] = useState<Cone | null>(null);
-  const nodes = elsewhere || inStory === null ? diagram.nodes : inStory;
+  const nodes = elsewhere || inCausalTrace === null ? diagram.nodes : inCausalTrace;
   const shapes = useMemo(() => {
     const own = cone === null ? whole : withinCone(whole, coneOf(whole, cone.at, cone.way), cone.way);
     return onNodes(own, new Set(nodes));
@@ -86,11 +86,8 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
     [diagram, shapes, shown, fromNs, toNs, cone],
   );
   const narrow = width < narrowPx;
-  const right = Math.max(280, narrow || diagram.story === null ? width : width - captionWidth);
-  const axis = useMemo(
-    () => messageAxis(fromNs, toNs, stopsOf(view, narrow), leastHeight),
-    [view, narrow, fromNs, toNs],
-  );
+  const right = Math.max(280, narrow || diagram.causalTrace === null ? width : width - captionWidth);
+  const axis = useMemo(() => messageAxis(fromNs, toNs, stopsOf(view, narrow), minHeight), [view, narrow, fromNs, toNs]);
   const lanes = lanesOf(diagram, nodes, narrow ? narrowGutter : gutter, right);
   const items = useMemo(() => itemsOf(view), [view]);
   const item = items.find(({ key }) => key === selected) ?? null;
@@ -141,7 +138,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
     ["Further (−)", () => zoom(2)],
     ["Earlier", () => pan(-0.5)],
     ["Later", () => pan(0.5)],
-    [`${diagram.story === null ? "Where it began" : "The cause"} (0)`, toCause],
+    [`${diagram.causalTrace === null ? "Where it began" : "The cause"} (0)`, toCause],
   ];
   const onKeyDown = (event: KeyboardEvent): void =>
     handleKey(event, {
@@ -168,7 +165,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
           ))}
         </div>
         <fieldset class="topics">
-          <legend class="hidden">What is shown around the story</legend>
+          <legend class="hidden">What is shown around the causal trace</legend>
           {(hasStatus(run) ? topics : outsideTopics).map(({ topic, title }) => (
             <label key={topic}>
               <input
@@ -181,12 +178,12 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
                 }}
               />{" "}
               <svg width="20" height="8" aria-hidden="true">
-                <line x2="20" y1="4" y2="4" stroke-width="2" {...messageLook(topic)} />
+                <line x2="20" y1="4" y2="4" stroke-width="2" {...messageStyle(topic)} />
               </svg>{" "}
               {title}
             </label>
           ))}
-          {inStory !== null && (
+          {inCausalTrace !== null && (
             <label>
               <input type="checkbox" checked={elsewhere} onChange={() => setElsewhere(!elsewhere)} /> other groups
             </label>
@@ -198,7 +195,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
         ref={holder}
         tabIndex={0}
         role="group"
-        aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the cause; the story is listed beside it.`}
+        aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the cause; the causal trace is listed beside it.`}
         onKeyDown={onKeyDown}
       >
         {width > 0 && (
@@ -220,7 +217,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
           />
         )}
         {view.steps.length > 0 && (
-          <ol class="story" style={narrow ? {} : { left: `${right + 8}px`, width: `${captionWidth - 12}px` }}>
+          <ol class="causal-trace" style={narrow ? {} : { left: `${right + 8}px`, width: `${captionWidth - 12}px` }}>
             {view.steps.map(({ step: { text, timeNs, kind }, number }) => (
               <li
                 key={number}
@@ -291,28 +288,32 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
   );
 }
 
-/** Lanes of the story's clients at the left, then the nodes. */
-function lanesOf({ story }: Diagram, nodes: readonly string[], left: number, right: number): readonly Lane[] {
+/** Lanes of the causal trace's clients at the left, then the nodes. */
+function lanesOf({ causalTrace }: Diagram, nodes: readonly string[], left: number, right: number): readonly Lane[] {
   const names = [
-    ...(story?.threads ?? []).map((thread) => ({ name: clientLane(thread), shortName: `c${thread}`, client: true })),
+    ...(causalTrace?.threads ?? []).map((thread) => ({
+      name: clientLane(thread),
+      shortName: `c${thread}`,
+      client: true,
+    })),
     ...nodes.map((name) => ({ name, client: false })),
   ];
   const gap = (right - left - 40) / names.length;
   return names.map((lane, at) => ({ ...lane, x: left + 16 + gap * (at + 0.5) }));
 }
 
-/** The stops of the axis: the story's steps with room for their sentences, and sampled events. */
+/** The stops of the axis: the causal trace's steps with room for their sentences, and sampled events. */
 function stopsOf(view: InView, narrow: boolean): readonly Stop[] {
   const stops: Stop[] = [];
   for (const { step } of view.steps) {
-    const room = narrow ? 30 : sentenceHeight(step.text, captionWidth - 50);
+    const room = narrow ? 30 : captionHeight(step.text, captionWidth - 50);
     const same = stops.findIndex(({ ns }) => ns === step.timeNs);
     const before = stops[same];
     if (before === undefined) stops.push({ ns: step.timeNs, room });
     else stops[same] = { ns: before.ns, room: before.room + room };
   }
-  const inStory = view.messages.filter(({ step }) => step !== null);
-  for (const { sentNs, receivedNs } of inStory) {
+  const inCausalTrace = view.messages.filter(({ step }) => step !== null);
+  for (const { sentNs, receivedNs } of inCausalTrace) {
     stops.push({ ns: sentNs, room: 20 });
     if (receivedNs !== null) stops.push({ ns: receivedNs, room: 20 });
   }

@@ -1,11 +1,11 @@
-// Draws the space-time diagram. Each node and each client of the story has a lane, time runs down,
-// and messages are slanted lines. The story is bold and numbered; the rest is faint.
+// Draws the space-time diagram. Each node and each client of the causal trace has a lane, time runs down,
+// and messages are slanted lines. The causal trace is bold and numbered; the rest is faint.
 import type { Step } from "../../../trace/steps.js";
 import { targetText, type FaultSpan } from "../faults.js";
 import { duration } from "../format.js";
 import type { MessageAxis } from "./axis.js";
 import type { InView } from "./in-view.js";
-import { messageLook, stretchLooks } from "./looks.js";
+import { messageStyle, stretchStyles } from "./styles.js";
 import { clientLane, type DrawnMessage } from "./shapes.js";
 
 export interface Lane {
@@ -83,10 +83,10 @@ export function Picture(properties: PictureProperties) {
       {properties.stretches.map((stretch) => {
         const from = Math.max(stretch.fromNs, fromNs);
         const to = Math.min(stretch.toNs, toNs);
-        const look = stretchLooks[stretch.look];
-        if (to <= from || look === undefined) return null;
+        const attributes = stretchStyles[stretch.status];
+        if (to <= from || attributes === undefined) return null;
         const at = x(stretch.node);
-        const width = stretch.look === "leader" ? 9 : 7;
+        const width = stretch.status === "leader" ? 9 : 7;
         return (
           <rect
             key={`${stretch.node}${stretch.fromNs}`}
@@ -94,10 +94,10 @@ export function Picture(properties: PictureProperties) {
             y={y(from)}
             width={width}
             height={Math.max(2, y(to) - y(from))}
-            {...look}
+            {...attributes}
           >
             <title>
-              {stretch.node} {stretch.look} {stretch.ballot}
+              {stretch.node} {stretch.status} {stretch.ballot}
             </title>
           </rect>
         );
@@ -198,7 +198,7 @@ function Message({ message, x, y, pick, active, toNs, row }: MessageProperties) 
   const bold = step !== null || topic === "clients";
   const style = `message${topic === "clients" ? " client" : ""}${bold ? " bold" : ""}${step !== null && step === active ? " on" : ""}${fate === "held by a cut" ? " held" : ""}`;
   const late = fate === "held by a cut" && !lost ? ` (held ${duration(receivedNs - sentNs)})` : "";
-  // The story has the fields of a program's request that do not fit on its arrow.
+  // The causal trace has the fields of a program's request that do not fit on its arrow.
   const name = kind.length * letterPx > Math.abs(x2 - x1) ? kind.replace(/ \{".*/, "") : kind;
   const label = `${name}${late}${overtaken && late === "" ? " (overtaken)" : ""}`;
   return (
@@ -206,7 +206,7 @@ function Message({ message, x, y, pick, active, toNs, row }: MessageProperties) 
       <line {...ends} class="hit" />
       <line
         {...ends}
-        {...messageLook(topic)}
+        {...messageStyle(topic)}
         class={style}
         marker-end={lost ? undefined : bold ? "url(#tip)" : "url(#tip-faint)"}
       />

@@ -36,7 +36,7 @@ export interface DrawnMessage extends Item {
   readonly fate: string;
   /** Sent earlier than another that arrived before it. */
   readonly overtaken: boolean;
-  /** Its step in the story, from 1; null if it is not in the story. */
+  /** Its step in the causal trace, from 1; null if it is not in the causal trace. */
   readonly step: number | null;
 }
 
@@ -48,7 +48,7 @@ export interface LaneStretch {
   readonly node: string;
   readonly fromNs: number;
   readonly toNs: number;
-  readonly look: "down" | "paused" | "follower" | "candidate" | "leader" | "unknown";
+  readonly status: "down" | "paused" | "follower" | "candidate" | "leader" | "unknown";
   readonly ballot: string;
 }
 
@@ -75,11 +75,11 @@ export interface Shapes {
   readonly requests: readonly DrawnMessage[];
 }
 
-export function shapesOf({ events, story, nodes }: Diagram): Shapes {
+export function shapesOf({ events, causalTrace, nodes }: Diagram): Shapes {
   const steps = new Map<number, number>();
-  for (const [at, { messages }] of (story?.steps ?? []).entries())
+  for (const [at, { messages }] of (causalTrace?.steps ?? []).entries())
     for (const id of messages) if (!steps.has(id)) steps.set(id, at + 1);
-  const threads = new Set(story?.threads ?? []);
+  const threads = new Set(causalTrace?.threads ?? []);
   return {
     messages: messagesOf(events, steps),
     stretches: nodes.flatMap((node) => stretchesOf(node, events)),
@@ -124,7 +124,7 @@ function messagesOf(events: readonly TraceEvent[], steps: ReadonlyMap<number, nu
   return drawn.toReversed();
 }
 
-function lookOf(state: TracedState | null): LaneStretch["look"] {
+function statusOf(state: TracedState | null): LaneStretch["status"] {
   if (state === null) return "unknown";
   if (state.role !== "leader") return "follower";
   return state.phase === "accept" ? "leader" : "candidate";
@@ -132,23 +132,23 @@ function lookOf(state: TracedState | null): LaneStretch["look"] {
 
 function stretchesOf(node: string, events: readonly TraceEvent[]): readonly LaneStretch[] {
   const endNs = events.at(-1)?.time_ns ?? 0;
-  const stretches: { node: string; fromNs: number; toNs: number; look: LaneStretch["look"]; ballot: string }[] = [];
+  const stretches: { node: string; fromNs: number; toNs: number; status: LaneStretch["status"]; ballot: string }[] = [];
   let state: TracedState | null = null;
-  const begin = (fromNs: number, look: LaneStretch["look"], ballot: string): void => {
+  const begin = (fromNs: number, status: LaneStretch["status"], ballot: string): void => {
     const last = stretches.at(-1);
-    if (last?.look === look && last.ballot === ballot) return;
+    if (last?.status === status && last.ballot === ballot) return;
     if (last !== undefined) last.toNs = fromNs;
-    stretches.push({ node, fromNs, toNs: endNs, look, ballot });
+    stretches.push({ node, fromNs, toNs: endNs, status, ballot });
   };
   begin(events[0]?.time_ns ?? 0, "unknown", "");
   for (const event of events) {
     if (event.node !== node) continue;
     if (event.what === "state") {
       ({ state } = event);
-      begin(event.time_ns, lookOf(state), state.promised);
+      begin(event.time_ns, statusOf(state), state.promised);
     } else if (event.what === "crash") begin(event.time_ns, "down", "");
     else if (event.what === "pause") begin(event.time_ns, "paused", state?.promised ?? "");
-    else if (event.what === "resume") begin(event.time_ns, lookOf(state), state?.promised ?? "");
+    else if (event.what === "resume") begin(event.time_ns, statusOf(state), state?.promised ?? "");
     else if (event.what === "start") begin(event.time_ns, "unknown", "");
   }
   return stretches;

@@ -20,7 +20,7 @@ export function drawNodes(picture: NodesPicture): void {
     const top = place * rowHeight;
     context.fillStyle = colours["fault-tint-strong"];
     for (const fault of run.faults)
-      if (fault.record.state !== "void" && fault.nodes.has(series.node)) fillSpan(picture, fault, top, rowHeight);
+      if (fault.record.state !== "skipped" && fault.nodes.has(series.node)) fillSpan(picture, fault, top, rowHeight);
     drawStrip(picture, series, top, highest);
     nameStrip(picture, series.node, 4, top, rowHeight);
   }

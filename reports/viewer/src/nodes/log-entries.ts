@@ -9,19 +9,20 @@ export interface LogEntry {
   readonly who: string;
   readonly text: string;
   /** `cause`: the moment at which the first violation became certain. */
-  readonly look: "line" | "ours" | "cause";
+  readonly cssClass: "line" | "ours" | "cause";
 }
 
 /** Minos' events are included up to this long after the last line. */
 const afterNs = 2e9;
 /** Only the entries nearest to the violation are kept. */
-const entriesMax = 300;
+const maxEntries = 300;
 
 const stages: Readonly<Record<string, string>> = {
   requested: "asked for",
   "confirmed-on": "confirmed: it acts",
   "heal-requested": "is to end",
   "confirmed-off": "confirmed: it is over",
+  void: "skipped",
 };
 
 /** The log lines of all nodes, and Minos' events in the same span, except its lag marks. */
@@ -30,7 +31,7 @@ export function logEntries(run: Run): readonly LogEntry[] {
   const lines = logs.flatMap(({ node, lines: own, timesNs }) =>
     own.flatMap((text, at): readonly LogEntry[] => {
       const timeNs = timesNs?.[at];
-      return timeNs === undefined ? [] : [{ timeNs, who: node, text: lineText(text), look: "line" }];
+      return timeNs === undefined ? [] : [{ timeNs, who: node, text: lineText(text), cssClass: "line" }];
     }),
   );
   if (lines.length === 0) return [];
@@ -44,11 +45,11 @@ export function logEntries(run: Run): readonly LogEntry[] {
     ...verdict.violations.flatMap((violation): readonly LogEntry[] => {
       const { timeNs, class: name } = violation;
       if (timeNs === null) return [];
-      return [{ timeNs, who: "Minos", text: name, look: violation === cause ? "cause" : "ours" }];
+      return [{ timeNs, who: "Minos", text: name, cssClass: violation === cause ? "cause" : "ours" }];
     }),
   ].filter(({ timeNs }) => timeNs >= from && timeNs <= to);
   const near = causeNs ?? run.endNs;
-  const kept = nearest([...lines, ...own], entriesMax, ({ timeNs }) => Math.abs(timeNs - near));
+  const kept = nearest([...lines, ...own], maxEntries, ({ timeNs }) => Math.abs(timeNs - near));
   return kept.toSorted((one, other) => one.timeNs - other.timeNs);
 }
 
@@ -58,16 +59,16 @@ function faultEntries(fault: FaultRecord): readonly LogEntry[] {
     timeNs,
     who: "Minos",
     text: `${name}: ${stages[stage] ?? stage}`,
-    look: "ours",
+    cssClass: "ours",
   }));
 }
 
 function markEntry({ timeNs, node, what, detail }: MarkRecord): LogEntry {
   const { live_violation: live, sentence } = fieldsOf(detail);
-  if (what === "protocol-error") return { timeNs, who: "Minos", text: plain(sentence), look: "ours" };
+  if (what === "protocol-error") return { timeNs, who: "Minos", text: plain(sentence), cssClass: "ours" };
   const seen = live === undefined ? what.replaceAll("-", " ") : "the live checker found a violation";
   const text = what === "leader-change" ? leaderText(detail) : node === null ? seen : `${node} ${seen}`;
-  return { timeNs, who: "Minos", text, look: "ours" };
+  return { timeNs, who: "Minos", text, cssClass: "ours" };
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {

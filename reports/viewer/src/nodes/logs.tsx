@@ -20,7 +20,7 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
           : "No logs of this run's nodes."}
       </p>
     );
-  const cause = timed.findIndex(({ look }) => look === "cause");
+  const cause = timed.findIndex(({ cssClass }) => cssClass === "cause");
   const middle = cause === -1 ? timed.length - 1 : cause;
   const first = all ? 0 : Math.max(0, middle - shownBefore);
   const end = all ? timed.length : middle + shownAfter + 1;
@@ -44,12 +44,12 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
             class="log-lines"
             style={{ "--name-width": `${0.62 * Math.max(0, ...logs.map(({ node }) => node.length))}em` }}
           >
-            {shown.map(({ timeNs, who, text, look }, at) => (
-              <li key={first + at} class={look === "cause" ? "at-cause" : look}>
+            {shown.map(({ timeNs, who, text, cssClass }, at) => (
+              <li key={first + at} class={cssClass === "cause" ? "at-cause" : cssClass}>
                 <button type="button" class="plain" onClick={() => onMoment(timeNs)}>
                   {seconds(timeNs)}
                 </button>
-                <span class="since">{causeNs === null || look === "cause" ? "" : sinceText(timeNs - causeNs)}</span>
+                <span class="since">{causeNs === null || cssClass === "cause" ? "" : sinceText(timeNs - causeNs)}</span>
                 <span class="who">{who}</span>
                 <span class="value">{text}</span>
               </li>

@@ -29,7 +29,7 @@ function causeOf(run: Run): number {
   return run.payload.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? run.endNs;
 }
 
-export function Nodes({ run, store }: Viewed) {
+export function Nodes({ run, viewModel }: Viewed) {
   const all = useMemo(() => readSeries(run.payload.nodes), [run]);
   const [momentNs, setMoment] = useState(() => causeOf(run));
   const shown = metrics.filter((metric) => all.some((series) => valuesOf(series, metric) !== null));
@@ -38,12 +38,12 @@ export function Nodes({ run, store }: Viewed) {
     all.length === 0 ? "no status samples in this run" : "as each node reported; hatched: no answer; dark bar: leader";
   const show = (ns: number): void => {
     setMoment(ns);
-    store.show(ns - aroundNs, ns + aroundNs);
+    viewModel.show(ns - aroundNs, ns + aroundNs);
   };
   const attach = (holder: HTMLElement): void =>
     listen(holder, {
       click({ offsetX }) {
-        const ns = timeScale(store.view, holder.clientWidth).ns(offsetX);
+        const ns = timeScale(viewModel.view, holder.clientWidth).ns(offsetX);
         setMoment(Math.min(Math.max(ns, 0), run.endNs));
       },
     });
@@ -60,8 +60,8 @@ export function Nodes({ run, store }: Viewed) {
           </div>
           <TimeChart
             run={run}
-            store={store}
-            look="node-strips"
+            viewModel={viewModel}
+            cssClass="node-strips"
             label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
             height={all.length * rowHeight}
             draw={(chart) => drawNodes({ ...chart, all, metric, momentNs })}
@@ -69,7 +69,7 @@ export function Nodes({ run, store }: Viewed) {
           />
           <Silences all={all} />
           <Forks run={run} onMoment={show} />
-          <Moment run={run} store={store} all={all} shown={shown} momentNs={momentNs} onMoment={setMoment} />
+          <Moment run={run} viewModel={viewModel} all={all} shown={shown} momentNs={momentNs} onMoment={setMoment} />
         </>
       )}
       <Logs run={run} onMoment={show} />
@@ -124,7 +124,7 @@ interface MomentProperties extends Viewed {
   readonly onMoment: (ns: number) => void;
 }
 
-function Moment({ run, store, all, shown, momentNs, onMoment }: MomentProperties) {
+function Moment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProperties) {
   const beliefOf = (series: Series) => rolesOf(series, run.payload.groups).findLast(({ timeNs }) => timeNs <= momentNs);
   const missing = (["cpu", "memory"] as const)
     .filter((metric) => !shown.includes(metric))
@@ -150,7 +150,7 @@ function Moment({ run, store, all, shown, momentNs, onMoment }: MomentProperties
         <button
           type="button"
           onClick={() => {
-            store.show(momentNs - aroundNs, momentNs + aroundNs);
+            viewModel.show(momentNs - aroundNs, momentNs + aroundNs);
             jumpToTimeline();
           }}
         >
@@ -161,13 +161,13 @@ function Moment({ run, store, all, shown, momentNs, onMoment }: MomentProperties
         kind="fit"
         rows={all}
         columns={[
-          { name: "node", look: "value", isHead: true, of: ({ node }) => node },
+          { name: "node", cssClass: "value", isHead: true, of: ({ node }) => node },
           { name: "group", of: ({ group }) => group ?? "–" },
           { name: "it said", of: (series) => saidOf(beliefOf(series)) },
-          { name: "ballot", look: "value", of: (series) => beliefOf(series)?.ballot },
+          { name: "ballot", cssClass: "value", of: (series) => beliefOf(series)?.ballot },
           ...shown.map((metric) => ({
             name: metricNames[metric],
-            look: "number",
+            cssClass: "number",
             of: (series: Series) => metricText(metric, valueAt(series, metric, momentNs)),
           })),
         ]}

@@ -53,8 +53,8 @@ export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
 
 /** The running maximum of a node's decided entries, which also covers its silences. */
 function highestOf({ timesNs, decided }: Pick<Series, "timesNs" | "decided">) {
-  let most = 0;
-  return { timesNs, highest: (decided ?? []).map((value) => (most = Math.max(most, value ?? 0))) };
+  let max = 0;
+  return { timesNs, highest: (decided ?? []).map((value) => (max = Math.max(max, value ?? 0))) };
 }
 
 /** What a node said of its role over time. */

@@ -11,7 +11,7 @@ import { askedOf, serviceOf, serviceSlices, type Asked } from "./service.js";
 const rowHeight = 24;
 const slicePx = 5;
 
-export function ByNode({ run, store }: Viewed) {
+export function ByNode({ run, viewModel }: Viewed) {
   const all = useMemo(() => askedOf(run.operations, run.payload.groups), [run]);
   if (all.length === 0) return null;
   return (
@@ -23,14 +23,14 @@ export function ByNode({ run, store }: Viewed) {
             <Swatch colour="get" /> answered
           </li>
           <li>
-            <Swatch colour="info" /> failed or unknown
+            <Swatch colour="info" /> fail or info
           </li>
         </ul>
       </div>
       <TimeChart
         run={run}
-        store={store}
-        look="chart"
+        viewModel={viewModel}
+        cssClass="chart"
         label="Share answered of each node over time; the table below has the sums"
         height={all.length * rowHeight}
         draw={(chart) => draw(chart, all)}
@@ -83,15 +83,15 @@ function ServiceTable({ run, all }: { readonly run: Run; readonly all: readonly 
       rows={rows}
       columns={[
         { name: "asked", isHead: true, of: ({ name }) => name },
-        { name: "operations", look: "number", of: ({ asked }) => count(asked) },
+        { name: "operations", cssClass: "number", of: ({ asked }) => count(asked) },
         {
           name: "answered",
-          look: "number",
+          cssClass: "number",
           of: ({ asked, answered }) => (asked === 0 ? "–" : measure(answered / asked, "share")),
         },
-        { name: "longest wait for any answer", look: "number", of: ({ longestWaitNs }) => text(longestWaitNs) },
-        { name: "median latency", look: "number", of: ({ medianNs }) => text(medianNs) },
-        { name: "99 % within", look: "number", of: ({ p99Ns }) => text(p99Ns) },
+        { name: "longest wait for any answer", cssClass: "number", of: ({ longestWaitNs }) => text(longestWaitNs) },
+        { name: "median latency", cssClass: "number", of: ({ medianNs }) => text(medianNs) },
+        { name: "99 % within", cssClass: "number", of: ({ p99Ns }) => text(p99Ns) },
       ]}
     />
   );

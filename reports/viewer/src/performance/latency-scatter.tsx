@@ -129,14 +129,14 @@ function drawOthers({ context, colours }: Picture, others: ReturnType<typeof pai
 }
 
 /** The operation near a point of a chart of this width. */
-function operationAt({ run, store }: Viewed, latency: LatencyScale, width: number, x: number, y: number) {
+function operationAt({ run, viewModel }: Viewed, latency: LatencyScale, width: number, x: number, y: number) {
   const { operations } = run;
-  const scale = timeScale(store.view, width);
+  const scale = timeScale(viewModel.view, width);
   let best: number | null = null;
   let bestDistance = 12 ** 2;
   const from = lowerBound(operations.count, scale.ns(x) - latency.highNs, (row) => operations.callNs[row] ?? 0);
   for (let row = from; row < operations.count && (operations.callNs[row] ?? 0) <= scale.ns(x + 12); row++) {
-    if (!isOnKey(operations, row, store.view.key)) continue;
+    if (!isOnKey(operations, row, viewModel.view.key)) continue;
     const dx = scale.x(operations.endNs[row] ?? Number.NaN) - x;
     const dy = latency.y(latencyNs(operations, row)) - y;
     const distance = dx * dx + dy * dy;
@@ -148,7 +148,7 @@ function operationAt({ run, store }: Viewed, latency: LatencyScale, width: numbe
   return best;
 }
 
-export function Scatter({ run, store }: Viewed) {
+export function Scatter({ run, viewModel }: Viewed) {
   const cursor = useRef<HTMLDivElement>(null);
   const latency = useMemo(() => latencyScale(run), [run]);
   const scratch = useMemo(() => contextOf(document.createElement("canvas"), { willReadFrequently: true }), []);
@@ -157,21 +157,29 @@ export function Scatter({ run, store }: Viewed) {
     drawOthers(picture, paintDots(picture, latency, scratch));
   };
   const attach = (holder: HTMLElement): void => {
-    store.listen(({ hoverNs }) => {
+    viewModel.listen(({ hoverNs }) => {
       if (cursor.current === null) return;
       cursor.current.hidden = hoverNs === null;
-      if (hoverNs !== null) cursor.current.style.left = `${timeScale(store.view, holder.clientWidth).x(hoverNs)}px`;
+      if (hoverNs !== null) cursor.current.style.left = `${timeScale(viewModel.view, holder.clientWidth).x(hoverNs)}px`;
     });
-    navigate(holder, store, {
+    navigate(holder, viewModel, {
       click: (x, y) => {
-        const operation = operationAt({ run, store }, latency, holder.clientWidth, x, y);
-        if (operation !== null) showOperation(store, run, operation);
+        const operation = operationAt({ run, viewModel }, latency, holder.clientWidth, x, y);
+        if (operation !== null) showOperation(viewModel, run, operation);
       },
     });
   };
   const label = `Latency of ${count(run.operations.count)} operations over time, logarithmic. The quantiles below show the same in numbers.`;
   return (
-    <TimeChart run={run} store={store} look="chart draggable" label={label} height={height} draw={draw} attach={attach}>
+    <TimeChart
+      run={run}
+      viewModel={viewModel}
+      cssClass="chart draggable"
+      label={label}
+      height={height}
+      draw={draw}
+      attach={attach}
+    >
       <div ref={cursor} class="cursor" hidden />
     </TimeChart>
   );

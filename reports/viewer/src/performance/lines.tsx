@@ -35,7 +35,7 @@ function tickText(value: number | null, unit: string): string {
   return value >= 1000 ? `${short(value / 1000)} s` : value >= 1 ? `${short(value)} ms` : `${short(value * 1000)} µs`;
 }
 
-function optionsOf({ run, store, lines, logarithmic, unit }: Properties, width: number): uPlot.Options {
+function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, width: number): uPlot.Options {
   const colours = palette();
   const font = "11px system-ui, sans-serif";
   const axis = { stroke: colours.muted, font, grid: { stroke: colours.grid, width: 1 }, ticks: { show: false } };
@@ -79,7 +79,7 @@ function optionsOf({ run, store, lines, logarithmic, unit }: Properties, width: 
       drawClear: [
         ({ ctx: context, bbox }) => {
           const ratio = uPlot.pxRatio;
-          const chart = chartOf(context, run, store.view, width, bbox.height / ratio);
+          const chart = chartOf(context, run, viewModel.view, width, bbox.height / ratio);
           context.save();
           context.setTransform(ratio, 0, 0, ratio, 0, bbox.top);
           tintFaults(chart, 0, chart.height);
@@ -90,7 +90,7 @@ function optionsOf({ run, store, lines, logarithmic, unit }: Properties, width: 
       setSelect: [
         (plot) => {
           if (plot.select.width < 4) return;
-          store.show(
+          viewModel.show(
             plot.posToVal(plot.select.left, "x") * 1e9,
             plot.posToVal(plot.select.left + plot.select.width, "x") * 1e9,
           );
@@ -101,7 +101,7 @@ function optionsOf({ run, store, lines, logarithmic, unit }: Properties, width: 
   };
 }
 
-function dataOf({ run, store: { view }, lines }: Properties): uPlot.AlignedData {
+function dataOf({ run, viewModel: { view }, lines }: Properties): uPlot.AlignedData {
   const [fromNs, toNs] = [Math.max(0, view.fromNs), Math.min(run.endNs, view.toNs)];
   const buckets = bucketsOf(run.operations, fromNs, toNs, bucketsWanted, view.key);
   return [[...buckets.seconds], ...lines.map((line) => [...line.values(buckets)])];
@@ -124,13 +124,16 @@ function LineKey({ lines }: { readonly lines: readonly Line[] }) {
 
 /** A chart with its title and the meaning of its lines. */
 export function Lines(properties: Properties) {
-  const { store, lines, title } = properties;
+  const { viewModel, lines, title } = properties;
   const holder = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const element = holder.current;
     if (element === null) return;
     let plot: uPlot | null = null;
-    const range = (): { min: number; max: number } => ({ min: store.view.fromNs / 1e9, max: store.view.toNs / 1e9 });
+    const range = (): { min: number; max: number } => ({
+      min: viewModel.view.fromNs / 1e9,
+      max: viewModel.view.toNs / 1e9,
+    });
     const make = (): void => {
       plot?.destroy();
       plot = null;
@@ -138,11 +141,11 @@ export function Lines(properties: Properties) {
       plot = new uPlot(optionsOf(properties, element.clientWidth), dataOf(properties), element);
       plot.setScale("x", range());
       plot.over.addEventListener("mousemove", (event) => {
-        const scale = timeScale(store.view, element.clientWidth);
-        store.set({ hoverNs: scale.ns(event.clientX - element.getBoundingClientRect().left) });
+        const scale = timeScale(viewModel.view, element.clientWidth);
+        viewModel.set({ hoverNs: scale.ns(event.clientX - element.getBoundingClientRect().left) });
       });
-      plot.over.addEventListener("mouseleave", () => store.set({ hoverNs: null }));
-      plot.over.addEventListener("dblclick", () => store.showAll());
+      plot.over.addEventListener("mouseleave", () => viewModel.set({ hoverNs: null }));
+      plot.over.addEventListener("dblclick", () => viewModel.showAll());
     };
     let width = 0;
     new ResizeObserver(() => {
@@ -155,11 +158,11 @@ export function Lines(properties: Properties) {
       plot?.setScale("x", range());
       plot?.redraw(true, true);
     });
-    store.listenToSpan(() => {
+    viewModel.listenToSpan(() => {
       plot?.setScale("x", range());
       countAgain();
     });
-    store.listen(({ hoverNs }, before) => {
+    viewModel.listen(({ hoverNs }, before) => {
       if (plot === null || hoverNs === before.hoverNs) return;
       plot.setCursor({ left: hoverNs === null ? -10 : plot.valToPos(hoverNs / 1e9, "x"), top: 1 }, false);
     });

@@ -20,7 +20,7 @@ const quantiles: readonly Line[] = [
 const outcomeLines: readonly Line[] = [
   { label: "ok", values: (buckets) => buckets.ok, colour: "put", dash: [], fill: true },
   { label: "fail", values: (buckets) => buckets.fail, colour: "fail", dash: [6, 3] },
-  { label: "unknown", values: (buckets) => buckets.info, colour: "info", dash: [2, 2] },
+  { label: "info", values: (buckets) => buckets.info, colour: "info", dash: [2, 2] },
 ];
 const dashes = [[], [7, 3], [2, 2], [9, 3, 2, 3]];
 
@@ -33,7 +33,7 @@ function Numbers({ run }: { readonly run: Run }) {
     text: (value: number) => string,
   ): Column<number> => ({
     name,
-    look: "number",
+    cssClass: "number",
     of: (slice) => {
       const value = values[slice] ?? null;
       return value === null ? "–" : text(value);
@@ -54,7 +54,7 @@ function Numbers({ run }: { readonly run: Run }) {
   );
 }
 
-export function Performance({ run, store }: Viewed) {
+export function Performance({ run, viewModel }: Viewed) {
   const overall = useMemo(() => overallQuantiles(run.operations), [run]);
   const functionLines = run.operations.functions.map((name, index): Line => ({
     label: name,
@@ -71,21 +71,21 @@ export function Performance({ run, store }: Viewed) {
   return (
     <Section id="performance" title="Latency and rates" about={about}>
       <h3>Latency of each operation</h3>
-      <Scatter run={run} store={store} />
+      <Scatter run={run} viewModel={viewModel} />
       <Lines
         title="Latency quantiles of answered operations"
         run={run}
-        store={store}
+        viewModel={viewModel}
         lines={quantiles}
         unit="ms"
         logarithmic
       />
-      <Lines title="Operations per second, by outcome" run={run} store={store} lines={outcomeLines} unit="/s" />
-      <Lines title="Answered per second, by function" run={run} store={store} lines={functionLines} unit="/s" />
+      <Lines title="Operations per second, by outcome" run={run} viewModel={viewModel} lines={outcomeLines} unit="/s" />
+      <Lines title="Answered per second, by function" run={run} viewModel={viewModel} lines={functionLines} unit="/s" />
       <Alternative title="Latencies and rates as a table">
         <Numbers run={run} />
       </Alternative>
-      <ByNode run={run} store={store} />
+      <ByNode run={run} viewModel={viewModel} />
       <RecoveryTable run={run} />
     </Section>
   );

@@ -10,7 +10,7 @@ const after = (ns: number | null): string => (ns === null ? "never" : duration(n
 
 const everyNode: Column<Recovery> = {
   name: "every node after",
-  look: "number",
+  cssClass: "number",
   of: ({ everyNodeNs }) => after(everyNodeNs),
 };
 
@@ -25,7 +25,7 @@ export function RecoveryTable({ run }: { readonly run: Run }) {
         caption="From the confirmed heal to the first answer to an operation that was sent after it; never: the run ended first"
         rows={rows}
         columns={[
-          { name: "#", look: "number", of: ({ fault }) => fault.record.fault },
+          { name: "#", cssClass: "number", of: ({ fault }) => fault.record.fault },
           {
             name: "fault",
             isHead: true,
@@ -35,12 +35,12 @@ export function RecoveryTable({ run }: { readonly run: Run }) {
               </>
             ),
           },
-          { name: "healed at", look: "number", of: ({ healNs }) => seconds(healNs) },
-          { name: "first answer after", look: "number", of: ({ firstAnswerNs }) => after(firstAnswerNs) },
+          { name: "healed at", cssClass: "number", of: ({ healNs }) => seconds(healNs) },
+          { name: "first answer after", cssClass: "number", of: ({ firstAnswerNs }) => after(firstAnswerNs) },
           ...(run.operations.nodes.length === 0 ? [] : [everyNode]),
           {
             name: "note",
-            look: "value",
+            cssClass: "value",
             of: ({ silent, others }) => [
               silent.length > 0 && `no answer from ${silent.join(", ")}. `,
               others.length > 0 && `meanwhile fault ${others.join(", ")}`,

@@ -27,8 +27,8 @@ function recoveryOf(
 ): Recovery {
   const ends = [...answers.values()];
   const silent = [...answers].flatMap(([node, ns]) => (ns === Infinity ? (operations.nodes[node] ?? []) : []));
-  const first = ends.reduce((least, ns) => Math.min(least, ns), Infinity);
-  const last = ends.reduce((most, ns) => Math.max(most, ns), -Infinity);
+  const first = ends.reduce((min, ns) => Math.min(min, ns), Infinity);
+  const last = ends.reduce((max, ns) => Math.max(max, ns), -Infinity);
   const until = Number.isFinite(last) ? last : endNs;
   return {
     fault,
@@ -37,7 +37,7 @@ function recoveryOf(
     everyNodeNs: Number.isFinite(last) ? last - healNs : null,
     silent,
     others: faults
-      .filter((other) => other !== fault && other.record.state !== "void")
+      .filter((other) => other !== fault && other.record.state !== "skipped")
       .filter((other) => other.fromNs <= until && other.toNs > healNs)
       .map((other) => other.record.fault),
   };
@@ -46,7 +46,7 @@ function recoveryOf(
 /** The recovery after each confirmed heal, in fault order. It scans the operations backwards. */
 export function recoveries(operations: Operations, faults: readonly FaultSpan[], endNs: number): readonly Recovery[] {
   const healed = faults.flatMap((fault) => {
-    const healNs = fault.record.state === "void" ? null : fault.record.confirmedOffNs;
+    const healNs = fault.record.state === "skipped" ? null : fault.record.confirmedOffNs;
     return healNs === null ? [] : [{ fault, healNs }];
   });
   // By node: the earliest answer to an operation called at `row` or later.

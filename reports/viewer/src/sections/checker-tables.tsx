@@ -14,7 +14,7 @@ export function CheckerTables({ checkers }: { readonly checkers: readonly Pick<C
           columns={columns.map((name, at) => ({
             name,
             isHead: at === 0,
-            look: typeof rows[0]?.[at] === "number" ? "number" : "",
+            cssClass: typeof rows[0]?.[at] === "number" ? "number" : "",
             of: (row: (typeof rows)[number]) => row[at],
           }))}
         />

@@ -6,7 +6,7 @@ import { jumpToTimeline } from "../around.js";
 import { Json, Section, Table, type Column } from "../parts.js";
 import type { Viewed } from "../view.js";
 
-const faultSigns = { confirmed: "✓", "still on": "◐", unconfirmed: "?", void: "∅" } as const;
+const faultSigns = { confirmed: "✓", "still on": "◐", unconfirmed: "?", skipped: "∅" } as const;
 
 type StageTime = "requestedNs" | "confirmedOnNs" | "healRequestedNs" | "confirmedOffNs";
 
@@ -22,7 +22,7 @@ function stage(name: string, time: StageTime, before?: StageTime): Column<FaultR
       </>
     );
   };
-  return { name, look: "number", of };
+  return { name, cssClass: "number", of };
 }
 
 function Evidence({ fault }: { readonly fault: FaultRecord }) {
@@ -31,7 +31,7 @@ function Evidence({ fault }: { readonly fault: FaultRecord }) {
       {fault.evidence.map(({ stage, timeNs, evidence }) => (
         <div key={stage + String(timeNs)}>
           <h4>
-            {stage} <span class="muted">{seconds(timeNs, 4)}</span>
+            {stage === "void" ? "skipped" : stage} <span class="muted">{seconds(timeNs, 4)}</span>
           </h4>
           {evidence === null ? <p class="muted">no evidence</p> : <Json value={evidence} />}
         </div>
@@ -45,10 +45,10 @@ function Evidence({ fault }: { readonly fault: FaultRecord }) {
   );
 }
 
-export function Faults({ run, store }: Viewed) {
+export function Faults({ run, viewModel }: Viewed) {
   const { faults } = run.payload;
   const show = ({ requestedNs, confirmedOffNs, healRequestedNs }: FaultRecord): void => {
-    store.showAround(requestedNs, confirmedOffNs ?? healRequestedNs ?? requestedNs);
+    viewModel.showAround(requestedNs, confirmedOffNs ?? healRequestedNs ?? requestedNs);
     jumpToTimeline();
   };
   const about = faults.length === 0 ? "none" : "confirmed at the target, never by an API's answer";
@@ -57,9 +57,9 @@ export function Faults({ run, store }: Viewed) {
       {faults.length > 0 && (
         <Table
           rows={faults}
-          lookOf={({ state }) => (state === "confirmed" ? "" : "alarming")}
+          cssClassOf={({ state }) => (state === "confirmed" ? "" : "alarming")}
           columns={[
-            { name: "#", look: "number", of: ({ fault }) => fault },
+            { name: "#", cssClass: "number", of: ({ fault }) => fault },
             {
               name: "fault",
               isHead: true,
@@ -69,7 +69,7 @@ export function Faults({ run, store }: Viewed) {
                 </button>
               ),
             },
-            { name: "target", look: "value", of: ({ targets }) => targetText(targets) },
+            { name: "target", cssClass: "value", of: ({ targets }) => targetText(targets) },
             {
               name: "state",
               of: ({ state }) => (

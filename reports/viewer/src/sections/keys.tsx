@@ -46,14 +46,14 @@ function Linearization({ run, order }: { readonly run: Run; readonly order: Int3
   );
 }
 
-export function Keys({ run, store }: Viewed) {
+export function Keys({ run, viewModel }: Viewed) {
   const rows = useMemo(() => run.keyRows.toSorted(byKey), [run]);
   const about = rows.length === 0 ? "no key was judged" : `${plural(rows.length, "key")}, each judged apart`;
   const nameOf = ({ key }: KeyRow) => {
     const name = JSON.stringify(key);
     const index = run.operations.keys.indexOf(name);
     const show = (): void => {
-      store.set({ key: index });
+      viewModel.set({ key: index });
       jumpToTimeline();
     };
     return (
@@ -68,7 +68,7 @@ export function Keys({ run, store }: Viewed) {
         <Table
           rows={rows}
           idOf={({ key, checker }) => `${checker} ${JSON.stringify(key)}`}
-          lookOf={({ valid }) => (valid === true ? "" : "alarming")}
+          cssClassOf={({ valid }) => (valid === true ? "" : "alarming")}
           sortedBy={1}
           first={{ rows: 100, what: "key" }}
           columns={[
@@ -80,18 +80,18 @@ export function Keys({ run, store }: Viewed) {
             },
             {
               name: "operations",
-              look: "number",
+              cssClass: "number",
               of: ({ operations }) => count(operations),
               order: (a, b) => a.operations - b.operations,
             },
             { name: "engine", of: ({ engine }) => engine, order: (a, b) => a.engine.localeCompare(b.engine) },
             {
               name: "duration",
-              look: "number",
+              cssClass: "number",
               of: ({ durationMs }) => elapsed(durationMs * 1e6),
               order: (a, b) => a.durationMs - b.durationMs,
             },
-            { name: "why", look: "rest value-text", of: ({ reason }) => reason },
+            { name: "why", cssClass: "rest value-text", of: ({ reason }) => reason },
           ]}
           more={{
             name: "order",

@@ -17,15 +17,15 @@ interface Properties extends Viewed {
   readonly numbers: ReadonlyMap<number, number>;
 }
 
-export function Orders({ run, store, explanation, numbers }: Properties) {
+export function Orders({ run, viewModel, explanation, numbers }: Properties) {
   const [chosen, setChosen] = useState(0);
   const { partials } = explanation;
   const partial = partials[chosen];
   if (partial === undefined) return null;
   return (
-    <section class="orders" aria-label="How far an order goes">
+    <section class="orders" aria-label="Longest linearizable prefix">
       <div class="orders-head">
-        <h4>How far an order goes</h4>
+        <h4>Longest linearizable prefix</h4>
         {partials.length > 1 && (
           <div class="segments" role="group" aria-label="Orders that were tried">
             {partials.map(({ notPlaced }, index) => (
@@ -41,7 +41,7 @@ export function Orders({ run, store, explanation, numbers }: Properties) {
           </div>
         )}
       </div>
-      <Order key={chosen} run={run} store={store} partial={partial} numbers={numbers} />
+      <Order key={chosen} run={run} viewModel={viewModel} partial={partial} numbers={numbers} />
     </section>
   );
 }
@@ -50,9 +50,9 @@ interface OrderProperties extends Omit<Properties, "explanation"> {
   readonly partial: PartialLinearization;
 }
 
-function Order({ run, store, partial, numbers }: OrderProperties) {
-  const [most, setMost] = useState(shownAtFirst);
-  const rows = useMemo(() => orderRows(run, partial, most), [run, partial, most]);
+function Order({ run, viewModel, partial, numbers }: OrderProperties) {
+  const [max, setMax] = useState(shownAtFirst);
+  const rows = useMemo(() => orderRows(run, partial, max), [run, partial, max]);
   const placed = rows.filter(({ place }) => place !== null).length;
   /** Counted from the last row, so that it stays where it is when earlier ones are shown. */
   const [back, setBack] = useState(0);
@@ -76,37 +76,41 @@ function Order({ run, store, partial, numbers }: OrderProperties) {
         </p>
       </div>
       {hidden > 0 && (
-        <button type="button" class="plain" disabled={!more} onClick={() => setMost(partial.order.length)}>
+        <button type="button" class="plain" disabled={!more} onClick={() => setMax(partial.order.length)}>
           {plural(hidden, "step")} before these
         </button>
       )}
       <Table
         kind="order"
         rows={rows}
-        lookOf={(row) => {
+        cssClassOf={(row) => {
           const at = rows.indexOf(row) + 1;
           const place = at === step ? "current" : at > step ? "later" : "";
           return row.place === null ? `core no-place ${place}` : place;
         }}
         columns={[
-          { name: "step", look: "number", of: ({ place }) => place ?? "✕" },
+          { name: "step", cssClass: "number", of: ({ place }) => place ?? "✕" },
           {
             name: "operation",
-            look: "value",
+            cssClass: "value",
             of: ({ operation }) => (
               <>
                 {numbers.has(operation) && <span class="badge">{numbers.get(operation)}</span>}
-                <button type="button" class="plain" onClick={() => showOperation(store, run, operation)}>
+                <button type="button" class="plain" onClick={() => showOperation(viewModel, run, operation)}>
                   {phraseOf(run, operation)}
                 </button>
                 <span class="muted who"> {whoOf(operationOf(run, operation))}</span>
               </>
             ),
           },
-          { name: "then there is", look: "value", of: ({ place, value }) => (place === null ? "no place" : value) },
+          {
+            name: "model state",
+            cssClass: "value",
+            of: ({ place, value }) => (place === null ? "not linearizable" : value),
+          },
           {
             name: "bar: from call to answer · dot: where it may have happened",
-            look: "moments",
+            cssClass: "moments",
             of: (row) => {
               const at = rows.indexOf(row);
               return <Moment row={row} before={rows[at - 1]} last={at + 1 >= placed} />;
@@ -123,13 +127,13 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
   if (row.place === null)
     return (
       <>
-        <strong>{phrase} has no place:</strong> {row.reason}.
+        <strong>{phrase} cannot be linearized:</strong> {row.reason}.
       </>
     );
   return (
     <>
       Step {row.place}: {phrase}
-      {row.value === null ? "" : `; then there is ${row.value}`}.
+      {row.value === null ? "" : `; the state is now ${row.value}`}.
     </>
   );
 }
@@ -171,7 +175,7 @@ export function Promises({ run, explanation }: Pick<Properties, "run" | "explana
           { name: "promise", isHead: true, of: ({ name }) => name },
           {
             name: "meaning",
-            look: "muted meaning-of",
+            cssClass: "muted meaning-of",
             of: ({ meaning, note, witness }) => (
               <>
                 {meaning}

@@ -5,7 +5,7 @@ import { duration, seconds } from "../format.js";
 import { Json, Section, Table } from "../parts.js";
 import type { Viewed } from "../view.js";
 
-export function Leaders({ run, store }: Viewed) {
+export function Leaders({ run, viewModel }: Viewed) {
   const { groups } = run.payload;
   const changes = useMemo(
     () =>
@@ -23,7 +23,7 @@ export function Leaders({ run, store }: Viewed) {
     [groups, run],
   );
   const show = (ns: number): void => {
-    store.show(ns - 1e9, ns + 1e9);
+    viewModel.show(ns - 1e9, ns + 1e9);
     jumpToTimeline();
   };
   const about =
@@ -40,17 +40,17 @@ export function Leaders({ run, store }: Viewed) {
           columns={[
             {
               name: "from",
-              look: "number",
+              cssClass: "number",
               of: ({ fromNs }) => (
                 <button type="button" class="plain" onClick={() => show(fromNs)}>
                   {seconds(fromNs)}
                 </button>
               ),
             },
-            { name: "for", look: "number", of: ({ fromNs, toNs }) => duration(toNs - fromNs) },
+            { name: "for", cssClass: "number", of: ({ fromNs, toNs }) => duration(toNs - fromNs) },
             { name: "group", of: ({ group }) => group },
-            { name: "node", look: "value", of: ({ node }) => node },
-            { name: "ballot", look: "value", of: ({ ballot }) => ballot },
+            { name: "node", cssClass: "value", of: ({ node }) => node },
+            { name: "ballot", cssClass: "value", of: ({ ballot }) => ballot },
           ]}
         />
       )}

@@ -1,4 +1,4 @@
-// The section about test strength: measures against their floors, and the run's blind spots.
+// The section about test strength: measures against their requirements, and the run's blind spots.
 import type { PayloadMeasure } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { measure } from "../format.js";
@@ -25,7 +25,7 @@ function PivotTable({
         { name: head, isHead: true, of: ([row]) => name(row) },
         ...table.columns.map((column) => ({
           name: column.name,
-          look: "number",
+          cssClass: "number",
           of: ([, cells]: Pivot["rows"][number]) => {
             const cell = cells.get(column.id);
             if (cell === undefined) return <span class="muted">–</span>;
@@ -37,14 +37,14 @@ function PivotTable({
   );
 }
 
-function askedOf({ bound, unit }: PayloadMeasure): string {
+function requirementOf({ bound, unit }: PayloadMeasure): string {
   if (bound === null) return "–";
   if (bound.kind === "not-asked") return "waived";
   return `${bound.kind === "at-most" ? "≤ " : "≥ "}${measure(bound.value, unit)}`;
 }
 
-/** Lists the floors that do not apply to this run, each with its reason. */
-function NotAsked({ strength }: { readonly strength: readonly PayloadMeasure[] }) {
+/** Lists the requirements that do not apply to this run, each with its reason. */
+function WaivedRequirements({ strength }: { readonly strength: readonly PayloadMeasure[] }) {
   const left = strength.flatMap(({ name, bound }) =>
     bound?.kind === "not-asked" ? [{ name, why: bound.reason }] : [],
   );
@@ -68,7 +68,7 @@ function OfRun({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
   return (
     <Table
       rows={measures}
-      lookOf={({ enough }) => (enough ? "" : "alarming")}
+      cssClassOf={({ enough }) => (enough ? "" : "alarming")}
       columns={[
         {
           name: "measure",
@@ -80,8 +80,8 @@ function OfRun({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
             </>
           ),
         },
-        { name: "value", look: "number", of: ({ value, unit }) => measure(value, unit) },
-        { name: "required", look: "number muted", of: askedOf },
+        { name: "value", cssClass: "number", of: ({ value, unit }) => measure(value, unit) },
+        { name: "required", cssClass: "number muted", of: requirementOf },
         {
           name: <span class="hidden">Enough?</span>,
           of: (one) => (
@@ -109,8 +109,8 @@ export function Strength({ run }: { readonly run: Run }) {
       <div class="two-columns">
         <OfRun measures={ofRun} />
         <div>
-          <NotAsked strength={strength} />
-          <h3 class="spaced">What such a run cannot have seen</h3>
+          <WaivedRequirements strength={strength} />
+          <h3 class="spaced">What this run did not test</h3>
           <ul class="cannot-see">
             {cannotSee.map((line) => (
               <li key={line}>{line}</li>

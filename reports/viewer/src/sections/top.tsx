@@ -11,7 +11,7 @@ import {
   systemOfPlan,
   verdictNames,
   verdictTitles,
-} from "../../../verdict-words.js";
+} from "../../../verdict-labels.js";
 import { faultsDuring, isConfirmed, targetText } from "../faults.js";
 import { count, duration, plural, seconds } from "../format.js";
 import { coreOperations, coreSpan } from "../core.js";
@@ -43,7 +43,7 @@ function planLine(run: Run): readonly string[] {
     `${plural(plan.nodes, "node")}${groups > 1 ? ` in ${groups} groups of ${plan.replication}` : ""}`,
     `${duration(plan.time_limit_ms * 1e6)} at ${plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`}`,
     `${plural(plan.concurrency, "thread")}, ${plural(plan.keys, "key")}`,
-    // The plan lacks the faults of a swarm or a replay, which arrive during the run.
+    // The plan lacks the faults of a hunt or a replay, which arrive during the run.
     `nemesis ${plan.nemesis.name}${plan.nemesis.faults.length === 0 ? "" : `, ${plural(plan.nemesis.faults.length, "fault")} planned`}`,
     `seed ${plan.seed}`,
   ];
@@ -121,7 +121,7 @@ function Facts({ run }: { readonly run: Run }) {
     [
       areTransactions(run.operations) ? "transactions" : "operations",
       count(verdict.counts.operations),
-      `${count(verdict.counts.ok)} ok · ${count(verdict.counts.fail)} fail · ${count(verdict.counts.info)} unknown`,
+      `${count(verdict.counts.ok)} ok · ${count(verdict.counts.fail)} fail · ${count(verdict.counts.info)} info`,
       false,
     ],
     ...(isRecorded(plan) ? [] : [broken]),
@@ -175,11 +175,11 @@ function ThemeButton() {
 }
 
 /** Why the verdict is unknown, and what to keep in mind. */
-function Doubts({ run }: { readonly run: Run }) {
+function UnknownReasons({ run }: { readonly run: Run }) {
   const { unknown, warnings } = run.payload.verdict;
   const next = unknown
     .slice(0, 1)
-    .flatMap(({ advice }) => (advice === undefined ? [] : { code: "next", sentence: advice }));
+    .flatMap(({ advice }) => (advice === undefined ? [] : { code: "advice", sentence: advice }));
   const all = [
     ...unknown.slice(0, 1),
     ...next,
@@ -198,8 +198,8 @@ function Doubts({ run }: { readonly run: Run }) {
   );
 }
 
-/** The context of a violation: active faults, the number of violations, and doubts. */
-function Beside({ run, store, violation }: Viewed & { readonly violation: Violation }) {
+/** The context of a violation: active faults, the number of violations, and caveats. */
+function Beside({ run, viewModel, violation }: Viewed & { readonly violation: Violation }) {
   const { verdict } = run.payload;
   const core = coreOperations(run, violation);
   const last = core.toSorted((a, b) => a.operation - b.operation).at(-1);
@@ -207,7 +207,7 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
   const fromNs = last?.callNs ?? toNs;
   const acting = fromNs === null || toNs === null ? [] : faultsDuring(run.faults, fromNs, toNs);
   const isBoundByTime = verdict.checkers.some((one) => one.checker === violation.checker && one.isBoundByTime);
-  const doubts = verdict.unknown.length + verdict.warnings.length;
+  const reasonCount = verdict.unknown.length + verdict.warnings.length;
   return (
     <>
       <p class="meanwhile">
@@ -224,7 +224,7 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
               type="button"
               class="plain"
               onClick={() => {
-                store.showAround(fault.fromNs, fault.toNs);
+                viewModel.showAround(fault.fromNs, fault.toNs);
                 jumpToTimeline();
               }}
             >
@@ -235,17 +235,17 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
         ))}
         {acting.length > 0 && "."}
       </p>
-      {doubts > 0 && (
-        <details class="doubts">
-          <summary>{plural(doubts, "doubt")} about the rest of the run; the violation stands</summary>
-          <Doubts run={run} />
+      {reasonCount > 0 && (
+        <details class="caveats">
+          <summary>{plural(reasonCount, "caveat")} about the rest of the run; the violation stands</summary>
+          <UnknownReasons run={run} />
         </details>
       )}
     </>
   );
 }
 
-export function Top({ run, store }: Viewed) {
+export function Top({ run, viewModel }: Viewed) {
   const { verdict, plan, rerun } = run.payload;
   const [first] = verdict.violations;
   const [primary, ...others] = kindsOf(verdict);
@@ -272,7 +272,11 @@ export function Top({ run, store }: Viewed) {
           </h1>
           <p class="sentence value-text">{first === undefined ? meaningOf(verdict) : first.sentence}</p>
           {first?.documented !== undefined && <Documented {...first.documented} />}
-          {first === undefined ? <Doubts run={run} /> : <Beside run={run} store={store} violation={first} />}
+          {first === undefined ? (
+            <UnknownReasons run={run} />
+          ) : (
+            <Beside run={run} viewModel={viewModel} violation={first} />
+          )}
           {first !== undefined && (
             <p class="actions">
               <a class="button" href="#why">
@@ -281,7 +285,7 @@ export function Top({ run, store }: Viewed) {
               <button
                 type="button"
                 onClick={() => {
-                  showViolation(run, store);
+                  showViolation(run, viewModel);
                   jumpToTimeline();
                 }}
               >
@@ -294,7 +298,7 @@ export function Top({ run, store }: Viewed) {
       <Facts run={run} />
       {verdict.cannotSee.length > 0 && (
         <details class="unseen">
-          <summary>What such a run cannot have seen ({verdict.cannotSee.length})</summary>
+          <summary>What this run did not test ({verdict.cannotSee.length})</summary>
           <ul>
             {verdict.cannotSee.map((text) => (
               <li key={text}>{text}</li>
@@ -304,7 +308,7 @@ export function Top({ run, store }: Viewed) {
       )}
       <p class="plan">{planLine(run).join(" · ")}</p>
       <p class="rerun">
-        <span class="muted">again:</span> <code>{rerun}</code> <Copy text={rerun} />
+        <span class="muted">rerun:</span> <code>{rerun}</code> <Copy text={rerun} />
       </p>
     </header>
   );

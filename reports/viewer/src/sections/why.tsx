@@ -8,11 +8,11 @@ import { elementOf, Section, useWidth } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import { sideBySideHeight, sideBySideShapes } from "../side-by-side.js";
 import type { View, Viewed } from "../view.js";
-import { coreOperations, edgeSentence, edgesOf, type CoreOperation } from "../core.js";
+import { coreOperations, describeEdge, edgesOf, type CoreOperation } from "../core.js";
 import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Promises } from "./orders.js";
 import { keysOf } from "../../../columns.js";
-import { nameOf } from "../../../verdict-words.js";
+import { nameOf } from "../../../verdict-labels.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
 import { badgeOf, type Run } from "../load.js";
 
@@ -41,7 +41,7 @@ function Sequences({ picture }: { picture: SideBySide }) {
   );
 }
 
-function One({ run, store, violation, place }: Viewed & { readonly violation: Violation; readonly place: number }) {
+function One({ run, viewModel, violation, place }: Viewed & { readonly violation: Violation; readonly place: number }) {
   const { explanation, counterexample } = violation;
   // Transactions have their own picture.
   const core = useMemo(() => (counterexample === undefined ? coreOperations(run, violation) : []), [run, violation]);
@@ -55,8 +55,8 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
   const ownKeys = keysOf(run.operations, core[0]?.operation ?? 0);
   const keyIndex = ownKeys.find((index) => run.operations.keys[index] === key) ?? ownKeys[0] ?? null;
   const show = (more: Partial<View> = {}): void => {
-    showViolation(run, store, place);
-    store.set(more);
+    showViolation(run, viewModel, place);
+    viewModel.set(more);
     jumpToTimeline();
   };
   return (
@@ -80,7 +80,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
       </summary>
       {counterexample !== undefined && (
         <div class="beside-levels">
-          <Anomaly run={run} store={store} example={counterexample} />
+          <Anomaly run={run} viewModel={viewModel} example={counterexample} />
           {place === 0 && <LevelSets run={run} />}
         </div>
       )}
@@ -96,7 +96,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
                   {edge.kind === "precedes" ? " → " : " ⇢ "}
                 </span>
                 <span class="badge">{badgeOf(run, edge.to.number)}</span>{" "}
-                <span class="value-text">{edgeSentence(run, edge)}</span>
+                <span class="value-text">{describeEdge(run, edge)}</span>
               </li>
             ))}
             {(violation.certificate ?? violation.culprit) !== undefined && (
@@ -108,7 +108,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
           </ol>
           {explanation !== undefined && (
             <>
-              <Orders run={run} store={store} explanation={explanation} numbers={numbers} />
+              <Orders run={run} viewModel={viewModel} explanation={explanation} numbers={numbers} />
               <Promises run={run} explanation={explanation} />
             </>
           )}
@@ -118,7 +118,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
             </summary>
             <OperationsTable
               run={run}
-              store={store}
+              viewModel={viewModel}
               rows={nearby}
               caption={`Around it${violation.key === null ? "" : ` on key ${asWritten(violation.key).slice(0, 200)}`}: its operations are numbered`}
               marked={numbers}
@@ -143,14 +143,14 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
   );
 }
 
-export function Why({ run, store }: Viewed) {
+export function Why({ run, viewModel }: Viewed) {
   const { violations } = run.payload.verdict;
   const [all, setAll] = useState(false);
   const shown = all ? violations : violations.slice(0, shownAtFirst);
   return (
     <Section id="why" title="Why" about={plural(violations.length, "violation")}>
       {shown.map((violation, place) => (
-        <One key={place} run={run} store={store} violation={violation} place={place} />
+        <One key={place} run={run} viewModel={viewModel} violation={violation} place={place} />
       ))}
       {shown.length < violations.length && (
         <button type="button" onClick={() => setAll(true)}>

@@ -3,7 +3,7 @@ import { createRef } from "preact";
 import { chartOf, contextOf, fit, keepDrawn, oncePerFrame, type Chart } from "../canvas.js";
 import { listen, navigate } from "../navigate.js";
 import type { Run } from "../load.js";
-import { timeScale, type View, type ViewStore } from "../view.js";
+import { timeScale, type View, type ViewModel } from "../view.js";
 import { drawHead, headHeight, type Spot } from "./draw-head.js";
 import { drawLanes } from "./draw-lanes.js";
 import { drawOverview, overviewOf, overviewScale, type Overview } from "./draw-overview.js";
@@ -23,7 +23,7 @@ export type Under =
   | { readonly kind: "spot"; readonly spot: Spot; readonly x: number; readonly y: number };
 
 const overviewHeight = 46;
-const lanesHeightMax = 620;
+const maxLanesHeight = 620;
 const hitSlackPx = 4;
 
 /** The page's one timeline, once it is rendered. */
@@ -31,7 +31,7 @@ export const timeline = createRef<TimelineController>();
 
 export class TimelineController {
   readonly #run: Run;
-  readonly #store: ViewStore;
+  readonly #viewModel: ViewModel;
   readonly #scroller: HTMLElement;
   /** As high as all lanes together; the canvas inside sticks to the scroller's window. */
   readonly #spacer: HTMLElement;
@@ -49,14 +49,14 @@ export class TimelineController {
   #matches: Uint8Array | null = null;
   #width = 0;
 
-  constructor(run: Run, store: ViewStore, plot: HTMLElement, under: (under: Under | null) => void) {
+  constructor(run: Run, viewModel: ViewModel, plot: HTMLElement, under: (under: Under | null) => void) {
     this.#run = run;
-    this.#store = store;
+    this.#viewModel = viewModel;
     this.#scroller = part(plot, ".scroller", HTMLElement);
     this.#spacer = part(plot, ".scroller > div", HTMLElement);
     this.#under = under;
     this.#overview = overviewOf(run);
-    this.#layout = layOut(run.operations, store.view.lanes, store.view.key, run.endNs);
+    this.#layout = layOut(run.operations, viewModel.view.lanes, viewModel.view.key, run.endNs);
     this.#strip = contextOf(part(plot, ".overview", HTMLCanvasElement));
     this.#head = contextOf(part(plot, ".head-holder canvas", HTMLCanvasElement));
     this.#lanes = contextOf(part(plot, ".sticky", HTMLCanvasElement));
@@ -72,7 +72,7 @@ export class TimelineController {
   /** The input for an exported picture; undefined before the first draw. */
   pictured(): Pictured | undefined {
     if (this.#width === 0) return undefined;
-    const { view } = this.#store;
+    const { view } = this.#viewModel;
     return { run: this.#run, view, layout: this.#layout, matches: this.#matches, width: this.#width };
   }
 
@@ -97,9 +97,9 @@ export class TimelineController {
 
   #attach(): void {
     const scroller = this.#scroller;
-    this.#store.listen((view, before) => this.#changed(view, before));
-    navigate(this.#spacer, this.#store, {
-      click: (x, y) => this.#store.set({ pinned: this.#operationAt(x, y) }),
+    this.#viewModel.listen((view, before) => this.#changed(view, before));
+    navigate(this.#spacer, this.#viewModel, {
+      click: (x, y) => this.#viewModel.set({ pinned: this.#operationAt(x, y) }),
       hover: (x, y) => {
         const operation = this.#operationAt(x, y);
         this.#under(operation === null ? null : { kind: "operation", operation, x, y: y - scroller.scrollTop });
@@ -107,10 +107,10 @@ export class TimelineController {
       leave: () => this.#under(null),
       scroll: (byPx) => (scroller.scrollTop += byPx),
     });
-    navigate(this.#head.canvas, this.#store, {
+    navigate(this.#head.canvas, this.#viewModel, {
       click: (x, y) => {
         const span = this.#spotAt(x, y)?.span;
-        if (span != null) this.#store.showAround(span.fromNs, span.toNs);
+        if (span != null) this.#viewModel.showAround(span.fromNs, span.toNs);
       },
       hover: (x, y) => {
         const spot = this.#spotAt(x, y);
@@ -128,9 +128,9 @@ export class TimelineController {
       if ((event.buttons & 1) === 0) return;
       const scale = overviewScale(this.#run, this.#width);
       const ns = scale.ns(event.clientX - overview.getBoundingClientRect().left);
-      const { fromNs, toNs } = this.#store.view;
-      const span = this.#store.wholeShown ? this.#run.endNs / 8 : toNs - fromNs;
-      this.#store.show(ns - span / 2, ns + span / 2);
+      const { fromNs, toNs } = this.#viewModel.view;
+      const span = this.#viewModel.wholeShown ? this.#run.endNs / 8 : toNs - fromNs;
+      this.#viewModel.show(ns - span / 2, ns + span / 2);
     };
     listen(overview, {
       pointerdown(event) {
@@ -160,7 +160,7 @@ export class TimelineController {
 
   /** The operation under a point of the lanes (y counted from the top of all lanes). */
   #operationAt(x: number, y: number): number | null {
-    const scale = timeScale(this.#store.view, this.#width);
+    const scale = timeScale(this.#viewModel.view, this.#width);
     if (x < scale.left - hitSlackPx || x > scale.right + hitSlackPx) return null;
     const row = this.#layout.rows.find((candidate) => y >= candidate.top && y < candidate.top + candidate.height);
     if (row === undefined) return null;
@@ -168,12 +168,12 @@ export class TimelineController {
   }
 
   #chart(context: CanvasRenderingContext2D, height: number): Chart {
-    return chartOf(fit(context, this.#width, height), this.#run, this.#store.view, this.#width, height);
+    return chartOf(fit(context, this.#width, height), this.#run, this.#viewModel.view, this.#width, height);
   }
 
   draw(): void {
     const scroller = this.#scroller;
-    const height = Math.min(this.#layout.height, lanesHeightMax);
+    const height = Math.min(this.#layout.height, maxLanesHeight);
     scroller.style.height = `${height}px`;
     this.#spacer.style.height = `${this.#layout.height}px`;
     if (scroller.clientWidth === 0) return;

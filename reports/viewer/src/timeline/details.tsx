@@ -45,7 +45,7 @@ export function Tooltip({ run, under, width }: { readonly run: Run; readonly und
 }
 
 /** All that is known of the selected operation. */
-export function Details({ run, store, operation }: Viewed & { readonly operation: number }) {
+export function Details({ run, viewModel, operation }: Viewed & { readonly operation: number }) {
   const { operations } = run;
   const { callNs, endNs, outcome, key, process, node } = operationOf(run, operation);
   const systemIndex = operations.systemIndex[operation] ?? Number.NaN;
@@ -70,7 +70,7 @@ export function Details({ run, store, operation }: Viewed & { readonly operation
     ["error", operations.error(operation)],
     ["number", `${operation}`],
   ];
-  const violation = useView(store, (view) => view.violation);
+  const violation = useView(viewModel, (view) => view.violation);
   const core = coreIn(run, { violation });
   const nearby = useMemo(() => around(run, [operation], 5, 6), [run, operation]);
   return (
@@ -79,7 +79,7 @@ export function Details({ run, store, operation }: Viewed & { readonly operation
         <h3 class="value">{labelOf(run, operation).slice(0, 300)}</h3>
         <button
           type="button"
-          onClick={() => store.set({ pinned: null })}
+          onClick={() => viewModel.set({ pinned: null })}
           aria-label="Close the selected operation (Escape)"
         >
           ✕
@@ -98,7 +98,7 @@ export function Details({ run, store, operation }: Viewed & { readonly operation
         </dl>
         <OperationsTable
           run={run}
-          store={store}
+          viewModel={viewModel}
           rows={nearby}
           caption={`Around it on key ${key}`}
           marked={core}
@@ -110,17 +110,17 @@ export function Details({ run, store, operation }: Viewed & { readonly operation
 }
 
 /** The operations in view, as text. */
-export function InView({ run, store }: Viewed) {
-  const called = () => operationsInView(run.operations, store.view, tableRows);
+export function InView({ run, viewModel }: Viewed) {
+  const called = () => operationsInView(run.operations, viewModel.view, tableRows);
   const [rows, setRows] = useState(called);
-  const violation = useView(store, (view) => view.violation);
-  useEffect(() => store.listenToSpan(debounced(() => setRows(called()), 200)), [run, store]);
+  const violation = useView(viewModel, (view) => view.violation);
+  useEffect(() => viewModel.listenToSpan(debounced(() => setRows(called()), 200)), [run, viewModel]);
   if (rows.length === 0) return <p class="muted">No operation was called in this span.</p>;
   const many = rows.length === tableRows ? `The first ${tableRows} operations` : plural(rows.length, "operation");
   return (
     <OperationsTable
       run={run}
-      store={store}
+      viewModel={viewModel}
       rows={rows}
       caption={`${many} called in view`}
       marked={coreIn(run, { violation })}

@@ -53,7 +53,7 @@ function placeFaults(faults: readonly FaultSpan[]): readonly PlacedFault[] {
 }
 
 function levelsOf(placed: readonly PlacedFault[]): number {
-  return placed.reduce((most, { level }) => Math.max(most, level + 1), 0);
+  return placed.reduce((max, { level }) => Math.max(max, level + 1), 0);
 }
 
 export function headHeight(run: Run): number {
@@ -150,8 +150,8 @@ function drawFault(picture: Chart, fault: PlacedFault, top: number, spots: Spot[
   context.font = labelFont;
   const target = targetText(record.targets);
   const room = Math.max(box.right, Math.min(scale.x(fault.labelUntilNs) - 4, scale.right));
-  const doubt = confirmed ? "" : record.state === "void" ? "∅ " : "? ";
-  boxText(context, `${doubt}${faultShort(record)}`, box.left, room, (top + bottom) / 2 + 0.5);
+  const mark = confirmed ? "" : record.state === "skipped" ? "∅ " : "? ";
+  boxText(context, `${mark}${faultShort(record)}`, box.left, room, (top + bottom) / 2 + 0.5);
   context.fillStyle = colours.muted;
   context.font = smallFont;
   boxText(context, target, box.left - 3, room, bottom + 8);

@@ -21,7 +21,7 @@ function download(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-export function Export({ run, store, found }: Properties) {
+export function Export({ run, viewModel, found }: Properties) {
   const [status, setStatus] = useState("");
   const name = run.payload.run.id.replaceAll(/[^\w.-]+/g, "-").slice(0, 80);
   const guarded = async (make: () => Promise<string> | string): Promise<void> => {
@@ -40,9 +40,9 @@ export function Export({ run, store, found }: Properties) {
   };
   const history = (kind: ExportKind): string => {
     const wanted = found === null ? null : new Set(found);
-    const chosen = operationsInView(run.operations, store.view).filter((row) => wanted?.has(row) ?? true);
+    const chosen = operationsInView(run.operations, viewModel.view).filter((row) => wanted?.has(row) ?? true);
     if (chosen.length === 0) return "no operation is in view";
-    const file = historyFile(run, chosen, kind, store.view.toNs);
+    const file = historyFile(run, chosen, kind, viewModel.view.toNs);
     if (!file.ok) return file.problem;
     download(`${name}.jsonl`, new Blob([file.text], { type: "application/jsonl" }));
     return `${name}.jsonl, ${plural(file.operations, "operation")}`;

@@ -6,7 +6,7 @@ import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
 import { areTransactions, outcomes } from "../../../columns.js";
 import { isRecorded, pageClock } from "../../../payload.js";
 import { operationOf, type Run } from "../load.js";
-import { isolationOf } from "../../../verdict-words.js";
+import { isolationOf } from "../../../verdict-labels.js";
 
 export type ExportKind = "these" | "their keys";
 

@@ -1,5 +1,5 @@
 // Exports the timeline as a picture: a title, the head, and all lanes, even those out of view.
-import { verdictTitles } from "../../../verdict-words.js";
+import { verdictTitles } from "../../../verdict-labels.js";
 import { chartOf, clear, contextOf } from "../canvas.js";
 import { seconds } from "../format.js";
 import type { Run } from "../load.js";
@@ -19,7 +19,7 @@ export interface Pictured {
 
 const titleHeight = 30;
 /** Lanes below this are left out, which the title says. */
-const lanesHeightMax = 4000;
+const maxLanesHeight = 4000;
 const pixelsPerUnit = 2;
 
 function titleOf({ run, view, layout }: Pictured): string {
@@ -27,12 +27,12 @@ function titleOf({ run, view, layout }: Pictured): string {
   const classes = [...new Set(payload.verdict.violations.map((violation) => violation.class))].slice(0, 3);
   const verdict = [verdictTitles[`${payload.verdict.valid}`], classes.join(", ")].filter(Boolean).join(": ");
   const key = view.key === null ? "" : ` · key ${run.operations.keys[view.key] ?? ""}`;
-  const cut = layout.height > lanesHeightMax ? " · not all lanes" : "";
+  const cut = layout.height > maxLanesHeight ? " · not all lanes" : "";
   return `${verdict} · ${payload.plan.name} · ${seconds(Math.max(0, view.fromNs))} – ${seconds(Math.min(view.toNs, run.endNs))} · by ${view.lanes}${key}${cut}`;
 }
 
 function lanesHeight(layout: Layout): number {
-  return Math.min(layout.height, lanesHeightMax);
+  return Math.min(layout.height, maxLanesHeight);
 }
 
 function pictureHeight({ run, layout }: Pictured): number {

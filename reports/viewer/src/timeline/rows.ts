@@ -56,14 +56,14 @@ export function lowerBound(length: number, wanted: number, of: (place: number) =
   return low;
 }
 
-/** The first `most` operations called in view that pass the key filter. */
+/** The first `max` operations called in view that pass the key filter. */
 export function operationsInView(
   operations: Operations,
   { fromNs, toNs, key }: Pick<View, "fromNs" | "toNs" | "key">,
-  most = Number.POSITIVE_INFINITY,
+  max = Number.POSITIVE_INFINITY,
 ): readonly number[] {
   const found: number[] = [];
-  for (let row = 0; row < operations.count && found.length < most; row++) {
+  for (let row = 0; row < operations.count && found.length < max; row++) {
     const callNs = operations.callNs[row] ?? 0;
     if (callNs >= fromNs && callNs <= toNs && isOnKey(operations, row, key)) found.push(row);
   }

@@ -8,7 +8,7 @@ import { labelOf, operationOf, type Run } from "../load.js";
 import { handleKey, moves } from "../navigate.js";
 import { showViolation } from "../show-violation.js";
 import { Alternative, Section } from "../parts.js";
-import { useView, type Viewed, type ViewStore } from "../view.js";
+import { useView, type Viewed, type ViewModel } from "../view.js";
 import { timeline, TimelineController, type Under } from "./controller.js";
 import { Details, InView, Tooltip } from "./details.js";
 import { Export } from "./export.js";
@@ -16,8 +16,8 @@ import { lowerBound } from "./rows.js";
 import { Legend, Toolbar, useSearch } from "./toolbar.js";
 
 /** Next or previous operation of the selected one's row. */
-function step(run: Run, store: ViewStore, controller: TimelineController, by: 1 | -1): void {
-  const { pinned, fromNs } = store.view;
+function step(run: Run, viewModel: ViewModel, controller: TimelineController, by: 1 | -1): void {
+  const { pinned, fromNs } = viewModel.view;
   const row = pinned === null ? undefined : controller.layout.rows[controller.layout.rowOf[pinned] ?? -1];
   if (pinned === null || row === undefined) {
     const first = controller.layout.rows.find((candidate) => candidate.operations.length > 0);
@@ -28,19 +28,19 @@ function step(run: Run, store: ViewStore, controller: TimelineController, by: 1 
       (index) => run.operations.callNs[first.operations[index] ?? 0] ?? 0,
     );
     const operation = first.operations[Math.min(place, first.operations.length - 1)];
-    if (operation !== undefined) showOperation(store, run, operation);
+    if (operation !== undefined) showOperation(viewModel, run, operation);
     return;
   }
   const next = row.operations[row.operations.indexOf(pinned) + by];
-  if (next !== undefined) showOperation(store, run, next);
+  if (next !== undefined) showOperation(viewModel, run, next);
 }
 
-function nextFault({ faults }: Run, store: ViewStore, by: 1 | -1): void {
-  const middle = (store.view.fromNs + store.view.toNs) / 2;
+function nextFault({ faults }: Run, viewModel: ViewModel, by: 1 | -1): void {
+  const middle = (viewModel.view.fromNs + viewModel.view.toNs) / 2;
   const distance = ({ fromNs, toNs }: FaultSpan): number => ((fromNs + toNs) / 2 - middle) * by;
   const ahead = (span: FaultSpan): boolean => distance(span) > 1;
   const next = by === 1 ? faults.find(ahead) : faults.findLast(ahead);
-  if (next !== undefined) store.showAround(next.fromNs, next.toNs);
+  if (next !== undefined) viewModel.showAround(next.fromNs, next.toNs);
 }
 
 /** What a screen reader says of the picture as a whole. */
@@ -49,19 +49,19 @@ function summaryOf(run: Run): string {
   const faults = run.payload.faults.length;
   return (
     `Timeline of ${plural(run.operations.count, "operation")} over ${seconds(run.endNs, 1)}: ${count(counts.ok)} ok, ${count(counts.fail)} failed, ` +
-    `${count(counts.info)} of unknown outcome, under ${plural(faults, "fault")}. Keys: plus and minus zoom, arrows move, ` +
+    `${count(counts.info)} indeterminate, under ${plural(faults, "fault")}. Keys: plus and minus zoom, arrows move, ` +
     `N and P select the next and previous operation, F the next fault, V the violation, 0 the whole run. A table of the operations in view follows.`
   );
 }
 
-export function Timeline({ run, store }: Viewed) {
+export function Timeline({ run, viewModel }: Viewed) {
   const plot = useRef<HTMLDivElement>(null);
   const [under, setUnder] = useState<Under | null>(null);
-  const pinned = useView(store, (view) => view.pinned);
-  const found = useSearch({ run, store });
+  const pinned = useView(viewModel, (view) => view.pinned);
+  const found = useSearch({ run, viewModel });
 
   useEffect(() => {
-    if (plot.current !== null) timeline.current = new TimelineController(run, store, plot.current, setUnder);
+    if (plot.current !== null) timeline.current = new TimelineController(run, viewModel, plot.current, setUnder);
   }, []);
 
   useEffect(() => timeline.current?.setMatches(found), [found]);
@@ -74,14 +74,14 @@ export function Timeline({ run, store }: Viewed) {
     const own = timeline.current;
     if (own === null) return;
     handleKey(event, {
-      ...moves(store, event.shiftKey),
-      n: () => step(run, store, own, 1),
-      p: () => step(run, store, own, -1),
-      f: () => nextFault(run, store, 1),
-      F: () => nextFault(run, store, -1),
-      v: () => showViolation(run, store),
-      Enter: () => pinned !== null && showOperation(store, run, pinned),
-      Escape: () => store.set({ pinned: null }),
+      ...moves(viewModel, event.shiftKey),
+      n: () => step(run, viewModel, own, 1),
+      p: () => step(run, viewModel, own, -1),
+      f: () => nextFault(run, viewModel, 1),
+      F: () => nextFault(run, viewModel, -1),
+      v: () => showViolation(run, viewModel),
+      Enter: () => pinned !== null && showOperation(viewModel, run, pinned),
+      Escape: () => viewModel.set({ pinned: null }),
     });
   };
   const selected = operationOf(run, pinned ?? 0);
@@ -94,8 +94,8 @@ export function Timeline({ run, store }: Viewed) {
   );
   return (
     <Section id="timeline" title="Timeline" about={about}>
-      <Toolbar run={run} store={store} found={found}>
-        <Export run={run} store={store} found={found} />
+      <Toolbar run={run} viewModel={viewModel} found={found}>
+        <Export run={run} viewModel={viewModel} found={found} />
       </Toolbar>
       <div ref={plot} class="plot" style={{ position: "relative" }}>
         <canvas class="overview" aria-hidden="true" />
@@ -129,9 +129,9 @@ export function Timeline({ run, store }: Viewed) {
           ? ""
           : `${labelOf(run, pinned)}, ${outcomes[selected.outcome]}, process ${selected.process}, called at ${seconds(selected.callNs)}`}
       </p>
-      {pinned !== null && <Details run={run} store={store} operation={pinned} />}
+      {pinned !== null && <Details run={run} viewModel={viewModel} operation={pinned} />}
       <Alternative title="The operations in view as a table">
-        <InView run={run} store={store} />
+        <InView run={run} viewModel={viewModel} />
       </Alternative>
     </Section>
   );

@@ -10,12 +10,12 @@ import { functionColour } from "../palette.js";
 import { search } from "../search.js";
 import { Swatch } from "../parts.js";
 import { showViolation } from "../show-violation.js";
-import { laneKindsOf, useView, type Viewed, type ViewStore } from "../view.js";
+import { laneKindsOf, useView, type Viewed, type ViewModel } from "../view.js";
 
 const searchDelayMs = 160;
 
-export function useSearch({ run, store }: Viewed): Int32Array | null {
-  const query = useView(store, (view) => view.query);
+export function useSearch({ run, viewModel }: Viewed): Int32Array | null {
+  const query = useView(viewModel, (view) => view.query);
   const [found, setFound] = useState<Int32Array | null>(null);
   useEffect(() => {
     if (query.trim() === "") {
@@ -40,16 +40,16 @@ interface Properties extends Viewed {
   readonly found: Int32Array | null;
 }
 
-function SearchBox({ run, store, found }: Properties) {
-  const query = useView(store, (view) => view.query);
-  const pinned = useView(store, (view) => view.pinned);
+function SearchBox({ run, viewModel, found }: Properties) {
+  const query = useView(viewModel, (view) => view.query);
+  const pinned = useView(viewModel, (view) => view.pinned);
   const place = found === null || pinned === null ? -1 : found.indexOf(pinned);
   const none = found === null || found.length === 0;
   const go = (by: 1 | -1): void => {
     if (found === null || found.length === 0) return;
     const from = pinned ?? -1;
     const next = by === 1 ? found.find((row) => row > from) : found.findLast((row) => row < from);
-    showOperation(store, run, next ?? found.at(by === 1 ? 0 : -1) ?? 0);
+    showOperation(viewModel, run, next ?? found.at(by === 1 ? 0 : -1) ?? 0);
   };
   return (
     <div class="search" role="search">
@@ -63,11 +63,11 @@ function SearchBox({ run, store, found }: Properties) {
         value={query}
         autocomplete="off"
         spellcheck={false}
-        onInput={(event) => store.set({ query: event.currentTarget.value })}
+        onInput={(event) => viewModel.set({ query: event.currentTarget.value })}
         onKeyDown={(event) => {
           if (event.key === "Enter") go(event.shiftKey ? -1 : 1);
           else if (event.key === "Escape") {
-            store.set({ query: "" });
+            viewModel.set({ query: "" });
             event.currentTarget.blur();
           } else return;
           event.preventDefault();
@@ -87,15 +87,15 @@ function SearchBox({ run, store, found }: Properties) {
   );
 }
 
-const zooms: readonly (readonly [sign: string, label: string, zoom: (store: ViewStore) => void])[] = [
-  ["+", "Zoom in (+)", (store) => store.zoom(0.5)],
-  ["−", "Zoom out (-)", (store) => store.zoom(2)],
-  ["all", "Show all of the run (0)", (store) => store.showAll()],
+const zooms: readonly (readonly [sign: string, label: string, zoom: (viewModel: ViewModel) => void])[] = [
+  ["+", "Zoom in (+)", (viewModel) => viewModel.zoom(0.5)],
+  ["−", "Zoom out (-)", (viewModel) => viewModel.zoom(2)],
+  ["all", "Show all of the run (0)", (viewModel) => viewModel.showAll()],
 ];
 
-export function Toolbar({ run, store, found, children }: Properties & { readonly children: ComponentChildren }) {
-  const lanes = useView(store, (view) => view.lanes);
-  const key = useView(store, (view) => view.key);
+export function Toolbar({ run, viewModel, found, children }: Properties & { readonly children: ComponentChildren }) {
+  const lanes = useView(viewModel, (view) => view.lanes);
+  const key = useView(viewModel, (view) => view.key);
   const keys = useMemo(
     () => run.operations.keys.map((name, index) => ({ name, index })).sort((a, b) => byName(a.name, b.name)),
     [run],
@@ -111,7 +111,7 @@ export function Toolbar({ run, store, found, children }: Properties & { readonly
               name="lanes"
               value={kind}
               checked={kind === lanes}
-              onChange={() => store.set({ lanes: kind })}
+              onChange={() => viewModel.set({ lanes: kind })}
             />
             by {kind}
           </label>
@@ -122,7 +122,7 @@ export function Toolbar({ run, store, found, children }: Properties & { readonly
         <select
           value={key === null ? "" : String(key)}
           onChange={(event) =>
-            store.set({ key: event.currentTarget.value === "" ? null : Number(event.currentTarget.value) })
+            viewModel.set({ key: event.currentTarget.value === "" ? null : Number(event.currentTarget.value) })
           }
         >
           <option value="">all keys</option>
@@ -133,15 +133,15 @@ export function Toolbar({ run, store, found, children }: Properties & { readonly
           ))}
         </select>
       </label>
-      <SearchBox run={run} store={store} found={found} />
+      <SearchBox run={run} viewModel={viewModel} found={found} />
       <div class="buttons">
         {run.payload.verdict.violations.length > 0 && (
-          <button type="button" class="to-violation" onClick={() => showViolation(run, store)}>
+          <button type="button" class="to-violation" onClick={() => showViolation(run, viewModel)}>
             Go to the violation
           </button>
         )}
         {zooms.map(([sign, label, zoom]) => (
-          <button key={sign} type="button" onClick={() => zoom(store)} aria-label={label}>
+          <button key={sign} type="button" onClick={() => zoom(viewModel)} aria-label={label}>
             {sign}
           </button>
         ))}
@@ -172,7 +172,7 @@ export function Legend({ run }: { readonly run: Run }) {
         <span class="swatch swatch-fail">✕</span> failed for certain
       </li>
       <li>
-        <span class="swatch swatch-info" /> unknown, open to the end
+        <span class="swatch swatch-info" /> info (indeterminate), open to the end
       </li>
       <li>
         <Swatch colour="fault" /> fault
@@ -191,7 +191,7 @@ export function Legend({ run }: { readonly run: Run }) {
         .filter(([, isIt]) => run.payload.marks.some(isIt))
         .map(([sign, , meaning]) => (
           <li key={sign}>
-            <span class="mark-look">{sign}</span> {meaning}
+            <span class="mark-sign">{sign}</span> {meaning}
           </li>
         ))}
     </ul>

@@ -1,6 +1,6 @@
 // Draws a counterexample of transactions as SVG elements, for the page and for exported pictures.
 import type { Dependency, ShownTransaction } from "../../../../checker/index.js";
-import { fitted, mono, textWidth, words, type Ink, type Shape } from "../../../picture/shapes.js";
+import { fitted, mono, textWidth, textShape, type Ink, type Shape } from "../../../picture/shapes.js";
 import { duration, letter, seconds } from "../format.js";
 import type { NamedOperation } from "../load.js";
 import { linePx, paddingPx, proseStyle, stepStyle } from "./layout.js";
@@ -25,13 +25,13 @@ function linesOf(
   fill: Ink,
   more?: Shape["attributes"],
 ): Shape[] {
-  return lines.map((line, place) => words(x, y + 13 + place * linePx, line, fill, more));
+  return lines.map((line, place) => textShape(x, y + 13 + place * linePx, line, fill, more));
 }
 
 function badge(x: number, y: number, position: number): Shape[] {
   return [
     { tag: "circle", attributes: { cx: x, cy: y, r: 10 }, fill: "text" },
-    words(x, y + 4, letter(position), "panel", { ...bold, ...centred, "font-size": position < 26 ? 12 : 9 }),
+    textShape(x, y + 4, letter(position), "panel", { ...bold, ...centred, "font-size": position < 26 ? 12 : 9 }),
   ];
 }
 
@@ -44,7 +44,7 @@ function drawStep({ x, y, width, height, lines, note, edge }: StepRow): Shape[] 
   return [
     { tag: "rect", attributes: { x, y, width, height, "fill-opacity": edge === null ? 0 : 0.1 }, fill: ink },
     ...text,
-    words(x + width - paddingPx, y + height - 9, fitted(note, width - 2 * paddingPx, stepStyle), ink, {
+    textShape(x + width - paddingPx, y + height - 9, fitted(note, width - 2 * paddingPx, stepStyle), ink, {
       ...bold,
       ...small,
       ...atEnd,
@@ -58,9 +58,9 @@ function drawHead({ x, y, width }: Box, transaction: ShownTransaction, { node, c
   const took = endNs === null || transaction.outcome === "info" ? "" : `, took ${duration(endNs - callNs)}`;
   const when = transaction.callNs === null ? "" : ` at ${seconds(callNs)}${took}`;
   return [
-    words(x + 38, y + 20, fitted(who, width - 56 - textWidth(outcome, proseStyle), { size: 14 }), "text", bold),
-    words(x + width - paddingPx, y + 20, outcome, ink, { ...small, ...atEnd, ...(ink === "muted" ? {} : bold) }),
-    words(x + 38, y + 37, fitted(`transaction ${transaction.index}${when}`, width - 42, { size: 11 }), "muted", {
+    textShape(x + 38, y + 20, fitted(who, width - 56 - textWidth(outcome, proseStyle), { size: 14 }), "text", bold),
+    textShape(x + width - paddingPx, y + 20, outcome, ink, { ...small, ...atEnd, ...(ink === "muted" ? {} : bold) }),
+    textShape(x + 38, y + 37, fitted(`transaction ${transaction.index}${when}`, width - 42, { size: 11 }), "muted", {
       "font-size": 11,
     }),
   ];
@@ -78,7 +78,7 @@ function drawArrow({ edge, x, turnX, fromY, toY, label }: Arrow): Shape[] {
     { tag: "path", attributes: { d: line, "stroke-width": 2 }, stroke: ink },
     { tag: "path", attributes: { d: `M${x},${toY} l${bend * 1.3},-6 v12 z` }, fill: ink },
     ...badge(middle - 40, label.y + 10, edge.from),
-    words(middle, label.y + 14, "before", ink, { ...bold, ...centred }),
+    textShape(middle, label.y + 14, "before", ink, { ...bold, ...centred }),
     ...badge(middle + 40, label.y + 10, edge.to),
     ...linesOf({ ...label, x: textX, y: label.y + linePx + 6 }, "text", isLeft ? atEnd : {}),
   ];
@@ -96,7 +96,7 @@ export function drawCycle(
         ? []
         : [...badge(x + 20, y + 22, position), ...drawHead(box, transaction, find(transaction.index))]),
       ...rows.flatMap(drawStep),
-      words(x + paddingPx, y + height - 10, footer, "muted", small),
+      textShape(x + paddingPx, y + height - 10, footer, "muted", small),
     ];
   };
   return [

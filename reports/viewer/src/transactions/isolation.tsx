@@ -1,7 +1,7 @@
 // An anomaly of transactions as a picture, and the isolation levels of the history.
 import { useMemo, useState } from "preact/hooks";
 import type { Counterexample } from "../../../../checker/index.js";
-import { isolationOf } from "../../../verdict-words.js";
+import { isolationOf } from "../../../verdict-labels.js";
 import { jumpToTimeline, showOperation } from "../around.js";
 import { plural } from "../format.js";
 import { operationOf, type Run } from "../load.js";
@@ -18,19 +18,19 @@ interface Properties extends Viewed {
   readonly example: Counterexample;
 }
 
-function CyclePicture({ run, store, example }: Properties) {
+function CyclePicture({ run, viewModel, example }: Properties) {
   const [holder, room] = useWidth();
-  const [most, setMost] = useState(boxesAtFirst);
+  const [max, setMax] = useState(boxesAtFirst);
   const width = Math.max(room, 280);
-  const layout = useMemo(() => layOutCycle(example, width, most), [example, width, most]);
+  const layout = useMemo(() => layOutCycle(example, width, max), [example, width, max]);
   const show = (operation: number): void => {
     // An allowed anomaly is not among the violations, so only its transaction is shown.
     showViolation(
       run,
-      store,
+      viewModel,
       run.payload.verdict.violations.findIndex(({ counterexample }) => counterexample === example),
     );
-    showOperation(store, run, operation);
+    showOperation(viewModel, run, operation);
     jumpToTimeline();
   };
   return (
@@ -46,7 +46,7 @@ function CyclePicture({ run, store, example }: Properties) {
           title={
             transaction === null ? "Show all transactions" : `Show transaction ${transaction.index} in the timeline`
           }
-          onClick={() => (transaction === null ? setMost(example.transactions.length) : show(transaction.index))}
+          onClick={() => (transaction === null ? setMax(example.transactions.length) : show(transaction.index))}
         />
       ))}
     </div>
@@ -98,7 +98,7 @@ export function LevelSets({ run }: { readonly run: Run }) {
 }
 
 /** The section with every level, and the anomalies that break only other levels than the asked. */
-export function Isolation({ run, store }: Viewed) {
+export function Isolation({ run, viewModel }: Viewed) {
   const { level, levels, allowed = [], assumed = [] } = isolationOf(run.payload.verdict) ?? {};
   if (level === undefined) return null;
   const rows = levelSets(levels).flatMap((set) => set.levels.map((one) => ({ one, valid: set.valid })));
@@ -118,7 +118,7 @@ export function Isolation({ run, store }: Viewed) {
             isHead: true,
             of: ({ one }) => (one === level ? `${levelName(one)} (checked for)` : levelName(one)),
           },
-          { name: "meaning", look: "muted", of: ({ one }) => levelMeanings[one] },
+          { name: "meaning", cssClass: "muted", of: ({ one }) => levelMeanings[one] },
         ]}
       />
       {assumed.length > 0 && <p class="meanwhile muted value-text">Assumptions: {assumed.join(" ")}</p>}
@@ -131,7 +131,7 @@ export function Isolation({ run, store }: Viewed) {
                 Why other levels fail: {example.name} <span class="muted">· class {example.class}</span>
               </h3>
             </summary>
-            <Anomaly run={run} store={store} example={example} />
+            <Anomaly run={run} viewModel={viewModel} example={example} />
           </details>
         ))}
     </Section>

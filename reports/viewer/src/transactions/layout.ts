@@ -74,7 +74,7 @@ function paragraph(text: string, place: Place): Paragraph {
 
 function reasonOf({ transactions }: Counterexample, { from, kind, reason }: Dependency, place: Place): Paragraph {
   const { process, index } = transactions[from] ?? {};
-  // The clock may contradict an order that follows from reads, so the words name their source.
+  // The clock may contradict an order that follows from reads, so the labels name their source.
   const subjects = {
     rw: `Judging by the result, client ${process}`,
     ww: `In the key's order, client ${process}`,
@@ -183,12 +183,12 @@ function cycleLength({ edges }: Counterexample): number {
   return edges.every(({ to }) => edges.some(({ from }) => from === to)) ? edges.length : 0;
 }
 
-/** Lays out the first `most` transactions in a picture that is `width` pixels wide. */
-export function layOutCycle(example: Counterexample, width: number, most: number): CycleLayout {
+/** Lays out the first `max` transactions in a picture that is `width` pixels wide. */
+export function layOutCycle(example: Counterexample, width: number, max: number): CycleLayout {
   const isWide = width >= widePx;
   const boxWidth = Math.min(boxWidthPx, width - 52);
   const column = { x: (width - boxWidth) / 2, width: boxWidth };
-  const edges = example.edges.filter(({ from, to }) => Math.min(from, to) < most);
+  const edges = example.edges.filter(({ from, to }) => Math.min(from, to) < max);
   const inCycle = cycleLength(example);
   const boxes: Box[] = [];
   const captions: Paragraph[] = [];
@@ -198,16 +198,16 @@ export function layOutCycle(example: Counterexample, width: number, most: number
     y = bottomOf(area) + (isWide ? gapPx : paddingPx);
     return area;
   };
-  for (const [position, transaction] of example.transactions.slice(0, most + 1).entries()) {
+  for (const [position, transaction] of example.transactions.slice(0, max + 1).entries()) {
     if (position === inCycle && inCycle > 0) {
       captions.push(stack(paragraph("Evidence for the order of the writes:", { ...column, y })));
       if (isWide) y -= linePx;
     }
-    const footer = plural(example.transactions.length - most, "more transaction");
+    const footer = plural(example.transactions.length - max, "more transaction");
     const folded = { ...column, y, transaction: null, rows: [], footer, height: 30 };
-    boxes.push(stack(position < most ? boxOf(example, transaction, { ...column, y }) : folded));
+    boxes.push(stack(position < max ? boxOf(example, transaction, { ...column, y }) : folded));
     for (const edge of isWide ? [] : edges)
-      if (Math.min(edge.from, most) === position) between.set(edge, stack(reasonOf(example, edge, { ...column, y })));
+      if (Math.min(edge.from, max) === position) between.set(edge, stack(reasonOf(example, edge, { ...column, y })));
   }
   const arrows = arrowsOf(example, edges, boxes, between);
   const height = Math.max(0, ...[...boxes, ...arrows.map(({ label }) => label)].map(bottomOf)) + 2;

@@ -1,21 +1,21 @@
-// The steps of transactions: their words, and the keys that they use.
+// The steps of transactions: their text, and the keys that they use.
 import { asWritten } from "../../../../history/canonical.js";
 import type { JsonValue, MicroOperation } from "../../../../history/index.js";
 import { transactionFunction } from "../../../../history/transactions/micro-operation.js";
-import { stepWords } from "../../../../history/transactions/step-words.js";
+import { stepFormatter } from "../../../../history/transactions/step-formatter.js";
 import { outcomeOk, type Operations } from "../../../columns.js";
-import { Words } from "../../../recent.js";
+import { Dictionary } from "../../../recent.js";
 
-const mostLetters = 24;
+const maxLetters = 24;
 
 /** Cuts the middle, because long keys and values often differ only at one end. */
 function shortened(text: string): string {
-  return text.length <= mostLetters ? text : `${text.slice(0, mostLetters / 2)}…${text.slice(1 - mostLetters / 2)}`;
+  return text.length <= maxLetters ? text : `${text.slice(0, maxLetters / 2)}…${text.slice(1 - maxLetters / 2)}`;
 }
 
 export const valueText = (value: JsonValue): string => shortened(asWritten(value));
 
-export const { stepText } = stepWords(valueText);
+export const { stepText } = stepFormatter(valueText);
 
 const isStep = (value: unknown): value is MicroOperation => Array.isArray(value) && value.length >= 3;
 const isCut = (text: string): boolean => text.endsWith(")");
@@ -43,7 +43,7 @@ export function transactionText(operations: Operations, row: number): string {
 /** Gives transactions the keys of their steps. Other histories stay as they are. */
 export function withStepKeys(operations: Operations): Operations {
   if (operations.functions.join() !== transactionFunction) return operations;
-  const keys = new Words();
+  const keys = new Dictionary();
   const indexOf = ([, key]: MicroOperation): number => keys.of(JSON.stringify(key));
   const stepKeys = Array.from({ length: operations.count }, (_, row) => stepsIn(operations.input(row)).map(indexOf));
   return { ...operations, keys: keys.list, stepKeys };

@@ -20,18 +20,18 @@ export interface StoreScript extends ServerScript {
   readonly silentOpenings?: number;
 }
 
-export interface StoreServer extends ScriptedServer {
+export interface ResultsServer extends ScriptedServer {
   readonly requests: readonly OperationRequest[];
   readonly connections: number;
 }
 
-export async function startScriptedServer(script: StoreScript): Promise<StoreServer> {
+export async function startScriptedServer(script: StoreScript): Promise<ResultsServer> {
   const scripted = new Scripted(script);
   await scripted.listen();
   return scripted;
 }
 
-class Scripted implements StoreServer {
+class Scripted implements ResultsServer {
   readonly received: string[] = [];
   readonly requests: OperationRequest[] = [];
   readonly answeredAtMs: number[] = [];

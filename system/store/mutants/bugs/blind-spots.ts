@@ -7,7 +7,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M85",
     kind: "must",
     title: "the log is misread beyond 1,024 entries",
-    story:
+    description:
       "The log keeps applied commands in chunks of 1,024, and always reads from the first chunk. A " +
       "follower that catches up gets old commands in the place of new ones.",
     schedule: "The log grows beyond 1,024 entries. A follower misses some of them, and returns.",
@@ -24,7 +24,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M86",
     kind: "must",
     title: "a catch-up ends after 8,192 entries",
-    story:
+    description:
       "A long AcceptSync comes in parts of 8,192 commands. The follower takes the first part for " +
       "the whole, and appends the next new commands right behind it.",
     schedule: "A follower misses more than 8,192 commands, and returns.",
@@ -41,7 +41,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M87",
     kind: "must",
     title: "sessions expire by Date.now",
-    story:
+    description:
       "A session expires when it was idle for three seconds by the node's own clock. A node that " +
       "applies the log later sees other pauses, so the replicas refuse different requests.",
     schedule: "A node is paused or cut off for three seconds, and then catches up.",
@@ -62,7 +62,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M88",
     kind: "must",
     title: "Math.random chooses the session that expires",
-    story:
+    description:
       "When there are too many sessions, each node expires one of the two oldest at random. The " +
       "replicas then refuse different requests. Only virtual chance lets such a run be repeated.",
     schedule: "With a small `sessions`, a client opens one more session.",
@@ -79,7 +79,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M89",
     kind: "must",
     title: "a command refused as overloaded is proposed all the same",
-    story:
+    description:
       "The leader checks its limit of undecided commands only after it has proposed one more. " +
       "The client is told that its request certainly failed, but the request can be decided.",
     schedule:
@@ -102,7 +102,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M90",
     kind: "must",
     title: "one follower's acceptance decides",
-    story:
+    description:
       "The leader decides what two nodes have accepted. That is a majority of three, but not of " +
       "five or seven, where the others can elect a leader without these two.",
     schedule: "In a group of five, the leader and one follower are cut off and take a write.",
@@ -119,7 +119,7 @@ export const blindSpotBugs: readonly Mutant[] = [
     id: "M91",
     kind: "must",
     title: "three nodes are always a quorum",
-    story: "A quorum has at most three nodes. That is right for groups of up to five, and a minority of seven.",
+    description: "A quorum has at most three nodes. That is right for groups of up to five, and a minority of seven.",
     schedule: "In a group of seven, the leader and two followers are cut off and take a write.",
     checkers: ["invariants", "agreement", "acknowledged", "linearizability"],
     classes: ["replica divergence", "lost write", "stale read"],

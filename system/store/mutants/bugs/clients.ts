@@ -6,7 +6,7 @@ export const clientBugs: readonly Mutant[] = [
     id: "M14",
     kind: "must",
     title: "GET from the local map of a self-believed leader",
-    story:
+    description:
       "A node that believes it is the leader answers reads from its own copy, without asking " +
       "a majority. If it was replaced while it was cut off or paused, it does not know this, and " +
       "returns old values.",
@@ -33,7 +33,7 @@ export const clientBugs: readonly Mutant[] = [
     id: "M15",
     kind: "must",
     title: "follower reads",
-    story:
+    description:
       "Every member of a group answers reads from its own copy. A follower is always behind the " +
       "leader: usually by one round trip, and during a partition by its whole length.",
     schedule: "A write is decided without a follower. A client reads the key from that follower.",
@@ -57,7 +57,7 @@ export const clientBugs: readonly Mutant[] = [
     id: "M33",
     kind: "must",
     title: "no deduplication",
-    story:
+    description:
       "A request that was already applied is applied again. A client that got no answer asks " +
       "again. If both attempts arrive, the second one restores a value that others have " +
       "replaced.",
@@ -75,7 +75,7 @@ export const clientBugs: readonly Mutant[] = [
     id: "M50",
     kind: "should",
     title: "a timeout recorded as fail",
-    story:
+    description:
       "The client reports an operation without an answer in time as one that did not happen. " +
       "But it may still happen. Then others read a failed write, and a workload that repeats it " +
       "writes it twice.",

@@ -6,7 +6,7 @@ export const controls: readonly Mutant[] = [
     id: "C1",
     kind: "control",
     title: "a Promise without the accepted-ballot guard",
-    story:
+    description:
       "A follower sends the end of its log with every Promise, even if its accepted ballot " +
       "shows that the leader's log is newer. This is not a bug: the leader compares the ballots " +
       "first, and drops entries that it does not choose.",
@@ -24,7 +24,7 @@ export const controls: readonly Mutant[] = [
     id: "C2",
     kind: "control",
     title: "a late Decide that carries the chosen index",
-    story:
+    description:
       "If a follower promises late, the leader sends it an AcceptSync, and then a Decide with " +
       "the index that is already decided. This is not a bug: the AcceptSync said the same, and a " +
       "decided index never falls.",

@@ -6,7 +6,7 @@ export const durabilityBugs: readonly Mutant[] = [
     id: "M19",
     kind: "must",
     title: "promise not persisted",
-    story:
+    description:
       "A follower keeps a promise only in memory until it accepts something under it. If it " +
       "crashes before that, it remembers only the older promise. It then helps the old leader " +
       "to decide, although the new leader counts on it.",
@@ -40,7 +40,7 @@ export const durabilityBugs: readonly Mutant[] = [
     id: "M20",
     kind: "must",
     title: "accepted ballot not persisted",
-    story:
+    description:
       "The log is written to disk, but not the ballot under which it was accepted. After a " +
       "restart, the log counts as accepted under no ballot. In an election it loses against " +
       "undecided entries of another node.",
@@ -60,7 +60,7 @@ export const durabilityBugs: readonly Mutant[] = [
     id: "M21",
     kind: "must",
     title: "no fsync before Accepted",
-    story:
+    description:
       "A follower sends Accepted before its write is on disk. The leader decides and answers. " +
       "If the follower then loses power, the write is gone, and no majority of disks holds it.",
     schedule:
@@ -84,7 +84,7 @@ export const durabilityBugs: readonly Mutant[] = [
     id: "M22",
     kind: "must",
     title: "torn tail accepted",
-    story:
+    description:
       "After a restart, the node trusts the last batch of its write-ahead log without checking " +
       "the checksum. If a power failure left only some sectors of it, the node returns with " +
       "commands that no client sent, or cannot read its log.",
@@ -102,7 +102,7 @@ export const durabilityBugs: readonly Mutant[] = [
     id: "M24",
     kind: "should",
     title: "ballot and log in two files",
-    story:
+    description:
       "The accepted ballot and the log are written one after the other, not together. After a " +
       "crash in between, an old log counts as accepted under the newer ballot. Its undecided " +
       "entries then win against decided ones.",
@@ -152,7 +152,7 @@ export const durabilityBugs: readonly Mutant[] = [
     id: "M41",
     kind: "must",
     title: "restarted leader keeps its ballot",
-    story:
+    description:
       "A node that was the leader continues to lead under the same ballot after a restart. It " +
       "does not know what it had sent but not yet stored. So it proposes other commands at the " +
       "same places, and there are two different logs under one ballot.",

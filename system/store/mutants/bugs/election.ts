@@ -6,7 +6,7 @@ export const electionBugs: readonly Mutant[] = [
     id: "M26",
     kind: "must",
     title: "ballots not unique",
-    story:
+    description:
       "Ballots are compared without their owner, so two nodes that take over at the same time " +
       "can share one. If an acceptor restarts in between, it promises to both. Both nodes then " +
       "lead, and acceptances for one count for the other. If it does not restart, the second " +
@@ -42,7 +42,7 @@ export const electionBugs: readonly Mutant[] = [
     id: "M47",
     kind: "must",
     title: "election gossips the greatest ballot",
-    story:
+    description:
       "A heartbeat reply carries the greatest ballot that the sender knows, not its own. After " +
       "the leader dies, two followers hear its ballot from each other and believe that it is " +
       "alive. No node ever takes over.",
@@ -60,7 +60,7 @@ export const electionBugs: readonly Mutant[] = [
     id: "M48",
     kind: "should",
     title: "election without the quorum-connected check",
-    story:
+    description:
       "A node takes over although it does not hear a majority. If only one node is connected to " +
       "a majority, the others keep bidding with greater ballots, but never get enough promises. " +
       "The group then serves no client for much longer than four election time-outs. It " +

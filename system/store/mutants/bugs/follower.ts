@@ -6,7 +6,7 @@ export const followerBugs: readonly Mutant[] = [
     id: "M02",
     kind: "must",
     title: "Promise carries the leader's decided index",
-    story:
+    description:
       "A follower reports the leader's decided index instead of its own. The leader then sends " +
       "only later entries, and the follower keeps undecided entries of its own as if they were " +
       "decided. If the follower has no such entries, the index lies beyond its log. It then " +
@@ -28,7 +28,7 @@ export const followerBugs: readonly Mutant[] = [
     id: "M08",
     kind: "must",
     title: "Accept without a ballot check",
-    story:
+    description:
       "A follower takes an Accept of any ballot. It still compares session and counter, but " +
       "these begin at the same numbers under every ballot. So it can take an old leader's " +
       "Accept for the new leader's next one, and acknowledge it under the new ballot. An Accept " +
@@ -59,7 +59,7 @@ export const followerBugs: readonly Mutant[] = [
     id: "M09",
     kind: "must",
     title: "Decide taken without phase, session and clamp checks",
-    story:
+    description:
       "A follower believes every Decide of the promised ballot. It does so before it is " +
       "synchronized, for a session whose AcceptSync it never got, and beyond the end of its " +
       "log. Whatever stands at these places then counts as decided, for example entries of a " +
@@ -86,7 +86,7 @@ export const followerBugs: readonly Mutant[] = [
     id: "M30",
     kind: "must",
     title: "no resync after reconnect",
-    story:
+    description:
       "A follower that lost messages does not ask for a new synchronization. It still ignores " +
       "messages that do not follow, so no logs differ, but it never catches up under this " +
       "leader. If this happens to enough followers, the group serves no client. The leader " +
@@ -108,7 +108,7 @@ export const followerBugs: readonly Mutant[] = [
     id: "M31",
     kind: "must",
     title: "session numbers dropped",
-    story:
+    description:
       "A follower distinguishes the messages of a ballot only by their counter, and not by " +
       "their session. If a second AcceptSync of one ballot crosses messages of the first " +
       "session, the counters mix, and an Accept lands at the wrong place. A follower that never " +
@@ -139,7 +139,7 @@ export const followerBugs: readonly Mutant[] = [
     id: "M30+M31",
     kind: "must",
     title: "no resync after reconnect, and session numbers and counters dropped",
-    story:
+    description:
       "A follower takes every message as the next one, and does not start over after a new " +
       "connection. If a reset loses an Accept, the next Accept takes its place. This makes M30 " +
       "a safety bug: each of the two guards alone hides the lack of the other.",

@@ -35,7 +35,7 @@ export const isolationBugs: readonly Mutant[] = [
     ...common,
     id: "M51",
     title: "a read outside the snapshot",
-    story:
+    description:
       "A read-only transaction reads its first key from a snapshot, and its other keys from the " +
       "current state. So it sees a part of a transaction that committed in between.",
     schedule: "A transaction appends to two keys. Another reads both, and is decided in the same round.",
@@ -47,7 +47,7 @@ export const isolationBugs: readonly Mutant[] = [
     ...common,
     id: "M52",
     title: "a write set applied in two parts",
-    story:
+    description:
       "A transaction without reads writes its first key at once, and its other keys after the " +
       "next transaction. That transaction comes after one part and before the other.",
     schedule: "A transaction appends to two keys. The next one reads both, or appends to them.",
@@ -72,7 +72,7 @@ export const isolationBugs: readonly Mutant[] = [
     ...common,
     id: "M53",
     title: "a missing conflict check",
-    story:
+    description:
       "Two transactions that read and then write a key both commit, without a check for this " +
       "conflict. If they are decided together, they read the same value, and one update is lost.",
     schedule: "Two transactions read a key and write it. They are decided in the same round.",

@@ -6,7 +6,7 @@ export const leaderBugs: readonly Mutant[] = [
     id: "M01",
     kind: "must",
     title: "greatest promise by accepted ballot only",
-    story:
+    description:
       "A new leader compares promises only by their accepted ballot, and ignores the length of " +
       "the log. Of two logs with the same ballot it may adopt the shorter one. Commands that " +
       "only the longer log holds are then lost, even if they were decided.",
@@ -27,7 +27,7 @@ export const leaderBugs: readonly Mutant[] = [
     id: "M03",
     kind: "must",
     title: "leader forgets to set its accepted ballot",
-    story:
+    description:
       "The leader adopts and extends a log, but does not record that it accepted it under its " +
       "own ballot. In the next election, its log counts less than an older one, although it " +
       "helped to decide.",
@@ -48,7 +48,7 @@ export const leaderBugs: readonly Mutant[] = [
     id: "M11",
     kind: "must",
     title: "commit at quorum-1",
-    story:
+    description:
       "One acceptance too few is enough to decide: one disk of three nodes, or two of five. So " +
       "a leader that is cut off decides alone.",
     schedule:
@@ -67,7 +67,7 @@ export const leaderBugs: readonly Mutant[] = [
     id: "M13",
     kind: "must",
     title: "reply before the quorum",
-    story:
+    description:
       "The leader applies and answers a command as soon as its own log holds it. A leader that " +
       "is cut off acknowledges writes that its successor never sees. It also shows them to its " +
       "own clients until it is replaced.",

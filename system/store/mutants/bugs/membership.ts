@@ -12,7 +12,7 @@ export const membershipBugs: readonly Mutant[] = [
     ...diverges,
     id: "M42",
     title: "new configuration before the stop sign is decided",
-    story:
+    description:
       "The leader begins the next configuration as soon as the stop-sign is on its own disk. The " +
       "others may never see it, and go on in the old configuration. Then two logs exist.",
     schedule: "A leader is cut off, and is asked for a change before it notices. The others elect a new leader.",
@@ -29,7 +29,7 @@ export const membershipBugs: readonly Mutant[] = [
     ...diverges,
     id: "M70",
     title: "old configuration still serves",
-    story:
+    description:
       "A leader steps down when it joins the next configuration. So one that was removed never " +
       "does. It goes on answering from its own log, while the members elect another leader.",
     schedule: "The leader is removed, and clients still ask it.",
@@ -45,7 +45,7 @@ export const membershipBugs: readonly Mutant[] = [
     ...diverges,
     id: "M71",
     title: "new configuration starts with a hole",
-    story:
+    description:
       "A node that joins takes the index and the members from the snapshot, but keeps the keys of " +
       "its own last snapshot. It lacks what was written since, and serves old values once it leads.",
     schedule: "A node is added after writes that it has not seen. Later it leads.",
@@ -62,7 +62,7 @@ export const membershipBugs: readonly Mutant[] = [
     ...diverges,
     id: "M72",
     title: "removed member votes",
-    story:
+    description:
       "After a change, every node with a known disk takes part in elections. A removed node can " +
       "lead, and counts itself towards a majority of the members. Two such majorities need not meet.",
     schedule: "A group shrinks from four to three. The removed node and one member are cut off from the other two.",
@@ -81,7 +81,7 @@ export const membershipBugs: readonly Mutant[] = [
     ...diverges,
     id: "M73",
     title: "two changes at once",
-    story:
+    description:
       "The leader takes a second change while the first is undecided, and puts it in the place of " +
       "the first. Its followers have the first already. So they begin one epoch with different members.",
     schedule: "Two different changes reach the leader before it has decided one.",
@@ -99,7 +99,7 @@ export const membershipBugs: readonly Mutant[] = [
     ...diverges,
     id: "M74",
     title: "wiped disk votes under its old membership",
-    story:
+    description:
       "A group knows its members by their numbers, not by their disks. A node with an empty disk " +
       "votes at once, though it has forgotten what it promised and accepted.",
     schedule: "A write is on two of three disks. One of them is wiped, and that node and the third elect a leader.",

@@ -6,7 +6,7 @@ export const readBugs: readonly Mutant[] = [
     id: "M16",
     kind: "should",
     title: "read index before the adopted log is decided",
-    story:
+    description:
       "A new leader serves reads as soon as a majority confirms its ballot. Its log holds all that " +
       "earlier leaders acknowledged, but it has not yet decided and applied the end of that log.",
     schedule:
@@ -25,7 +25,7 @@ export const readBugs: readonly Mutant[] = [
     id: "M18",
     kind: "should",
     title: "lease without allowance for clock error",
-    story:
+    description:
       "Followers wait only as long as the leader's lease lasts, whatever `clock-bound-ms` says. " +
       "A leader whose clock is behind, but within the bound, still reads when the next one already writes.",
     schedule:
@@ -44,7 +44,7 @@ export const readBugs: readonly Mutant[] = [
     id: "M80",
     kind: "must",
     title: "read confirmed by an old round",
-    story:
+    description:
       "The leader keeps the confirmations of one round of reads for the next. After the first " +
       "round it never asks again, and so it does not notice that it was replaced.",
     schedule:
@@ -63,7 +63,7 @@ export const readBugs: readonly Mutant[] = [
     id: "M81",
     kind: "should",
     title: "a restarted follower forgets its lease",
-    story:
+    description:
       "A follower that starts again helps a new leader at once. The lease that it granted just " +
       "before it stopped is still running, and the old leader reads under it.",
     schedule:
@@ -78,7 +78,7 @@ export const readBugs: readonly Mutant[] = [
     id: "M92",
     kind: "must",
     title: "a late confirmation counts for the next round",
-    story:
+    description:
       "The leader checks the ballot of a confirmation, but not its round. So an answer to an earlier " +
       "question confirms reads that arrived after that answer had left.",
     schedule:
@@ -97,7 +97,7 @@ export const readBugs: readonly Mutant[] = [
     id: "M93",
     kind: "must",
     title: "a read joins the round under way",
-    story:
+    description:
       "A read does not wait for the next round, but joins the one under way. The followers may have " +
       "confirmed that round before the read arrived.",
     schedule:

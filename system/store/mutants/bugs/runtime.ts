@@ -11,7 +11,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M60",
     kind: "must",
     title: "failing fsync ignored",
-    story:
+    description:
       "The node goes on after a failed fdatasync, and calls the write durable. The kernel does not " +
       "try again. After a power cut the log has a hole, or lacks its end.",
     schedule: "An fsync fails, and later that node loses power.",
@@ -30,7 +30,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M61",
     kind: "must",
     title: "short write taken as whole",
-    story: "The node does not look at how many bytes a write took. The rest of the batch never reaches the disk.",
+    description: "The node does not look at how many bytes a write took. The rest of the batch never reaches the disk.",
     schedule: "A write takes only a part of its bytes, and later the node restarts.",
     ...lostData,
     realCluster: { shows: "no", why: "a local file takes a whole write unless the disk is full" },
@@ -44,7 +44,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M62",
     kind: "must",
     title: "connection number reused",
-    story:
+    description:
       "A node gives each connection to a peer the same number. The peer takes the second for an old " +
       "one and refuses it. So the link stays down until one of them restarts.",
     schedule: "Connections end while both of their nodes live on.",
@@ -57,7 +57,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M63",
     kind: "must",
     title: "data of an old connection delivered",
-    story:
+    description:
       "A node takes messages from a connection that a newer one has replaced. So the link is no " +
       "longer in order. Session numbers hide most of that from clients; an invariant sees it.",
     schedule: "A stalled link holds messages while its sender connects again. Then both connections deliver.",
@@ -74,7 +74,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M64",
     kind: "must",
     title: "log deleted before the snapshot is durable",
-    story:
+    description:
       "The node first deletes the log that a snapshot replaces, and then writes the snapshot. After a " +
       "crash in between it has neither, and cannot start.",
     schedule: "A node crashes during a snapshot that ends a segment of its log.",
@@ -90,7 +90,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M65",
     kind: "must",
     title: "torn snapshot accepted",
-    story:
+    description:
       "A start takes the whole pieces at the beginning of a torn snapshot file for the snapshot. " +
       "The keys and sessions of the other pieces are gone.",
     schedule: "A node loses power while it writes a snapshot, and only some sectors reach the disk.",
@@ -107,7 +107,7 @@ export const runtimeBugs: readonly Mutant[] = [
     id: "M66",
     kind: "must",
     title: "name of a new segment not synced",
-    story:
+    description:
       "The node syncs a new segment of its log, but not the folder. A power cut then takes the " +
       "file away, with all batches in it.",
     schedule: "A node loses power after its log has moved to a new segment.",

@@ -6,7 +6,7 @@ export const snapshotBugs: readonly Mutant[] = [
     id: "M34",
     kind: "must",
     title: "deduplication lost in a snapshot",
-    story:
+    description:
       "A snapshot brings back the sessions without their answers. A node that starts from it " +
       "applies a repeated request again, while the others answer it from the session.",
     schedule: "A node restarts from a snapshot, or installs one. A client repeats a request from before it.",
@@ -23,7 +23,7 @@ export const snapshotBugs: readonly Mutant[] = [
     id: "M38",
     kind: "must",
     title: "snapshot index off by one",
-    story:
+    description:
       "A snapshot names the index of its last command, and not the number of its commands. A " +
       "node that starts from it takes that command a second time.",
     schedule: "A node restarts from a snapshot, or installs one.",
@@ -36,7 +36,7 @@ export const snapshotBugs: readonly Mutant[] = [
     id: "M82",
     kind: "must",
     title: "accepted tail dropped at a snapshot",
-    story:
+    description:
       "When a node takes or installs a snapshot, it drops the commands that it has accepted beyond " +
       "it from its disk. A majority may have counted on them, so a crash can lose a decided write.",
     schedule: "A node takes a snapshot while it holds commands that are not yet decided.",
@@ -53,7 +53,7 @@ export const snapshotBugs: readonly Mutant[] = [
     id: "M83",
     kind: "must",
     title: "an expired session is silently reopened",
-    story:
+    description:
       "A request of an expired session opens that session again. Its answers are gone, so a " +
       "repeated request is applied a second time.",
     schedule:
@@ -74,7 +74,7 @@ export const snapshotBugs: readonly Mutant[] = [
     id: "M84",
     kind: "must",
     title: "the order of sessions is lost in a snapshot",
-    story:
+    description:
       "A snapshot lists the sessions by their ids, and not by their last use. A node that starts " +
       "from it expires other sessions than its peers, and so refuses other requests.",
     schedule: "With a small `sessions`, a node starts from a snapshot. Then a client opens one more session.",

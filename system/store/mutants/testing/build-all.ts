@@ -1,4 +1,4 @@
-// Builds of all planted bugs, for tests: each is made once for a folder, and its core imported as a
+// Builds of all mutants, for tests: each is made once for a folder, and its core imported as a
 // value.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -33,7 +33,7 @@ interface Request {
 
 export interface Judgement {
   readonly violations: readonly Violation[];
-  /** Rules of the protocol that were broken, in words. */
+  /** Descriptions of the rules of the protocol that were broken. */
   readonly broken: readonly string[];
   /** Why the scene could not be played to its end, if so. */
   readonly stuck: string | null;

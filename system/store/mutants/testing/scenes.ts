@@ -1,4 +1,4 @@
-// Directed scenes: for each planted bug, the messages, crashes and elections that expose it.
+// Directed scenes: for each mutant, the messages, crashes and elections that expose it.
 // Each begins with n1 leading its second ballot, and ends by healing and reading every node (see
 // Play). Scenes do not depend on the build, and the shipped store must pass all of them.
 import { timing } from "../../testing/lone-core.js";

@@ -1,0 +1,252 @@
+// An index of stored runs. It rereads a run only when its plan, verdict or history changes.
+import { createReadStream, type Dirent } from "node:fs";
+import { lstat, readdir } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { Readable } from "node:stream";
+import type { Verdict } from "../../checker/index.js";
+import type { ListedCampaign, ListedRun } from "../../reports/index.js";
+import { readReport, type StoredReport } from "../rebuild-report.js";
+import {
+  codeOfDamage,
+  DamagedFile,
+  orDamage,
+  readRunFiles,
+  runDirectoryAt,
+  timeOfStamp,
+  type RunFiles,
+} from "../../run/index.js";
+import { CampaignProgress } from "./campaign-progress.js";
+import { triagedRun, type TriagedRun } from "./triage.js";
+
+/** Everything about one run: what the list shows, and its verdict. */
+export interface StoredRunDetails {
+  readonly run: ListedRun;
+  readonly verdict: Verdict | null;
+  /** Its files, by path in its folder, with their sizes. */
+  readonly files: readonly { readonly path: string; readonly bytes: number }[];
+  /** Whether `files` leaves some out. */
+  readonly hasMoreFiles: boolean;
+}
+
+interface Cached {
+  /** Time of change and size of the plan, the verdict and the history. */
+  readonly state: string;
+  readonly run: ListedRun;
+  readonly triaged: TriagedRun | null;
+}
+
+/** `campaigns/NAME/TIME/run-0001/TIME` is the deepest; one more allows a folder that holds several results folders. */
+const deepest = 6;
+/** The server answers nothing else while it judges. */
+const maxCheckerMs = 10_000;
+/** A node may keep any number of files. A longer list is too long to read. */
+const maxFiles = 2_000;
+const refreshAfterMs = 1_000;
+
+export class ResultsIndex {
+  readonly #root: string;
+  readonly #cache = new Map<string, Cached>();
+  readonly #progress = new CampaignProgress();
+  #known: Promise<Listing> | null = null;
+  /** Infinity while a listing is under way, so that requests share it. */
+  #freshUntilMs = 0;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  /** All runs, newest first. The list is cached for a second, or for as long as it took to make. */
+  async runs(): Promise<readonly ListedRun[]> {
+    return (await this.#list()).runs;
+  }
+
+  /** All campaigns and hunts, newest first. */
+  async campaigns(): Promise<readonly ListedCampaign[]> {
+    const { campaigns, runs } = await this.#list();
+    const listed = campaigns.map((id) => ({
+      ...this.#progress.listed(join(this.#root, id)),
+      id,
+      name: id.startsWith("hunts/") ? "hunt" : (id.split("/").at(-2) ?? id),
+      runs: runs.filter(({ campaign }) => campaign === id).length,
+    }));
+    return listed.toSorted(newestFirst);
+  }
+
+  /** The page of a campaign or hunt that has moved on since its summary; null for any other path. */
+  async livePage(id: string): Promise<string | null> {
+    return (await this.#list()).campaigns.includes(id) ? this.#progress.livePage(join(this.#root, id)) : null;
+  }
+
+  /** The runs with a verdict that counts, and those that are damaged or have none. */
+  async forTriage(): Promise<{ readonly runs: readonly TriagedRun[]; readonly leftOut: readonly ListedRun[] }> {
+    const { runs, triaged } = await this.#list();
+    return { runs: triaged, leftOut: runs.filter(({ valid }) => valid === null || valid === "damaged") };
+  }
+
+  /** A run as it is stored. Null: there is no such run. */
+  async run(id: string): Promise<StoredRunDetails | null> {
+    if (!(await this.runs()).some((one) => one.id === id)) return null;
+    const path = join(this.#root, id);
+    const read = readRunFiles(runDirectoryAt(path));
+    return { run: runOf(id, read), verdict: read.verdict, ...(await filesBelow(path)) };
+  }
+
+  /** Like `run`, but it judges the history if the verdict is missing, damaged or out of date. */
+  async judgedRun(id: string): Promise<StoredRunDetails | null> {
+    const stored = await this.run(id);
+    if (stored?.verdict !== null) return stored;
+    const report = this.report(stored);
+    if (report instanceof DamagedFile) return { ...stored, run: { ...stored.run, summary: report.brief } };
+    const { plan, verdict } = report;
+    return { ...stored, verdict, run: runOf(id, { plan, verdict, damage: null }) };
+  }
+
+  /** What a new report of the run shows. */
+  report({ run }: StoredRunDetails): StoredReport | DamagedFile {
+    return orDamage(() => readReport(runDirectoryAt(join(this.#root, run.id)), maxCheckerMs));
+  }
+
+  #list(): Promise<Listing> {
+    const nowMs = performance.now();
+    if (this.#known === null || nowMs > this.#freshUntilMs) {
+      this.#freshUntilMs = Infinity;
+      this.#known = this.#read().finally(() => {
+        const endMs = performance.now();
+        this.#freshUntilMs = endMs + Math.max(refreshAfterMs, endMs - nowMs);
+      });
+    }
+    return this.#known;
+  }
+
+  async #read(): Promise<Listing> {
+    const found = await foldersBelow(this.#root);
+    const read: Cached[] = [];
+    for (const id of found.runs) read.push(await this.#readRun(id));
+    const runs = read.map(({ run }) => run).toSorted(newestFirst);
+    return { runs, campaigns: found.campaigns, triaged: read.flatMap(({ triaged }) => triaged ?? []) };
+  }
+
+  async #readRun(id: string): Promise<Cached> {
+    const path = join(this.#root, id);
+    const directory = runDirectoryAt(path);
+    const state = (
+      await Promise.all([directory.planFile, directory.verdictFile, directory.historyFile].map(stateOf))
+    ).join();
+    const cached = this.#cache.get(id);
+    if (cached?.state === state) return cached;
+    const files = readRunFiles(directory);
+    const triaged =
+      files.damage !== null || files.verdict === null ? null : triagedRun(path, files.plan, files.verdict);
+    const read = { state, run: runOf(id, files), triaged };
+    this.#cache.set(id, read);
+    return read;
+  }
+}
+
+interface Listing {
+  readonly triaged: readonly TriagedRun[];
+  readonly runs: readonly ListedRun[];
+  readonly campaigns: readonly string[];
+}
+
+/** Runs and campaigns, by their paths. */
+interface Found {
+  readonly runs: string[];
+  readonly campaigns: string[];
+}
+
+/** Finds runs and campaigns. Skips links, which could count twice or leave the results folder. */
+async function foldersBelow(root: string): Promise<Found> {
+  const found: Found = { runs: [], campaigns: [] };
+  const visit = async (id: string, depth: number): Promise<void> => {
+    // An unreadable results folder is an error, and does not count as empty.
+    const entries = id === "" ? await readdir(root, { withFileTypes: true }) : await entriesOf(join(root, id));
+    // An unreadable folder may hold violations, so it appears as a damaged run.
+    if (entries === null) return void found.runs.push(id);
+    const has = (...names: readonly string[]): boolean => entries.some(({ name }) => names.includes(name));
+    const isStamped = timeOfStamp(basename(id)) !== null;
+    if (has("batch.json")) found.campaigns.push(id);
+    else if (has("plan.json") || (isStamped && has("verdict.json", "history.jsonl"))) {
+      found.runs.push(id);
+      // A stray plan.json in another folder must not hide the runs below it.
+      if (isStamped) return;
+    }
+    if (depth >= deepest) return;
+    for (const entry of entries)
+      if (entry.isDirectory()) await visit(id === "" ? entry.name : `${id}/${entry.name}`, depth + 1);
+  };
+  await visit("", 0);
+  return found;
+}
+
+/** A folder that was removed has no entries. Null: it is unreadable. */
+const entriesOf = (path: string): Promise<readonly Dirent[] | null> =>
+  readdir(path, { withFileTypes: true }).catch((error: unknown) => (codeOfDamage(error) === "ENOENT" ? [] : null));
+
+function runOf(id: string, { plan, verdict, damage }: RunFiles): ListedRun {
+  const parts = id.split("/");
+  return {
+    id,
+    startedMs: timeOfStamp(parts.at(-1) ?? ""),
+    valid: damage === null ? (verdict?.valid ?? null) : "damaged",
+    summary: damage?.brief ?? verdict?.summary ?? "",
+    workload: plan?.workload.name ?? "",
+    nemesis: plan?.nemesis.name ?? "",
+    on: plan?.on ?? "",
+    settings: plan?.settings ?? null,
+    canary: plan?.canary ?? null,
+    seed: plan?.seed ?? null,
+    faults: plan?.nemesis.faults.length ?? null,
+    answered: verdict?.counts.ok ?? null,
+    campaign: parts[0] === "campaigns" ? parts.slice(0, 3).join("/") : null,
+  };
+}
+
+async function stateOf(path: string): Promise<string> {
+  const status = await lstat(path).catch(() => null);
+  return status === null ? "" : `${status.ctimeMs}/${status.size}`;
+}
+
+function newestFirst(one: { readonly startedMs: number | null; readonly id: string }, other: typeof one): number {
+  return (other.startedMs ?? 0) - (one.startedMs ?? 0) || (one.id < other.id ? 1 : -1);
+}
+
+/** Lists the files level by level, so the many files of a node cannot crowd out the run's own. */
+async function filesBelow(path: string): Promise<Pick<StoredRunDetails, "files" | "hasMoreFiles">> {
+  const files: { path: string; bytes: number }[] = [];
+  const folders = [""];
+  for (const below of folders)
+    for (const entry of (await entriesOf(join(path, below))) ?? []) {
+      const name = below === "" ? entry.name : `${below}/${entry.name}`;
+      if (entry.isDirectory()) folders.push(name);
+      // A run that is under way renames and removes files.
+      const status = await lstat(join(path, name)).catch(() => null);
+      if (status?.isFile() !== true) continue;
+      if (files.length === maxFiles) return { files, hasMoreFiles: true };
+      files.push({ path: name, bytes: status.size });
+    }
+  return { files, hasMoreFiles: false };
+}
+
+/** Finds a regular file by an untrusted path. Returns null for links, `..` and hidden names. */
+export async function storedFile(root: string, path: string) {
+  const parts = path.split("/");
+  if (!parts.every(isPlainName)) return null;
+  let file = resolve(root);
+  let bytes = 0;
+  for (const [index, part] of parts.entries()) {
+    file = join(file, part);
+    const status = await lstat(file).catch(() => null);
+    const isLast = index === parts.length - 1;
+    if (status === null || (isLast ? !status.isFile() : !status.isDirectory())) return null;
+    bytes = status.size;
+  }
+  return {
+    bytes,
+    /** Reads from the byte `start` up to `bytes`, even if the file grows. */
+    open: (start = 0) => (bytes === 0 ? Readable.from([]) : createReadStream(file, { start, end: bytes - 1 })),
+  };
+}
+
+// A name with a backslash or a NUL would mean something else to another system.
+const isPlainName = (part: string): boolean => part !== "" && !part.startsWith(".") && !/[\\\0]/.test(part);

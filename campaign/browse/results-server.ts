@@ -1,0 +1,188 @@
+// The HTTP server of `minos serve`. It only reads, listens on loopback, and requires its own name
+// as host, so that other sites cannot use it.
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import {
+  campaignsPage,
+  filterNames,
+  messagePage,
+  reportPage,
+  runPage,
+  runsPage,
+  violationsPage,
+  type RunFilter,
+} from "../../reports/index.js";
+import { ResultsIndex, storedFile } from "./results-index.js";
+import { triage } from "./triage.js";
+import { rerunOfStored } from "../../plan/index.js";
+import { asTyped, DamagedFile } from "../../run/index.js";
+
+export interface ResultsServerOptions {
+  readonly resultsFolder: string;
+  /** 0: any free port. */
+  readonly port: number;
+  /** Receives errors from handling requests. */
+  readonly onError: (error: unknown) => void;
+}
+
+export interface ResultsServer {
+  readonly url: string;
+  /** Stops the server and aborts open responses. */
+  close(): Promise<void>;
+}
+
+/** Starts the server. Rejects if the port is in use. */
+export async function serveResults({ resultsFolder, port, onError }: ResultsServerOptions): Promise<ResultsServer> {
+  const index = new ResultsIndex(resultsFolder);
+  const server = createServer((request, response) => {
+    answer(request, response, { resultsFolder, index, port: portOf(server) }).catch((error: unknown) => {
+      // A client that disconnects is not an error.
+      if (!response.destroyed && !isGone(error)) onError(error);
+      if (response.headersSent) response.destroy();
+      else send(response, 500, messagePage("It failed", "The answer could not be made; see the terminal."));
+    });
+  });
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  return {
+    url: `http://127.0.0.1:${portOf(server)}/`,
+    close: async () => {
+      const closed = new Promise<void>((done) => server.close(() => done()));
+      server.closeAllConnections();
+      await closed;
+    },
+  };
+}
+
+const portOf = (server: Server): number => (server.address() as AddressInfo).port;
+const isGone = (error: unknown): boolean =>
+  ["ERR_STREAM_PREMATURE_CLOSE", "ECONNRESET", "EPIPE"].includes((error as NodeJS.ErrnoException).code ?? "");
+
+const html = "text/html; charset=utf-8";
+/** All other files are served as plain text. */
+const types: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
+/** Our pages need styles and forms. A report needs scripts, but gets no network access. */
+const policies = {
+  page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
+  file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",
+};
+
+interface Context {
+  readonly resultsFolder: string;
+  readonly index: ResultsIndex;
+  readonly port: number;
+}
+
+async function answer(request: IncomingMessage, response: ServerResponse, context: Context): Promise<void> {
+  if (request.method !== "GET" && request.method !== "HEAD")
+    return send(response, 405, messagePage("Not allowed", "This server is for reading."), { allow: "GET, HEAD" });
+  const hosts = ["127.0.0.1", "localhost"].map((name) => `${name}:${context.port}`);
+  if (!hosts.includes(request.headers.host ?? ""))
+    return send(response, 421, messagePage("Wrong host", `Ask for it as http://${hosts[0] ?? ""}/`));
+  const url = new URL(request.url ?? "/", "http://results");
+  const [first = "", ...rest] = url.pathname.slice(1).split("/");
+  const path = decoded(rest);
+  if (path === null) return notFound(response);
+  switch (first) {
+    case "":
+      return send(response, 200, await listOf(url, context));
+    case "campaigns":
+      return send(response, 200, campaignsPage(await context.index.campaigns()));
+    case "violations":
+      return send(response, 200, await violationsOf(context));
+    case "runs":
+      return oneRun(response, path, context);
+    case "files":
+      return file(response, path, context);
+    default:
+      return notFound(response);
+  }
+}
+
+/** Decodes a URL path; null if it is malformed. */
+function decoded(parts: readonly string[]): string | null {
+  try {
+    return parts.map((part) => decodeURIComponent(part)).join("/");
+  } catch {
+    return null;
+  }
+}
+
+function filterOf(url: URL): RunFilter {
+  const given = filterNames.map((name) => [name, url.searchParams.get(name)?.trim() ?? ""] as const);
+  return Object.fromEntries(given) as unknown as RunFilter;
+}
+
+async function listOf(url: URL, { index }: Context): Promise<string> {
+  const page = Number(url.searchParams.get("page") ?? 1);
+  return runsPage(await index.runs(), filterOf(url), Number.isInteger(page) ? page : 1);
+}
+
+async function violationsOf({ resultsFolder, index }: Context): Promise<string> {
+  const root = resolve(resultsFolder);
+  const { runs, leftOut } = await index.forTriage();
+  return violationsPage(
+    triage(runs).map((group) => ({
+      ...group,
+      sentence: group.cheapest.sentence,
+      cheapest: relative(root, group.cheapest.path).split(sep).join("/"),
+    })),
+    leftOut.length,
+  );
+}
+
+async function oneRun(response: ServerResponse, id: string, { resultsFolder, index }: Context): Promise<void> {
+  const details = await index.judgedRun(id.replace(/\/$/, ""));
+  if (details === null) return notFound(response);
+  const { violations = [], unknown = [], warnings = [] } = details.verdict ?? {};
+  const again = asTyped(rerunOfStored(join(resultsFolder, details.run.id)));
+  send(response, 200, runPage({ ...details, again, violations, unknown, warnings }));
+}
+
+async function file(response: ServerResponse, path: string, { resultsFolder, index }: Context): Promise<void> {
+  const live = basename(path) === "summary.html" ? await index.livePage(dirname(path)) : null;
+  if (live !== null) return send(response, 200, live);
+  const found = await storedFile(resultsFolder, path);
+  const run = basename(path) === "report.html" ? await index.run(dirname(path)) : null;
+  const isWhole = async (): Promise<boolean> =>
+    found !== null && /<\/html>\s*$/.test(await text(found.open(Math.max(0, found.bytes - 16))));
+  // Without a verdict that counts, the stored report may say "valid" about another history.
+  if (run !== null && (run.verdict === null || !(await isWhole()))) {
+    const report = index.report(run);
+    if (report instanceof DamagedFile) return send(response, 404, messagePage("No report", report.brief));
+    return send(response, 200, reportPage(report), { "content-security-policy": policies.file });
+  }
+  if (found === null) return notFound(response);
+  const type = types[extname(path)] ?? "text/plain; charset=utf-8";
+  response.writeHead(200, headersOf(type, policies.file, found.bytes));
+  if (response.req.method === "HEAD") return void response.end();
+  const input = found.open();
+  // `pipeline` may refuse a response that is closed already, and then it leaves the input open.
+  await pipeline(input, response).finally(() => input.destroy());
+}
+
+function notFound(response: ServerResponse): void {
+  send(response, 404, messagePage("Not here", "The results folder has no such page or file."));
+}
+
+const headersOf = (type: string, policy: string, bytes: number) => ({
+  "content-type": type,
+  "content-security-policy": policy,
+  "x-content-type-options": "nosniff",
+  "referrer-policy": "no-referrer",
+  "cache-control": "no-store",
+  "content-length": String(bytes),
+});
+
+/** Sends a page. Node.js leaves out the body of an answer to HEAD. */
+function send(
+  response: ServerResponse,
+  status: number,
+  page: string,
+  more: Readonly<Record<string, string>> = {},
+): void {
+  response.writeHead(status, { ...headersOf(html, policies.page, Buffer.byteLength(page)), ...more }).end(page);
+}

@@ -1,0 +1,289 @@
+// Describes claims. Every sentence about operations is written here.
+import { drainPlaceOf, type Operation } from "../../history/index.js";
+import { fieldOf, show } from "../common/values.js";
+import type { Claim } from "./claims.js";
+import { withMoments, type Clock, type Moments } from "./moments.js";
+
+/** For these, null is a value. For any other function, also a user's own, it means no input. */
+const valued: readonly string[] = ["put", "append", "add", "remove", "contains", "enqueue", "echo"];
+
+/** `put 9`, `cas 1→2`, `get`. */
+function named({ function: name, input }: Operation): string {
+  if (name === "cas") return `cas ${show(fieldOf(input, "expected") ?? null)}→${show(fieldOf(input, "new") ?? null)}`;
+  if (name === "dequeue" && drainPlaceOf(input) !== null) return "dequeue of a drain";
+  return input === null && !valued.includes(name) ? name : `${name} ${show(input)}`;
+}
+
+/** `put 9 by process 1 (n2)`. */
+export function subject(operation: Operation): string {
+  const { function: name, input, node } = operation;
+  const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
+  return `${named(operation)} by process ${process}${node === null ? "" : ` (${node})`}`;
+}
+
+/** What an answer said: `returned 7`, `answered "mismatch", having seen 5`, `was answered`. */
+function describeAnswer({ function: name, output }: Operation, at: string): string {
+  const previous = fieldOf(output, "previous");
+  if (previous !== undefined) return `said${at} that it replaced ${show(previous)}`;
+  const status = fieldOf(output, "status");
+  if (status !== undefined) {
+    const observed = fieldOf(output, "observed");
+    const saw = observed === undefined || status === "ok" ? "" : `, having seen ${show(observed)}`;
+    return `answered ${show(status)}${saw}${at}`;
+  }
+  if (output !== null || name === "get" || name === "dequeue") return `returned ${show(output)}${at}`;
+  return `was answered${at}`;
+}
+
+const longestReason = 100;
+
+/** The error that a client recorded, in one line. */
+function reason(error: string | null): string {
+  return error === null ? "" : ` (${error.replaceAll(/\s+/g, " ").slice(0, longestReason)})`;
+}
+
+/** `get by process 3 returned 7 at 1.203 s`. Only of operations that were answered. */
+function answered(operation: Operation, moments: Moments): string {
+  return `${subject(operation)} ${describeAnswer(operation, ` ${moments.at(operation, "return")}`)}`;
+}
+
+/** Describes answered operations for one sentence, with enough digits to distinguish times. */
+export function answers(...operations: readonly Operation[]): readonly string[] {
+  return withMoments((moments) => operations.map((operation) => answered(operation, moments)));
+}
+
+/** What an operation did and when, for a list. */
+export function line(operation: Operation, moments: Moments): string {
+  const span = moments.span(operation);
+  const { outcome, error } = operation;
+  if (outcome === "fail") return `${subject(operation)} failed${reason(error)}, ${span}`;
+  if (outcome === "info") return `${subject(operation)}, its outcome unknown, ${span}`;
+  return `${subject(operation)} ${describeAnswer(operation, "")}, ${span}`;
+}
+
+export interface DescribedClaims {
+  readonly sentence: string;
+  /** Operation.index of the named operations, in order of appearance. */
+  readonly named: readonly number[];
+}
+
+/** Builds a sentence from claims. `operations` must include all that the claims name. */
+export function describeClaims(
+  claims: readonly Claim[],
+  operations: readonly Operation[],
+  clock: Clock = "times",
+): DescribedClaims {
+  const byIndex = new Map(operations.map((operation) => [operation.index, operation]));
+  return withMoments((moments) => {
+    const writer = new ClaimWriter(byIndex, moments);
+    const sentence = `${claims.map((claim) => writer.say(claim)).join("")}.`;
+    return { sentence, named: [...writer.named] };
+  }, clock);
+}
+
+class ClaimWriter {
+  readonly named = new Set<number>();
+
+  constructor(
+    readonly operations: ReadonlyMap<number, Operation>,
+    readonly moments: Moments,
+  ) {}
+
+  at(index: number): Operation {
+    const operation = this.operations.get(index);
+    if (operation === undefined) throw new Error(`invariant: a sentence names operation ${index}, which is not there`);
+    this.named.add(index);
+    return operation;
+  }
+
+  #subject(index: number): string {
+    return subject(this.at(index));
+  }
+
+  #answer(index: number): string {
+    return answered(this.at(index), this.moments);
+  }
+
+  #began(index: number): string {
+    const operation = this.at(index);
+    return `before the ${operation.function} began ${this.moments.at(operation, "call")}`;
+  }
+
+  say(claim: Claim): string {
+    switch (claim.says) {
+      case "answer":
+        return this.#answer(claim.operation);
+      case "no order":
+        return noOrder(claim.operations.length - 1);
+      case "no linearization":
+        return `The ${claim.operations.length} operations on this key have no linearization; there was no time to find out which of them contradict each other`;
+      case "unless denied":
+        return `, unless ${this.#subject(claim.operation)} took effect, which failed ${this.moments.at(this.at(claim.operation), "return")}${reason(this.at(claim.operation).error)}`;
+      case "unless again":
+        return ", unless one of them took effect more than once";
+      case "contradicts itself":
+        return ", an answer that contradicts itself";
+      case "from nowhere":
+        return `, but no operation that could have left ${show(claim.value)} there had begun by then`;
+      case "denied":
+        return `, but ${this.#denial(claim.operation)}, and no other operation that could have left ${show(claim.value)} there had begun by then`;
+      case "time-out":
+        return ". A time-out does not tell whether an operation happened: record it as info, not as fail";
+      case "sent again":
+        return `: it was sent ${claim.attempts} times, and an earlier attempt took effect`;
+      case "saw itself":
+        return `, but ${this.#sinceWhen(claim.since)}${show(claim.value)} can only have come of that operation itself: ${this.#twice(claim.operation)}`;
+      case "came of":
+        return `, which only ${this.#unknown(claim.operation)} can have led to`;
+      case "replaced":
+        return `, but ${this.#subject(claim.by)} had replaced ${show(claim.value)} ${this.#over(claim.by)}, ${this.#began(claim.before)}`;
+      case "left behind":
+        return `, but ${this.#had(claim.by)} ${this.#over(claim.by)}, ${this.#began(claim.before)}, and nothing since then can have led to ${show(claim.value)}`;
+      case "still there":
+        return claim.since === null
+          ? `, but ${show(claim.value)} was there at first, and nothing can have taken it away`
+          : `, but ${this.#answer(claim.since)}, and nothing since then can have taken ${show(claim.value)} away`;
+      case "same replaced":
+        return `, and ${this.#rival(claim.other, claim.shownBy)}: both replaced the same ${show(claim.value)}`;
+      case "seen too":
+        return `, and ${this.#answer(claim.operation)}`;
+      case "gone":
+        return `: the acknowledged ${this.named.has(claim.operation) ? "write" : this.#subject(claim.operation)} is gone`;
+      case "not seen again":
+        return `; ${show(claim.value)} was not seen again`;
+      case "never acknowledged":
+        return `; ${this.#subject(claim.operation)}, which wrote ${show(claim.value)}, was never acknowledged`;
+      case "may have come again":
+        return `: ${this.#subject(claim.operation)}, begun ${this.moments.at(this.at(claim.operation), "call")}, may have taken effect again, for ${whyAgain(this.at(claim.operation), claim.attempts)}`;
+      case "held twice":
+        return `, ${this.#holders(claim)}: the lock was held twice`;
+      case "nobody held it":
+        return `, though no process can have held the lock: ${counted(claim.released, "release")} had been answered by then, and ${counted(claim.acquired, "acquire")} begun${claim.heldAtFirst ? " after the one who held it at first" : ""}`;
+      case "left in":
+        return `, but ${this.#answer(claim.since)}, ${this.#began(claim.operation)}, and no dequeue that may have taken ${show(claim.value)} had begun by then`;
+      case "never delivered":
+        return `, but ${this.#answer(claim.since)}, and no dequeue returned that message${otherLosses(claim)}`;
+      case "taken again":
+        return `, ${this.#takers(claim)}, though it was put in ${claim.put === 1 ? "once" : `${claim.put} times`} at most`;
+      case "holds twice":
+        return `, which holds ${show(claim.value)} twice`;
+      case "lacks":
+        return `, which lacks ${show(claim.value)}, but ${this.#answer(claim.since)}, ${this.#began(claim.operation)}`;
+      case "shown again":
+        return `; ${this.#subject(claim.operation)} ${this.moments.at(this.at(claim.operation), "return")} shows it again`;
+      case "not shown again":
+        return "; no later operation shows it";
+      case "too little":
+        return `, but at least ${claim.least} was there: every acknowledged addition counted, and every subtraction that may have happened`;
+      case "too much":
+        return `, but at most ${claim.most} can have been there: every addition that may have happened counted, and every acknowledged subtraction`;
+      case "no place":
+        return ", which no order of the operations on this key explains together with the other answers";
+      case "forked reads":
+        return `, which holds ${show(claim.holds)} but not ${show(claim.lacks)}, while ${this.#subject(claim.other)} ${this.moments.at(this.at(claim.other), "return")} holds ${show(claim.lacks)} but not ${show(claim.holds)}`;
+      case "skips":
+        return `, which holds ${show(this.at(claim.later).input)} but not ${show(this.at(claim.since).input)}, though ${this.#before(claim)}`;
+      case "behind":
+        return `, but ${this.#answer(claim.since)}, ${claim.added === 0 ? "" : `and the additions that began after that and were acknowledged by then add ${claim.added}, `}${this.#began(claim.operation)}`;
+      case "overtook":
+        return `, but ${this.#before(claim)}`;
+      case "out later":
+        return `, and ${show(this.at(claim.operation).output)} came out only afterwards: ${this.#answer(claim.operation)}`;
+      case "never out":
+        return `, and no dequeue returned that older message${otherLosses(claim)}`;
+      case "copies left":
+        return `, but the acknowledged enqueues and the dequeues so far leave ${counted(claim.count, "message")} inside${unknownDequeuesClause(claim.unknown)}`;
+      case "less than before":
+        return `, though ${this.#answer(claim.before)}: the same process had seen more`;
+      case "log lacks writes":
+        return this.#missing(claim);
+      case "log lacks":
+        return `. The log that the group decided lacks an acknowledged write${claim.operation === null ? "" : `: ${this.#answer(claim.operation)}`}`;
+      case "log repeats":
+        return ". More answers fit the log that the group decided if a repeated request takes effect again";
+      case "log agrees":
+        return ". The writes agree with the log that the group decided; reads do not go through it";
+    }
+  }
+
+  #before({ since, later }: { readonly since: number; readonly later: number }): string {
+    return `${this.#answer(since)}, before ${this.#subject(later)} began ${this.moments.at(this.at(later), "call")}`;
+  }
+
+  #over(index: number): string {
+    return this.moments.by(this.at(index), "return");
+  }
+
+  #unknown(index: number): string {
+    return `${this.#subject(index)}, of unknown outcome,`;
+  }
+
+  #denial(index: number): string {
+    const operation = this.at(index);
+    if (operation.outcome !== "fail") return this.#answer(index);
+    return `${this.#subject(index)} failed ${this.moments.at(operation, "return")}${reason(operation.error)}`;
+  }
+
+  #had(index: number): string {
+    const operation = this.at(index);
+    if (operation.function !== "get") return `${this.#subject(index)} was over`;
+    return `${this.#subject(index)} had returned ${show(operation.output)}`;
+  }
+
+  #sinceWhen(index: number | undefined): string {
+    return index === undefined ? "" : `${this.#had(index)} ${this.#over(index)}, and since then `;
+  }
+
+  #twice(index: number): string {
+    const status = fieldOf(this.at(index).output, "status") ?? "ok";
+    return status === "ok" ? "it took effect more than once" : "it took effect all the same";
+  }
+
+  #missing({ key, lacking, among }: Extract<Claim, { readonly says: "log lacks writes" }>): string {
+    const writes = lacking === 1 ? "an acknowledged write" : `${lacking} acknowledged writes`;
+    const which = among.length === lacking ? "the first of them" : `among ${among.length}, the first of which`;
+    const [first = -1] = among;
+    return `The log that the group decided lacks ${writes} of key ${show(key)}; ${which}: ${this.#answer(first)}`;
+  }
+
+  #holders(claim: Extract<Claim, { readonly says: "held twice" }>): string {
+    const { other, acquired, released, heldAtFirst } = claim;
+    if (released === 0 && other !== null) return `though ${this.#answer(other)} and no release had begun by then`;
+    const releases = `${released === 0 ? "" : "only "}${counted(released, "release")}`;
+    const acquires = acquired === 1 ? "" : `the last of ${acquired} acquires, `;
+    return `${acquires}though ${heldAtFirst ? "the lock was held at first and " : ""}${releases} had begun by then`;
+  }
+
+  #takers({ other, taken }: Extract<Claim, { readonly says: "taken again" }>): string {
+    const operation = this.at(other);
+    if (taken > 2) return `as ${taken - 1} others did`;
+    return `as ${subject(operation)} did ${this.moments.at(operation, "return")}`;
+  }
+
+  #rival(index: number, shownBy: number | null): string {
+    const operation = this.at(index);
+    if (shownBy !== null) return `${this.#unknown(index)} took effect too, for ${this.#answer(shownBy)}`;
+    return `so did ${this.#subject(index)} ${this.moments.at(operation, "return")}`;
+  }
+}
+
+function counted(count: number, name: string): string {
+  return `${count === 0 ? "no" : count} ${name}${count < 2 ? "" : "s"}`;
+}
+
+function noOrder(others: number): string {
+  if (others === 0) return ", which no order of the operations explains";
+  return `, which no order of it and ${others} other ${others === 1 ? "operation" : "operations"} explains`;
+}
+
+function whyAgain({ outcome }: Operation, attempts: number | null): string {
+  return outcome === "info" || attempts === null ? "its outcome is unknown" : `it was sent ${attempts} times`;
+}
+
+function unknownDequeuesClause(unknown: number): string {
+  return unknown === 0 ? "" : `, and dequeues of unknown outcome can have taken at most ${unknown}`;
+}
+
+function otherLosses({ count, unknown }: { readonly count: number; readonly unknown: number }): string {
+  return count === 1 ? "" : `. In all, ${count} acknowledged messages are missing${unknownDequeuesClause(unknown)}`;
+}

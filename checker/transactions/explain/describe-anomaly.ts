@@ -1,0 +1,232 @@
+// The common name and the sentence of each anomaly. A sentence names the effect before its cause.
+import { outcomeCodes } from "../../../history/index.js";
+import { show } from "../../common/values.js";
+import { rotated, shapeOf } from "../common/cycles.js";
+import { edgeOfSteps, type Cycle, type Edge } from "../common/engine.js";
+import { lastValueOf, valuesOf } from "../common/facts.js";
+import type { Flaw, FlawName } from "../common/flaws.js";
+import { asMessage, type Describer } from "./describer.js";
+
+export interface Description {
+  readonly name: string;
+  readonly sentence: string;
+  /** They begin where the sentence begins. */
+  readonly edges: readonly Edge[];
+}
+
+const flawClauses: Readonly<Record<FlawName, (say: Describer, ...steps: number[]) => string>> = {
+  "value from nowhere": (say, read) => {
+    const { history, writeOf } = say.facts;
+    const value = show(history.valueAt(valuesOf(history, read).find((one) => writeOf[one] === -1) ?? 0));
+    // In Go and other languages, a map returns 0 for a missing key.
+    const hint = value === "0" && !say.isList ? ". A key without a value must be read as null, not as 0" : "";
+    return `${say.by(read)} read ${value} from ${say.key(read)}, but no transaction ${say.wrote} that value${hint}`;
+  },
+  "duplicate append": (say, read, write) =>
+    `${say.by(read)} saw ${say.value(write)} more than once in ${say.key(read)}, but ${say.by(write)} appended it only once`,
+  "incompatible orders": (say, read, otherRead, write, otherWrite) =>
+    `${say.by(read)} saw ${say.value(write)} in ${say.key(read)} at the position where ${say.by(otherRead)} saw ${say.value(otherWrite)}, but a list only grows at its end`,
+  "own write unseen": (say, read, write) =>
+    `${say.by(read)} read ${say.key(read)} as ${say.answer(read)} after the same transaction ${say.wrote} ${say.value(write)} to it` +
+    (valuesOf(say.facts.history, read).includes(lastValueOf(say.facts.history, write))
+      ? ": the list must end with its own appends, in their order"
+      : ""),
+  "future read": (say, read, write) =>
+    `${say.by(read)} read ${say.value(write)} from ${say.key(read)} before the same transaction ${say.wrote} it`,
+  "appends out of order": (say, read, write, earlier) =>
+    `${say.by(read)} saw ${say.value(write)} in ${say.key(read)} without ${say.value(earlier)} before it, but ${say.by(write)} appended ${say.value(earlier)} first, in the same transaction`,
+  "appends out of order or aborted": (say, ...steps) =>
+    `${flawClauses["appends out of order"](say, ...steps)}: either that transaction failed, or its appends are out of order`,
+  "aborted read": (say, read, write) =>
+    `${say.by(read)} saw ${say.whoseEffect(write)}, but the transaction of that ${say.write} failed`,
+  "intermediate read": (say, read, write, later) =>
+    `${say.by(read)} saw ${say.whoseEffect(write)}, but not the same transaction's later ${say.write} of ${say.value(later)}`,
+  "lost update": (say, read, write, otherRead, otherWrite) =>
+    `${say.by(read)} and ${say.by(otherRead)} both read ${say.key(read)} as ${say.answer(read)} and then ${say.wrote} to it (${say.value(write)} and ${say.value(otherWrite)}): both committed, but neither read shows the other's ${say.write}`,
+  "non-repeatable read": (say, read, again, write) =>
+    `${say.by(read)} read ${say.key(read)} as ${say.answer(read)} and then as ${say.answer(again)} in one transaction: only one of the reads shows ${say.whoseEffect(write)}`,
+};
+
+export function describeFlaw(say: Describer, flaw: Flaw): Description {
+  return {
+    name: flaw.name,
+    sentence: asMessage(flawClauses[flaw.name](say, ...flaw.steps)),
+    edges: edgesOf(say, flaw),
+  };
+}
+
+/** A lost update is a cycle. Other flaws have at most the edge from a writer to its reader. */
+function edgesOf({ facts }: Describer, { name, steps }: Flaw): readonly Edge[] {
+  const { history, transactionOf } = facts;
+  if (name === "lost update")
+    return [edgeOfSteps(facts, "rw", steps[0], steps[3]), edgeOfSteps(facts, "rw", steps[2], steps[1])];
+  const write = steps.find((step) => history.isWrite[step] === 1);
+  if (write === undefined || name === "incompatible orders") return [];
+  return steps
+    .filter(
+      (step) =>
+        transactionOf[step] !== transactionOf[write] && valuesOf(history, step).includes(lastValueOf(history, write)),
+    )
+    .map((read) => edgeOfSteps(facts, "wr", write, read));
+}
+
+type Pattern = (say: Describer, ...edges: Edge[]) => readonly [name: string, clause: string];
+
+function isOneKey({ facts: { history } }: Describer, one: Edge, other: Edge): boolean {
+  return history.key[one.fromStep] === history.key[other.fromStep];
+}
+
+const missedAfterSeen: Pattern = (say, missed, seen, then) => {
+  const what = missed.toStep === seen.fromStep ? "it" : `the same transaction's ${say.effect(seen.fromStep)}`;
+  const effect = `${say.actor(missed.from)} missed ${say.whoseEffect(missed.toStep)}`;
+  // Only in one list, and with a certain commit, does this cycle always break the level monotonic-reads.
+  const isCertain = say.facts.history.outcome[seen.from] === outcomeCodes.ok;
+  const name = say.isList && isCertain && isOneKey(say, missed, seen) ? "non-monotonic read" : "causality violation";
+  return then.kind === "process"
+    ? [name, `${effect}, although ${say.actor(seen.to)} had seen ${what} before`]
+    : ["stale read", `${effect} ${say.gap(then, "after")} ${say.actor(seen.to)} had seen ${what}`];
+};
+
+const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, then) => {
+  const cause = `${say.whoseEffect(earlier)} was acknowledged ${say.gap(then, "before")} ${say.actor(then.to)} began to ${say.write} ${say.value(later)}`;
+  return say.isList && say.facts.readOf[lastValueOf(say.facts.history, earlier)] === -1
+    ? [
+        "lost append",
+        `a read of ${say.key(later)} shows ${say.value(later)} but not ${say.value(earlier)}, although ${cause}`,
+      ]
+    : [
+        "reordered writes",
+        `the value ${say.value(later)} reached ${say.key(later)} before ${say.value(earlier)}, although ${cause}`,
+      ];
+};
+
+const seenTooEarly: Pattern = (say, seen, then) => [
+  "read from the future",
+  `${say.actor(seen.to)} saw ${say.whoseEffect(seen.fromStep)} ${say.gap(then, "before")} the transaction of that ${say.write} began`,
+];
+
+/** By the kinds of a cycle's edges. */
+const patterns: Readonly<Record<string, Pattern>> = {
+  "rw wr": (say, missed, seen) =>
+    isOneKey(say, missed, seen)
+      ? [
+          "non-repeatable read",
+          `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but the same transaction also ${say.staleRead(missed)}`,
+        ]
+      : [
+          "read skew",
+          `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but not the same transaction's ${say.effect(missed.toStep)}`,
+        ],
+  "rw ww": (say, missed, followed) => [
+    isOneKey(say, missed, followed) ? "lost update" : "read skew",
+    `${say.who(missed.from)} missed ${say.whoseEffect(missed.toStep)}, but its own ${say.effect(followed.toStep)} came after that transaction's ${say.value(followed.fromStep)}`,
+  ],
+  "rw rw": (say, one, other) => [
+    isOneKey(say, one, other) ? "lost update" : "write skew",
+    `${say.who(one.from)} missed ${say.whoseEffect(one.toStep)}, and ${say.who(other.from)} missed ${say.whoseEffect(other.toStep)}: neither transaction can have come first`,
+  ],
+  "rw realtime": (say, missed, then) => [
+    "stale read",
+    `${say.actor(missed.from)} ${say.staleRead(missed)}, ${say.gap(then, "after")} ${say.client(missed.to)}'s ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
+  ],
+  "rw process": (say, missed) => [
+    "own write missed",
+    `${say.actor(missed.from)} ${say.staleRead(missed)} after its own ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
+  ],
+  "rw wr process": missedAfterSeen,
+  "rw wr realtime": missedAfterSeen,
+  "rw process wr": (say, missed, _, seen) => [
+    "causality violation",
+    `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but not that client's earlier ${say.effect(missed.toStep)}${say.at(missed.to)}`,
+  ],
+  "rw wr rw wr": (say, missed, otherSeen, otherMissed, seen) => [
+    "long fork",
+    `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)} but not ${say.whoseEffect(missed.toStep)}, and ${say.who(otherSeen.to)} saw ${say.whoseEffect(otherSeen.fromStep)} but not ${say.whoseEffect(otherMissed.toStep)}: they disagree on which transaction came first`,
+  ],
+  "wr wr": (say, one, other) => [
+    "circular information flow",
+    `${say.who(one.from)} saw ${say.whoseEffect(other.fromStep)}, and ${say.who(one.to)} saw ${say.whoseEffect(one.fromStep)}: neither transaction can have come first`,
+  ],
+  "ww process": writesReversed,
+  "ww realtime": writesReversed,
+  "wr process": seenTooEarly,
+  "wr realtime": seenTooEarly,
+};
+
+/** A sentence spells out a cycle up to this length. */
+const maxClauses = 4;
+
+export function describeCycle(say: Describer, { edges: given, support, isOneCase = false }: Cycle): Description {
+  const rotations = isOneCase || given.length > maxClauses ? 0 : given.length;
+  for (let first = 0; first < rotations; first++) {
+    const edges = rotated(given, first);
+    const described = patterns[edges.map(({ kind }) => kind).join(" ")]?.(say, ...edges);
+    if (described !== undefined) return { name: described[0], sentence: asMessage(described[1]), edges };
+  }
+  if (isOneCase) {
+    const sentence = asMessage(
+      disagreementOf(say, given, support) ??
+        `every order of the ${say.write}s makes a cycle. In one order, ${circleOf(say, given)}`,
+    );
+    return { name: "conflicting writes", sentence, edges: given };
+  }
+  const edges = rotated(
+    given,
+    Math.max(
+      0,
+      given.findIndex(({ kind }) => kind === "rw"),
+    ),
+  );
+  const none = edges.length === 2 ? "Neither of two" : `None of ${edges.length}`;
+  return { name: nameOf(edges), sentence: `${none} transactions can have come first: ${circleOf(say, edges)}.`, edges };
+}
+
+/** Two writes, and two reads in each of two sessions. */
+const maxStepsOfDisagreement = 6;
+
+/** The clause for sessions that meet two values of one register in opposite orders, or null. */
+function disagreementOf(say: Describer, edges: readonly Edge[], steps: readonly number[]): string | null {
+  if (say.isList || steps.length > maxStepsOfDisagreement || edges.every(({ kind }) => kind !== "process")) return null;
+  const { history, transactionOf } = say.facts;
+  if (new Set(steps.map((step) => history.key[step])).size > 1) return null;
+  const client = (step: number): string => say.client(transactionOf[step] ?? 0);
+  const isSame = (one: number, other: number): boolean => lastValueOf(history, one) === lastValueOf(history, other);
+  const did = (step: number): string =>
+    `${history.isWrite[step] === 1 ? "wrote" : "read"} ${say.value(step)}${say.atStep(step)}`;
+  const pairs = steps.flatMap((first) =>
+    steps
+      .filter((next) => first < next && client(first) === client(next) && !isSame(first, next))
+      .map((next) => ({ first, next, text: `${client(first)} ${did(first)} and then ${did(next)}` })),
+  );
+  for (const { first, next, text } of pairs) {
+    const other = pairs.find((pair) => isSame(pair.first, next) && isSame(pair.next, first));
+    if (other === undefined) continue;
+    return client(first) === client(other.first)
+      ? `${client(first)} saw an old value of ${say.key(first)} return: it ${did(first)}, then ${did(next)}, and then ${did(other.next)}`
+      : `two clients disagree on the order of the writes to ${say.key(first)}: ${text}, but ${other.text}`;
+  }
+  return null;
+}
+
+function circleOf(say: Describer, edges: readonly Edge[]): string {
+  const clauses = edges
+    .slice(0, edges.length > maxClauses ? 1 : undefined)
+    .map((edge) => `${say.who(edge.from)} ${say.reason(edge)}`);
+  if (edges.length > maxClauses)
+    clauses.push(`${edges.length - 1} more dependencies lead back to ${say.who(edges[0]?.from ?? 0)}`);
+  return clauses.map((clause, at) => (at > 0 && at === clauses.length - 1 ? `and ${clause}` : clause)).join(", ");
+}
+
+function nameOf(edges: readonly Edge[]): string {
+  const has = (wanted: Edge["kind"]): boolean => edges.some(({ kind }) => kind === wanted);
+  const shape = shapeOf(edges);
+  if (shape === "G-single")
+    return has("realtime") ? "stale read" : has("process") ? "causality violation" : "read skew";
+  if (has("process") || has("realtime")) return "dependency cycle";
+  return {
+    G0: "write cycle",
+    G1c: "circular information flow",
+    "G-nonadjacent": "dependency cycle",
+    "G2-item": "write skew",
+  }[shape];
+}

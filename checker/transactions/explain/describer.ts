@@ -1,0 +1,121 @@
+// Describes the steps and transactions of one counterexample.
+import { stepFormatter } from "../../../history/index.js";
+import { show } from "../../common/values.js";
+import type { Edge } from "../common/engine.js";
+import { lastValueOf, valuesOf, type Facts } from "../common/facts.js";
+
+const { keyText, answerText } = stepFormatter(show);
+
+/** A sentence shows this much of the end of a list. */
+const lastElements = 4;
+
+export class Describer {
+  readonly isList: boolean;
+  readonly write: string;
+  readonly wrote: string;
+
+  /** `named` are the transactions that the text must tell apart. */
+  constructor(
+    readonly facts: Facts,
+    private readonly named: readonly number[],
+  ) {
+    this.isList = facts.history.model === "list-append";
+    this.write = this.isList ? "append" : "write";
+    this.wrote = this.isList ? "appended" : "wrote";
+  }
+
+  /** `client 3`. */
+  client(transaction: number): string {
+    return `client ${this.facts.history.process[transaction] ?? 0}`;
+  }
+
+  /** ` (line 12)`, or nothing if the history has no file. */
+  at(transaction: number): string {
+    const { placeOf } = this.facts.history;
+    return placeOf === null ? "" : ` (${placeOf(transaction)})`;
+  }
+
+  /** The place of a step's transaction. */
+  atStep(step: number): string {
+    return this.at(this.facts.transactionOf[step] ?? 0);
+  }
+
+  /** `client 3 (line 12)`, where the rest of the sentence tells the client's transactions apart. */
+  actor(transaction: number): string {
+    return this.client(transaction) + this.at(transaction);
+  }
+
+  /** `client 3 (line 12)`. Without a file: `client 3's transaction 17` if the text has several of that client. */
+  who(transaction: number): string {
+    const { process, placeOf } = this.facts.history;
+    const isAlone = this.named.every((other) => other === transaction || process[other] !== process[transaction]);
+    return isAlone || placeOf !== null
+      ? this.actor(transaction)
+      : `${this.client(transaction)}'s transaction ${transaction}`;
+  }
+
+  /** Who took a step. */
+  by(step: number): string {
+    return this.who(this.facts.transactionOf[step] ?? 0);
+  }
+
+  key(step: number): string {
+    return keyText(this.facts.history.keyAt(this.facts.history.key[step] ?? 0));
+  }
+
+  /** What a step wrote, or read from a register. */
+  value(step: number): string {
+    const { history } = this.facts;
+    const value = lastValueOf(history, step);
+    return show(value < 0 ? history.initial : history.valueAt(value));
+  }
+
+  /** `append of 7 to x`. */
+  effect(write: number): string {
+    return `${this.write} of ${this.value(write)} to ${this.key(write)}`;
+  }
+
+  /** `client 3's append of 7 to x (line 12)`. */
+  whoseEffect(write: number): string {
+    return `${this.client(this.facts.transactionOf[write] ?? 0)}'s ${this.effect(write)}${this.atStep(write)}`;
+  }
+
+  /** What a read returned: `empty`, `[1, 2]` or `7`. */
+  answer(read: number): string {
+    if (!this.isList) return this.value(read);
+    const { history } = this.facts;
+    const elements = Array.from(valuesOf(history, read), (element) => history.valueAt(element));
+    return elements.length === 0 ? "empty" : answerText(elements, elements.slice(-lastElements));
+  }
+
+  /** `read x as empty`, `read x without 7` or `read the older value 3 of x`. */
+  staleRead({ fromStep, toStep }: Edge): string {
+    const key = this.key(fromStep);
+    if (lastValueOf(this.facts.history, fromStep) < 0) return `read ${key} as ${this.answer(fromStep)}`;
+    return this.isList
+      ? `read ${key} without ${this.value(toStep)}`
+      : `read the older value ${this.value(fromStep)} of ${key}`;
+  }
+
+  /** `3 ms before`: the time from one transaction's return to the call of another, if known. */
+  gap({ from, to, kind }: Edge, preposition: "before" | "after"): string {
+    const { time, callNs, returnNs } = this.facts.history;
+    if (time !== "nanoseconds" || kind !== "realtime") return preposition;
+    const ms = ((callNs[to] ?? 0) - (returnNs[from] ?? 0)) / 1e6;
+    return `${Number((ms < 1000 ? ms : ms / 1000).toPrecision(3))} ${ms < 1000 ? "ms" : "s"} ${preposition}`;
+  }
+
+  /** What `from` did that puts it before `to`. */
+  reason(edge: Edge): string {
+    const { to, kind, fromStep, toStep } = edge;
+    if (kind === "process") return `ended before the same client began transaction ${to}${this.at(to)}`;
+    if (kind === "realtime") return `ended ${this.gap(edge, "before")} ${this.who(to)} began`;
+    const did =
+      kind === "rw" ? `read ${this.key(fromStep)}` : `${this.wrote} ${this.value(fromStep)} to ${this.key(fromStep)}`;
+    return `${did} before ${this.who(to)} ${kind === "wr" ? "read it" : `${this.wrote} ${this.value(toStep)}`}`;
+  }
+}
+
+export function asMessage(clause: string): string {
+  return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+}

@@ -1,0 +1,20 @@
+import { expect, test } from "vitest";
+import { prepareRun } from "../../plan/prepare.js";
+import { systemNamed } from "../../plan/systems.js";
+import { trialRunOf } from "./trial-run.js";
+
+async function planOf(flags: Parameters<typeof trialRunOf>[1]) {
+  const request = trialRunOf(await systemNamed("store"), { system: "store", on: "simulation", ...flags });
+  return (await prepareRun(request, { toxiproxy: null, baseImage: null })).plan;
+}
+
+test.each([
+  [{}, ["n1>n2", "n2>n1", "n1>n3", "n3>n1"]],
+  [{ nodes: 6, replication: 3 }, ["n1>n2", "n2>n1", "n1>n3", "n3>n1"]],
+])("with %j the partition cuts n1 from its whole group, so it hits a link that is in use", async (flags, links) => {
+  expect((await planOf(flags)).nemesis.faults.at(-1)).toMatchObject({ kind: "partition", links });
+});
+
+test("a violation does not end the trial run before its faults are tried", async () => {
+  expect(await planOf({})).toMatchObject({ on_violation: "continue" });
+});

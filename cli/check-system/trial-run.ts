@@ -1,0 +1,64 @@
+// The trial run of a description: a few seconds without faults, then one fault of each relevant kind.
+import { isTransactionModel } from "../../history/index.js";
+import { nodesOn, type System } from "../../cluster/index.js";
+import { backendNamed, sourceOf, workloadsOf, type PlanRequest } from "../../plan/index.js";
+import { noFloors, UsageError, type OptionValues } from "../../run/index.js";
+import { fittingWorkload } from "../../workloads/index.js";
+
+const quietMs = 5_000;
+
+/** Plans the trial run. `flags` are the user's options, which name `system`. */
+export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
+  const { electionTimeoutMs } = system.timing;
+  // Long enough for the rules of schedules, and for the election of a new leader.
+  const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
+  const gapMs = 4 * electionTimeoutMs;
+  const isFixed = sourceOf(flags).fixesNodes || system.validateSize(3, 3) !== null;
+  const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
+  const group = nodesOn(backendNamed(flags.on ?? "auto", system), flags.replication ?? flags.nodes ?? nodes);
+  const [first, ...others] = group;
+  if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
+  const named = (node = first) => ({ by: "name", nodes: [node] });
+  // A node without clients, such as a database, has another role, and must be tried too.
+  const behind = group.find((node) => system.servers?.includes(node) === false);
+  // Two followers may never talk to each other, but the first node talks to someone in its group.
+  const links = others.flatMap((other) => [`${first}>${other}`, `${other}>${first}`]);
+  const faults = [
+    { kind: "kill", target: system.electsLeaders === true ? { by: "leader", group: 0 } : named(behind) },
+    { kind: "terminate", target: named(others[0]) },
+    { kind: "pause", target: named() },
+    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
+  ].map((fault, index) => ({ ...fault, at_ms: quietMs + index * (for_ms + gapMs), for_ms }));
+  const workload = system.defaults?.workload ?? workloadFor(system);
+  const hasTransactions = isTransactionModel(flags.workload ?? workload);
+  return {
+    flags,
+    file: {
+      options: {
+        name: "check-system",
+        nodes,
+        replication: nodes,
+        rate_per_s: 50,
+        keys: system.defaults?.keys ?? 4,
+        workload,
+        // A bug of the system must not leave faults untried, which would count against its description.
+        on_violation: "continue",
+        time_limit_ms: quietMs + faults.length * (for_ms + gapMs),
+      },
+      faults,
+      // The trial run tests the description, so test strength does not matter.
+      floors: { ...noFloors, leaders_deposed: 0, ...(hasTransactions ? { contended_transactions: 0 } : {}) },
+      workloadOptions: {},
+    },
+  };
+}
+
+function workloadFor(system: System): string {
+  const { functions } = system;
+  const fitting = fittingWorkload(workloadsOf(system), system);
+  if (fitting !== undefined) return fitting.name;
+  throw new UsageError(
+    `no workload can be made of ${functions.length === 0 ? "no functions" : functions.join(", ")}`,
+    "export one of your own beside the system: docs/library.md#write-a-workload",
+  );
+}

@@ -1,0 +1,39 @@
+// What no real cluster can do. It depends on the machine, and on what the system declares.
+import { capabilityNames, needsLinks, type UnsupportedReasons } from "../capabilities.js";
+import { findFaketime, installFaketime } from "./faketime.js";
+import { whyNoInterceptors } from "./interceptor/program.js";
+import type { RealClusterOptions } from "./real-cluster.js";
+import { mixesTraffic } from "./topology.js";
+
+/** Why a cluster with a real Toxiproxy cannot count lost bytes. */
+export const kernelCountsOnly =
+  "the kernel's counters of Toxiproxy's sockets do not distinguish lost bytes from late ones";
+
+/** `isBuiltin`: whether the built-in proxy carries the links, and not a real Toxiproxy. */
+export function unsupportedOnRealNodes(
+  { system, faketime = findFaketime() }: RealClusterOptions,
+  isBuiltin: boolean,
+): UnsupportedReasons {
+  const { name } = system;
+  const unless = (isAble: boolean | undefined, reason: string) => (isAble === true ? null : reason);
+  const links = unless(
+    isBuiltin || !mixesTraffic(system.ports),
+    `clients and peers of ${name} use one port, and only the built-in proxy counts them apart`,
+  );
+  return {
+    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, links])),
+    clock: unless(faketime !== null, installFaketime),
+    "wipe-disk": unless(
+      system.wipedNodeMayRejoin || system.rejectsWipedNodes,
+      `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,
+    ),
+    "crash-points": whyNoInterceptors(),
+    "latent-error": "only the simulation has sectors that cannot be read",
+    "simulated-disk": "only a simulated disk has this fault; real nodes take disk-full, disk-slow and crash-point",
+    upgrade: unless(
+      system.runningVersion !== undefined,
+      `${name} does not say which version a node runs (runningVersion)`,
+    ),
+    ...system.unsupportedFaults,
+  };
+}

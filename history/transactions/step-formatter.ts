@@ -1,0 +1,41 @@
+// Formats the steps of transactions for the checker, the terminal and the report.
+import type { JsonValue } from "../operation.js";
+import type { MicroOperation } from "./micro-operation.js";
+
+/** A longer list shows only its end and the elements that matter. */
+const maxElements = 4;
+
+/** Returns functions that format steps. `valueText` writes one value, and shortens it to the caller's room. */
+export function stepFormatter(valueText: (value: JsonValue) => string) {
+  /** A key that could pass for a value or a word of the sentence gets the word "key". */
+  const keyText = (key: JsonValue): string => {
+    if (typeof key === "string" && /^:?(?:[b-z]|[a-z]{1,12}\d{1,12})$/.test(key)) return key;
+    const text = valueText(key);
+    return text.startsWith(":") ? text : `key ${text}`;
+  };
+
+  /** `7` or `[…, 6, 7]`. A shortened list still shows the `kept` elements. */
+  const answerText = (value: JsonValue, kept: readonly JsonValue[]): string => {
+    if (!Array.isArray(value)) return valueText(value);
+    const wanted = new Set(kept.map(valueText));
+    const elements = value
+      .map(valueText)
+      .map((text, place) =>
+        value.length <= maxElements || place >= value.length - 2 || wanted.has(text) ? text : "…",
+      );
+    return `[${elements.filter((text, place) => text !== "…" || elements[place - 1] !== "…").join(", ")}]`;
+  };
+
+  /** `append 7 to x` or `read x = […, 6, 7]`. */
+  const stepText = (
+    [action, key, value, version]: MicroOperation,
+    isAnswered: boolean,
+    kept: readonly JsonValue[] = [],
+  ): string => {
+    const suffix = version === undefined ? "" : ` (version ${valueText(version)})`;
+    if (action !== "r") return `${action === "w" ? "write" : "append"} ${valueText(value)} to ${keyText(key)}${suffix}`;
+    return `read ${keyText(key)}${isAnswered ? ` = ${answerText(value, kept)}${suffix}` : ""}`;
+  };
+
+  return { keyText, answerText, stepText };
+}

@@ -1,0 +1,50 @@
+// Replaces a file so that a reader finds the old content or the new, even after a power cut.
+import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+
+/** A new name for a draft of a file. It has a random part, because containers that share a folder have the same pids. */
+export const draftOf = (path: string, pid = process.pid): string =>
+  `${path}.${Math.random().toString(36).slice(2)}.minos-${pid}.tmp`;
+
+/** The pid in a name from `draftOf`; null for any other name. */
+export function writerOfDraft(name: string): number | null {
+  const pid = /\.minos-(\d+)\.tmp$/.exec(name)?.[1];
+  return pid === undefined ? null : Number(pid);
+}
+
+/**
+ * Writes a draft, syncs it, renames it and syncs the folder. A failure removes the draft and throws.
+ * A generator gives the content in pieces.
+ * `durable: false` skips the syncs, for a caller that must not wait for the disk.
+ */
+export function writeAtomically(
+  path: string,
+  content: string | Uint8Array | Generator<string | Uint8Array>,
+  { durable = true, mode = 0o666 } = {},
+): void {
+  const draft = draftOf(path);
+  try {
+    const isWhole = typeof content === "string" || ArrayBuffer.isView(content);
+    writeFileSync(draft, isWhole ? content : "", { mode });
+    if (!isWhole) for (const piece of content) appendFileSync(draft, piece);
+    if (durable) syncToDisk(draft);
+    renameSync(draft, path);
+  } catch (error) {
+    rmSync(draft, { force: true });
+    throw error;
+  }
+  if (durable) syncToDisk(dirname(path));
+}
+
+/** Waits until a file, or the names in a folder, are on the disk. */
+export function syncToDisk(path: string): void {
+  const descriptor = openSync(path, "r");
+  try {
+    fsyncSync(descriptor);
+  } catch (error) {
+    // Some file systems, such as the shared folders of virtual machines, offer no sync.
+    if (!["EINVAL", "ENOTSUP", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  } finally {
+    closeSync(descriptor);
+  }
+}

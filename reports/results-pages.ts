@@ -1,0 +1,261 @@
+// The pages of `minos serve`: all runs, one run, campaigns and violations. Pure. They
+// use only forms and links.
+import { htmlPage, stateStyles, markup, section, table, type Content, type Html } from "./html.js";
+import { verdictNames } from "./verdict-labels.js";
+
+type Valid = boolean | "unknown" | "damaged" | null;
+
+/** If the plan is damaged, its fields are empty or null. */
+export interface ListedRun {
+  /** Its path in the results folder, with `/`: `register/20261122T194530.123Z`. */
+  readonly id: string;
+  /** Milliseconds since 1970; null if the folder's name is not a time. */
+  readonly startedMs: number | null;
+  /** Null: it has no verdict. It is under way, or ended before it was judged. */
+  readonly valid: Valid;
+  /** The verdict in a sentence, or which file is damaged. */
+  readonly summary: string;
+  readonly workload: string;
+  readonly nemesis: string;
+  readonly on: string;
+  readonly settings: string | null;
+  readonly canary: string | null;
+  readonly seed: number | null;
+  readonly faults: number | null;
+  readonly answered: number | null;
+  /** The path of its campaign in the results folder. */
+  readonly campaign: string | null;
+}
+
+export const filterNames = ["verdict", "workload", "nemesis", "on", "settings", "seed", "campaign", "text"] as const;
+/** Filters of the list. An empty string matches every run. */
+export type RunFilter = Readonly<Record<(typeof filterNames)[number], string>>;
+const runsAPage = 100;
+
+function styleOf(valid: Valid) {
+  if (valid === null) return { label: "no verdict", ...stateStyles["not run"] };
+  if (valid === "damaged") return { label: valid, ...stateStyles["bad usage"] };
+  const label = verdictNames[`${valid}`];
+  return { label, ...stateStyles[label] };
+}
+
+/** A run's value for each filter. */
+const answers: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun) => string>> = {
+  verdict: ({ valid }) => styleOf(valid).label,
+  workload: ({ workload }) => workload,
+  nemesis: ({ nemesis }) => nemesis,
+  on: ({ on }) => on,
+  settings: ({ settings }) => settings ?? "none",
+  seed: ({ seed }) => String(seed),
+  campaign: ({ campaign }) => campaign ?? "none",
+};
+
+/** The runs that match all filters. `text` searches the id, the title and the summary. */
+export function filterRuns<Run extends ListedRun>(runs: readonly Run[], filter: RunFilter): readonly Run[] {
+  const text = filter.text.toLowerCase();
+  return runs.filter(
+    (run) =>
+      filterNames.every((name) => name === "text" || filter[name] === "" || filter[name] === answers[name](run)) &&
+      `${run.id} ${titleOf(run)} ${run.summary}`.toLowerCase().includes(text),
+  );
+}
+
+export function runsPage(runs: readonly ListedRun[], filter: RunFilter, page: number): string {
+  const shown = filterRuns(runs, filter);
+  const pages = Math.max(1, Math.ceil(shown.length / runsAPage));
+  const at = Math.min(Math.max(1, page), pages);
+  const part = shown.slice((at - 1) * runsAPage, at * runsAPage);
+  const damaged = runs.some(({ valid }) => valid === "damaged") ? ["damaged"] : [];
+  const tally = ["valid", "violation", "unknown", "no verdict", ...damaged].map(
+    (label) => `${shown.filter((run) => styleOf(run.valid).label === label).length} ${label}`,
+  );
+  const rows = part.map((run) => [
+    mark(run),
+    when(run.startedMs),
+    titleOf(run),
+    run.answered,
+    run.faults,
+    markup`<div class="summary" title="${run.summary}">${describeRun(run)}</div>`,
+  ]);
+  const none = runs.length === 0 ? "The results folder holds no run yet." : "No run matches these filters.";
+  const heads = ["", "began (UTC)", "what", "answered", "faults", "in a sentence"];
+  const list = [table(heads, rows), markup`<p>${pager(filter, at, pages)}</p>`];
+  return shell("Runs", `${shown.length} of ${runs.length} runs: ${tally.join(", ")}`, [
+    markup`<section><form class="filter" method="get" action="/">${filterFields(runs, filter)}<button>Filter</button> <a href="/">all</a></form></section>`,
+    markup`<section>${rows.length === 0 ? markup`<p class="muted">${none}</p>` : list}</section>`,
+  ]);
+}
+
+function describeRun({ id, valid, summary }: ListedRun): Content {
+  if (valid === "damaged") return markup`<a href="/runs/${pathOf(id)}">Damaged</a>: ${summary}.`;
+  return valid === null ? markup`Under way, or killed. <a href="/runs/${pathOf(id)}">Judge its history</a>` : summary;
+}
+
+function filterFields(runs: readonly ListedRun[], filter: RunFilter): Content {
+  return filterNames.map((name) => {
+    if (name === "seed" || name === "text")
+      return markup`<label>${name} <input name="${name}" type="search" size="12" value="${filter[name]}"></label> `;
+    const options = [...new Set(["", ...runs.map(answers[name])])]
+      .toSorted()
+      .map(
+        (value) =>
+          markup`<option value="${value}"${value === filter[name] ? " selected" : ""}>${value === "" ? "any" : value}</option>`,
+      );
+    return markup`<label>${name} <select name="${name}">${options}</select></label> `;
+  });
+}
+
+function pager(filter: RunFilter, at: number, pages: number): Content {
+  if (pages === 1) return null;
+  const link = (page: number, label: string): Html =>
+    markup`<a href="/?${new URLSearchParams({ ...filter, page: String(page) }).toString()}">${label}</a>`;
+  return markup`<span class="muted">page ${at} of ${pages}</span> ${at > 1 && link(at - 1, "newer")} ${at < pages && link(at + 1, "older")}`;
+}
+
+export interface RunPage {
+  readonly run: ListedRun;
+  /** The command that repeats the run, in the folder in which the server was started. */
+  readonly again: string;
+  readonly violations: readonly { readonly class: string; readonly sentence: string }[];
+  readonly unknown: readonly { readonly sentence: string }[];
+  readonly warnings: readonly string[];
+  readonly files: readonly { readonly path: string; readonly bytes: number }[];
+  /** Whether `files` leaves some out. */
+  readonly hasMoreFiles: boolean;
+}
+
+export function runPage({ run, again, violations, unknown, warnings, files, hasMoreFiles }: RunPage): string {
+  const { label, kind } = styleOf(run.valid);
+  const list = (title: string, items: readonly string[]): Content =>
+    items.length > 0 && section(title, markup`<ul>${items.map((item) => markup`<li>${item}</li>`)}</ul>`);
+  const rows = files.map(({ path, bytes }) => [markup`<a href="${fileLink(run.id, path)}">${path}</a>`, bytes]);
+  const main = [
+    section("", [
+      markup`<p class="links">`,
+      files.some(({ path }) => path === "report.html" || path === "history.jsonl") &&
+        markup`<a class="button" href="${fileLink(run.id, "report.html")}">Report</a> `,
+      run.campaign !== null && markup`<a href="${campaignLink(run.campaign)}">its campaign's runs</a>`,
+      markup`</p><p><code>${again}</code> <span class="muted">runs it again</span></p>`,
+    ]),
+    list(
+      "What broke",
+      violations.map((one) => `${one.class}: ${one.sentence}`),
+    ),
+    list(
+      "Why the verdict is unknown",
+      unknown.map(({ sentence }) => sentence),
+    ),
+    list("Warnings", warnings),
+    section("Files", [
+      hasMoreFiles &&
+        markup`<p class="muted">These are the first ${files.length} files. The run's folder has more.</p>`,
+      table(["file", "bytes"], rows),
+    ]),
+  ];
+  const headline = run.summary === "" ? "It is under way, or ended before it was judged." : run.summary;
+  return shell(`${label}: ${titleOf(run)}`, headline, main, kind);
+}
+
+export interface ListedCampaign {
+  readonly id: string;
+  readonly name: string;
+  readonly startedMs: number | null;
+  readonly valid: Valid;
+  readonly runs: number;
+  readonly hasPage: boolean;
+  /** The results so far, in a sentence. */
+  readonly sentence?: string;
+  /** Runs or seeds with a result, and all that are asked for. */
+  readonly progress?: { readonly done: number; readonly of: number };
+  /** Which file is damaged. */
+  readonly damage?: string;
+}
+
+export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
+  const rows = campaigns.map(({ id, name, startedMs, valid, runs, hasPage, damage, sentence, progress }) => {
+    const { label, sign, kind } = styleOf(valid);
+    return [
+      markup`<span class="mark ${kind}" role="img" aria-label="${label}">${sign}</span>`,
+      when(startedMs),
+      name,
+      progress !== undefined &&
+        markup`<progress aria-label="progress" value="${progress.done}" max="${progress.of}"></progress> ${progress.done} of ${progress.of}`,
+      sentence ?? null,
+      runs > 0 && markup`<a href="${campaignLink(id)}">${runs} runs</a>`,
+      damage !== undefined
+        ? `Damaged: ${damage}.`
+        : hasPage && markup`<a href="${fileLink(id, "summary.html")}">summary</a>`,
+    ];
+  });
+  const none = markup`<p class="muted">None yet: minos campaign makes one.</p>`;
+  const all = table(["", "began (UTC)", "name", "progress", "results", "runs", ""], rows);
+  const [title, headline] = ["Campaigns and hunts", `${campaigns.length} in this results folder`];
+  const main = section("", rows.length === 0 ? none : all);
+  return htmlPage({ title, kind: "none", heading: title, headline, main, links, live: true });
+}
+
+export interface ListedViolation {
+  readonly fingerprint: string;
+  readonly subject: string;
+  readonly state: string;
+  readonly count: number;
+  readonly first: string;
+  readonly last: string;
+  readonly sentence: string;
+  /** The run with the fewest operations that shows it, by its path in the results folder. */
+  readonly cheapest: string;
+}
+
+/** `leftOut` counts the runs that are damaged or have no verdict. */
+export function violationsPage(groups: readonly ListedViolation[], leftOut = 0): string {
+  const rows = groups.map(({ fingerprint, subject, state, count, first, last, sentence, cheapest }) => [
+    markup`<strong>${state}</strong>`,
+    markup`${fingerprint}<br><span class="muted">${subject}</span>`,
+    count,
+    markup`${first}<br>${last}`,
+    markup`<div class="summary"><a href="/runs/${pathOf(cheapest)}">${sentence}</a></div>`,
+  ]);
+  const none = markup`<p class="muted">No judged run in this results folder shows one.</p>`;
+  const all = table(["", "fingerprint", "times", "first, last", "the cheapest run that shows it"], rows);
+  const headline =
+    groups.length === 0 ? "none in this results folder" : `${groups.length} different ones, by fingerprint`;
+  const more = leftOut === 0 ? "" : `; runs left out as damaged or without a verdict: ${leftOut}`;
+  return shell("Violations", headline + more, section("", rows.length === 0 ? none : all));
+}
+
+export function messagePage(title: string, message: string): string {
+  return shell(title, message, null);
+}
+
+const titleOf = (run: ListedRun): string =>
+  [
+    run.workload,
+    run.nemesis,
+    run.on,
+    run.settings ?? "",
+    run.canary === null ? "" : `canary ${run.canary}`,
+    run.seed === null ? run.id : `seed ${run.seed}`,
+  ]
+    .filter((label) => label !== "")
+    .join(" · ");
+
+function mark(run: ListedRun): Html {
+  const { label, sign, kind } = styleOf(run.valid);
+  return markup`<a class="mark ${kind}" href="/runs/${pathOf(run.id)}" aria-label="${label}: ${run.id}" title="${label}">${sign}</a>`;
+}
+
+const when = (ms: number | null): string =>
+  ms === null ? "" : new Date(ms).toISOString().slice(0, 19).replace("T", " ");
+const pathOf = (id: string): string => id.split("/").map(encodeURIComponent).join("/");
+const fileLink = (id: string, path: string): string => `/files/${pathOf(id)}/${pathOf(path)}`;
+const campaignLink = (id: string): string => `/?campaign=${encodeURIComponent(id)}`;
+
+const links = [
+  ["/", "Runs"],
+  ["/campaigns", "Campaigns"],
+  ["/violations", "Violations"],
+] as const;
+
+function shell(title: string, headline: string, main: Content, kind = "none"): string {
+  return htmlPage({ title, kind, heading: title, headline, main, links });
+}

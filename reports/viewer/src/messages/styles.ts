@@ -1,0 +1,27 @@
+// How messages and stretches of a node's life are drawn, in the diagram and in its legend.
+import type { LaneStretch } from "./shapes.js";
+
+interface Style {
+  readonly stroke: string;
+  readonly fill?: string;
+  readonly "stroke-width"?: number;
+  readonly "stroke-dasharray"?: string;
+}
+
+/** By topic; a system's own topics look like those of agreement. */
+const messageStyles: Readonly<Record<string, Style>> = {
+  requests: { stroke: "var(--cas)", "stroke-dasharray": "5 3" },
+  election: { stroke: "var(--other)", "stroke-dasharray": "2 3" },
+  liveness: { stroke: "var(--muted)", "stroke-dasharray": "1 3" },
+  clients: { stroke: "var(--get)" },
+  log: { stroke: "var(--leader)", "stroke-dasharray": "10 20" },
+  disk: { stroke: "var(--leader)", "stroke-width": 6, "stroke-dasharray": "5 20" },
+};
+export const messageStyle = (topic: string): Style => messageStyles[topic] ?? { stroke: "var(--put)" };
+
+export const stretchStyles: Readonly<Partial<Record<LaneStretch["status"], Style>>> = {
+  leader: { fill: "var(--leader)", stroke: "var(--leader)" },
+  candidate: { fill: "var(--panel)", stroke: "var(--leader)", "stroke-dasharray": "3 2" },
+  down: { fill: "var(--panel)", stroke: "var(--bad)", "stroke-dasharray": "1 4" },
+  paused: { fill: "var(--panel)", stroke: "var(--leader)", "stroke-dasharray": "1 3" },
+};

@@ -1,0 +1,62 @@
+// What `etcdctl` lets an operator do. Source of the field numbers: etcd's api/etcdserverpb/rpc.proto.
+import { keepingAsker, type JsonValue, type AdminActionSite, type System } from "../../cluster/index.js";
+import { Channel } from "./grpc/channel.js";
+import type { Message } from "./grpc/protobuf.js";
+
+type Work = (channel: Channel) => Promise<JsonValue>;
+
+const maintenance = "/etcdserverpb.Maintenance";
+const field = { header: 1, memberId: 2, revision: 3, databaseBytes: 3, hash: 2, target: 1 } as const;
+const compaction = { revision: 1, physical: 2 } as const;
+
+const ask = keepingAsker(async (address, signal) => {
+  const channel = await Channel.open(address, signal);
+  return { socket: channel.socket, query: (work: Work) => work(channel) };
+});
+
+const onAnyMember = (work: Work) =>
+  ({ on: "any", perform: ({ admin, signal }: AdminActionSite) => ask(admin, work, signal) }) as const;
+
+async function headerOf(channel: Channel): Promise<Message> {
+  const header = (await channel.call(`${maintenance}/Status`, [])).message(field.header);
+  if (header === null) throw new Error("etcd's answer has no header");
+  return header;
+}
+
+/** The mildest come first, because `deep` brings them in one after the other. */
+export const adminActions = {
+  // It commits the database first.
+  hash: onAnyMember(async (channel) => ({ hash: (await channel.call(`${maintenance}/Hash`, [])).integer(field.hash) })),
+  snapshot: onAnyMember(async (channel) => {
+    let bytes = 0;
+    await channel.call(`${maintenance}/Snapshot`, [], (piece) => (bytes += piece.length));
+    return { received_bytes: bytes };
+  }),
+  // With `physical`, the member answers only when the old revisions have left its database.
+  compact: onAnyMember(async (channel) => {
+    const revision = (await headerOf(channel)).integer(field.revision);
+    await channel.call("/etcdserverpb.KV/Compact", [
+      [compaction.revision, revision],
+      [compaction.physical, 1],
+    ]);
+    return { revision };
+  }),
+  defragment: onAnyMember(async (channel) => {
+    await channel.call(`${maintenance}/Defragment`, []);
+    return { database_bytes: (await channel.call(`${maintenance}/Status`, [])).integer(field.databaseBytes) };
+  }),
+  "move-leader": {
+    on: "leader",
+    needsPeers: true,
+    async perform({ node, admin, others: [target = node], adminOf, signal, untilLeads }) {
+      const moveTo =
+        (id: string): Work =>
+        (leader) =>
+          leader.call(`${maintenance}/MoveLeader`, [[field.target, { id }]]).then(() => null);
+      const takeOver: Work = async (channel) =>
+        ask(admin, moveTo((await headerOf(channel)).id(field.memberId)), signal);
+      await ask(adminOf(target), takeOver, signal);
+      return untilLeads([target]);
+    },
+  },
+} satisfies System["adminActions"];

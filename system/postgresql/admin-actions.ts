@@ -1,0 +1,31 @@
+// The maintenance of a server, alone and under Patroni.
+import type { NodeContext, System, AdminAction } from "../../cluster/index.js";
+import type { Ask } from "../common/sql.js";
+
+/** `on`: who takes them. A standby refuses to vacuum, and may skip a checkpoint. */
+export function maintenance(ask: Ask, on: AdminAction["on"]): NonNullable<System["adminActions"]> {
+  const changing = (statement: string, query: string): AdminAction => ({
+    on,
+    async perform({ admin, signal }) {
+      const read = async () => String((await ask(admin, query, signal))[0]?.[0]);
+      const before = await read();
+      await ask(admin, statement, signal);
+      const after = await read();
+      if (after === before) throw new Error(`after ${statement}, ${query} still gives ${before}`);
+      return { before, after };
+    },
+  });
+  return {
+    checkpoint: changing("CHECKPOINT", "SELECT checkpoint_lsn FROM pg_control_checkpoint()"),
+    vacuum: changing("VACUUM FULL items", "SELECT pg_relation_filenode('items')"),
+  };
+}
+
+/** In MB and in pages of 8 kB. A small log forces checkpoints, and small buffers force early writes. */
+export const thresholds = { max_wal_size: [2, 4], wal_buffers: [4, 16] } as const;
+
+export const thresholdParameters = ({ thresholds: drawn }: NodeContext): object =>
+  "max_wal_size" in drawn ? { ...drawn, min_wal_size: 2 } : drawn;
+
+/** A checkpoint is PostgreSQL's snapshot: recovery begins there. */
+export const checkpointLine = /(?:checkpoint|restartpoint) complete: /;
