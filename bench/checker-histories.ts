@@ -156,7 +156,7 @@ function sawOf({ function: name, input, output, returnNs }: Call): JsonValue | u
 
 /**
  * Makes a late read return a value that was certainly overwritten before its call.
- * If writes of unknown outcome could restore every value, the read returns the initial value, which
+ * If indeterminate writes could restore every value, the read returns the initial value, which
  * no operation writes.
  */
 function withStaleRead(operations: readonly Operation[]): readonly Operation[] {

@@ -141,7 +141,7 @@ export function ednLine({ index, time, type, process, value }: TransactionEvent)
   return `{:index ${index}, :time ${time}, :type :${type}, :process ${process}, :f :txn, :value [${steps}]}\n`;
 }
 
-/** Plume's format has neither calls nor unknown outcomes. */
+/** Plume's format has neither calls nor indeterminate outcomes. */
 export function plumeLines({ index, type, process, value: steps }: TransactionEvent): string {
   if (type === "invoke") return "";
   const name = type === "ok" ? index : -1;

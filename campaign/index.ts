@@ -19,7 +19,7 @@ export { assertNoWorkerRejected } from "./record/refusals.js";
 export { cellOf, cellTitle, isJob, isCanaryRun } from "./record/header.js";
 export type { CampaignWork, Cell, HuntWork } from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
-export { assertSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";
+export { assertSameBuild, folderToResume, isShardDone, openRuns, timeIsUp } from "./record/session.js";
 export { performRuns, performSession, type Session, type SessionObserver } from "./record/session.js";
 export { describeMissingShards, parseShard } from "./record/shards.js";
 export { starvedRuns } from "./record/starved-runs.js";
@@ -34,15 +34,7 @@ export { annotationsOf, jobSummaryOf } from "./results/github.js";
 export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results } from "./results/results.js";
 export { resultsOfCi } from "./repro/regressions/ci-results.js";
-export {
-  againOf,
-  bisectOf,
-  ciLines,
-  unknownShareOfCi,
-  exitCodeOfCi,
-  whyOf,
-  type CiResult,
-} from "./repro/regressions/ci-report.js";
+export { againOf, bisectOf, unknownShareOfCi, whyOf, type CiResult } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { assertRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, argsOfLoad } from "./hunt/hunt.js";
@@ -93,4 +85,3 @@ export { commitRunners } from "./repro/bisect/commit-runners.js";
 export { wilson } from "./repro/rates.js";
 export { Repository, short, type Commit } from "./repro/bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
-export { timeIsUp } from "./record/session.js";

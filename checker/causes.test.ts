@@ -28,7 +28,7 @@ function failing(
   const events = run.events.map((event, at): HistoryEvent => {
     if (event.type === "invoke") {
       calls.set(event.process, event);
-      // A process is never used again after an unknown outcome.
+      // A process is never used again after an indeterminate operation.
       renamed.set(event.process, at);
       return { ...event, process: at };
     }

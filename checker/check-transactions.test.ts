@@ -15,7 +15,7 @@ test("a valid history has an order of its committed transactions, and says what 
   expect([valid, [...(order ?? [])]]).toEqual([true, [1, 0]]);
   expect(assumed).toEqual([
     "Every list is empty at first.",
-    "A transaction of unknown outcome counts as committed if a read shows one of its writes (1 of 2).",
+    "An indeterminate transaction counts as committed if a read shows one of its writes (1 of 2).",
   ]);
 });
 

@@ -26,7 +26,7 @@ import type { TransactionOptions, TransactionResult } from "./transactions/resul
 
 /** One transaction, as your test or tool records it. */
 export interface RecordedTransaction {
-  /** The sequential client. It may go on after an unknown outcome: that transaction may take effect later. */
+  /** The sequential client. It may go on after an indeterminate operation: that transaction may take effect later. */
   readonly process: number;
   /** Its reads with their answers, and its writes. Write each value at most once to a key. */
   readonly steps: readonly MicroOperation[];

@@ -33,7 +33,7 @@ describe("check", () => {
     expect([wrongFunction, wrongInput]).toHaveLength(2);
   });
 
-  test("an operation without a return is of unknown outcome, and one that failed did not happen", async () => {
+  test("an operation without a return is indeterminate, and one that failed did not happen", async () => {
     const unknown = { process: 0, function: "deposit", input: 10, callNs: 0, returnNs: null } as const;
     const failed = { process: 1, function: "deposit", input: 5, outcome: "fail", callNs: 0, returnNs: 1 } as const;
     expect((await check([unknown, failed, balanceOf(10, 2)], account)).valid).toBe(true);

@@ -31,11 +31,11 @@ import { modelNamed } from "./models/index.js";
 /**
  * One operation, as your test or tool records it.
  * Times are safe integers from one clock. Use nanoseconds, so that messages show correct seconds.
- * `returnNs` is null if the operation got no answer and its outcome is unknown.
+ * `returnNs` is null if the operation got no answer and it is indeterminate.
  */
 export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFunctions> = {
   [Name in keyof Functions & string]: {
-    /** The sequential client. It must not call again after an operation of unknown outcome. */
+    /** The sequential client. It must not call again after an indeterminate operation. */
     readonly process: number;
     readonly function: Name;
     /** Default null: one object only. */

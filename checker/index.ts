@@ -22,32 +22,20 @@ export { runnerStrain } from "./strength/test-strength.js";
 export { circumstancesIn, findingsOf, resultsIn } from "./findings.js";
 export { judge, type JudgeInput } from "./judge.js";
 export { refusedOperation } from "./common/keys.js";
-export {
-  checkLinearizability,
-  type LinearizabilityOptions,
-  type LinearizabilityResult,
-} from "./linearizability/linearizability.js";
-export { decide, type DecideOptions, type Decision } from "./decide.js";
+export { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
+export { decide, type Decision } from "./decide.js";
 export { Agreement } from "./checkers/agreement.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";
 export { checkMonotonic, validateMonotonicOperation } from "./checkers/monotonic.js";
+export { endNs } from "./objects/common.js";
 export { objectModels } from "./objects/index.js";
 export { answers, isSome, validating, takes } from "./common/shapes.js";
 export { checkSet } from "./checkers/set.js";
 export { check, type CheckOptions, type CheckProgress, type RecordedOperation } from "./check.js";
 export { initialOf, operationsIn, type GivenHistory } from "./given-history.js";
-export {
-  defineModel,
-  replay,
-  type AnyFunctions,
-  type DefinedModel,
-  type FunctionTable,
-  type ModelDefinition,
-  type OperationOf,
-  type Step,
-} from "./models/define-model.js";
-export type { AnyModel, Model } from "./common/model.js";
+export { defineModel, replay, type ModelDefinition, type OperationOf } from "./models/define-model.js";
+export type { AnyModel } from "./common/model.js";
 export { modelNamed, modelNames } from "./models/index.js";
 export { canonical, getOrCreate, grouped, listOf, numberIn, show } from "./common/values.js";
 export { transactionVerdict } from "./transaction-verdict.js";

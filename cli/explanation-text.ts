@@ -48,7 +48,7 @@ function lineOf(operation: Operation): string {
 /** Formats `put 7 → ok`. */
 export function callText({ function: name, input, output, outcome }: Operation): string {
   const asked = input === null ? name : `${name} ${text(input)}`;
-  const answered = outcome === "info" ? "(unknown outcome)" : output === null && name !== "get" ? "ok" : text(output);
+  const answered = outcome === "info" ? "(indeterminate)" : output === null && name !== "get" ? "ok" : text(output);
   return `${asked} → ${outcome === "fail" ? "(failed)" : answered}`;
 }
 

@@ -46,7 +46,7 @@ function transactionLine(
     return stepText(step, true, kept);
   });
   if (omittedSteps > 0) shown.push(`${omittedSteps} other ${omittedSteps === 1 ? "step" : "steps"}`);
-  return `T${index} of client ${process}${place === undefined ? "" : ` (${place})`}${{ ok: "", fail: ", aborted", info: ", outcome unknown" }[outcome]}: ${shown.join("; ")}`;
+  return `T${index} of client ${process}${place === undefined ? "" : ` (${place})`}${{ ok: "", fail: ", aborted", info: ", indeterminate" }[outcome]}: ${shown.join("; ")}`;
 }
 
 /** The levels form no chain, so they are listed as sets. */

@@ -54,10 +54,9 @@ test("a valid run prints its verdict, load, blind spots, report and rerun comman
     said({ counts, checkers: [], strength: [measureRun("confirmed_faults", 3, null)] }, { faults: faults.slice(0, 3) }),
   ).toEqual([
     "✓ valid      12 operations under 3 faults are consistent.",
-    "stats        12 operations (10 ok, 1 failed, 1 info); faults: kill ×2,",
-    "             partition",
-    "not tested   missing fsyncs, paused leaders, moved clocks, damaged disks,",
-    "             changes of members, rare timings",
+    "stats        12 operations (10 ok, 1 failed, 1 info); faults: kill ×2, partition",
+    "not tested   missing fsyncs, paused leaders, clock skew, damaged disks,",
+    "             membership changes, timing bugs",
     "report       store/latest/report.html",
     "rerun        minos run --seed 3",
   ]);

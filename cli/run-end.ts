@@ -37,7 +37,7 @@ export interface EndOfRun {
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const { verdict, report, again } = end;
   const label = verdictLabel(verdict, colors);
-  const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : brokenLines;
+  const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : violationLines;
   return [...linesOf(end, label), ...checkerLines(verdict), labelled("report", report), labelled("rerun", again)];
 }
 
@@ -48,7 +48,7 @@ function checkerLines(verdict: Verdict): readonly string[] {
   );
   return [
     ...verdict.checkers.flatMap(({ warnings = [] }) => warnings).flatMap((sentence) => folded("warning", sentence)),
-    ...(figures.length === 0 ? [] : folded("figures", figures.join("; "))),
+    ...(figures.length === 0 ? [] : folded("metrics", figures.join("; "))),
   ];
 }
 
@@ -62,12 +62,12 @@ function validLines({ verdict, faults, source }: EndOfRun, label: string): reado
   const unseen = topics(false) + (topics(true) === "" ? "" : `; possibly also: ${topics(true)}`);
   return [
     ...folded(label, meaningOf(verdict)),
-    ...folded("stats", whatWasDone(verdict, faults)),
+    ...folded("stats", statsText(verdict, faults)),
     ...(unseen.length === 0 ? [] : folded("not tested", unseen)),
   ];
 }
 
-function brokenLines(
+function violationLines(
   { verdict, faults, directory, shrink, isSimulated, source }: EndOfRun,
   label: string,
 ): readonly string[] {
@@ -86,7 +86,7 @@ function brokenLines(
     ...proof.map((line) => labelled("", line)),
     ...(isolation?.valid === false ? [labelled("required", isolation.level ?? ""), ...levelLines(isolation)] : []),
     ...documentedLines(verdict),
-    ...folded("stats", whatWasDone(verdict, faults)),
+    ...folded("stats", statsText(verdict, faults)),
     labelled("inspect", inspectCommand),
     ...(shrink === undefined || isSimulated || !hadFaults ? [] : [labelled("shrink", shrink)]),
   ];
@@ -116,12 +116,12 @@ function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly st
     ...folded(label, meaningOf(verdict)),
     ...(first === undefined ? [] : [...folded("why", first.why), ...folded("advice", first.next)]),
     ...others.flatMap(({ why }) => folded("also", why)),
-    ...folded("stats", whatWasDone(verdict, faults)),
+    ...folded("stats", statsText(verdict, faults)),
     ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
   ];
 }
 
-function whatWasDone({ counts }: Verdict, faults: readonly FaultSpan[]): string {
+function statsText({ counts }: Verdict, faults: readonly FaultSpan[]): string {
   const byKind = new Map<string, number>();
   for (const { kind, confirmedOn } of faults) if (confirmedOn !== null) byKind.set(kind, (byKind.get(kind) ?? 0) + 1);
   const kinds = [...byKind].map(([kind, count]) => (count === 1 ? kind : `${kind} ×${count}`));

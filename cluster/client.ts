@@ -10,13 +10,13 @@ export interface ClientRequest {
 /**
  * The outcome of an operation over all its attempts.
  * It is `fail` only if no byte reached the socket, or if the system documents the refusal as
- * definite and no earlier attempt has an unknown outcome.
+ * definite and no earlier attempt is indeterminate.
  */
 export interface ClientReply {
   readonly outcome: Outcome;
   /** For `get`, the value or null. See docs/workloads.md for other functions. */
   readonly output: JsonValue;
-  /** Why the operation failed or has an unknown outcome. A run counts these reasons. */
+  /** Why the operation failed or is indeterminate. A run counts these reasons. */
   readonly error: string | null;
   /** How often the request was sent. */
   readonly attempts: number;

@@ -59,7 +59,6 @@ export * from "./real/topology.js";
 export * from "./trace.js";
 export {
   messageOf,
-  startWorker,
   transactionFunction,
   draftOf,
   writerOfDraft,

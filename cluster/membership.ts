@@ -1,4 +1,4 @@
-// The contract for changes of members. A system says how to make one change, and Minos does the rest.
+// The contract for membership changes. A system says how to make one change, and Minos does the rest.
 import type { ClientRequest } from "./client.js";
 import type { Address, NodeName } from "./names.js";
 import type { NodeContext, System } from "./system.js";

@@ -328,7 +328,7 @@ export interface System extends Upgradable {
   /** Judges a promise that it makes under every workload. */
   readonly checker?: Checker;
   /** Returns why the system cannot run in this size, or null. A simulation passes the `settings` of its plan. */
-  validateSize(nodes: number, replication: number, settings?: string): string | null;
+  refuses(nodes: number, replication: number, settings?: string): string | null;
   /** Minos asks before each start of a node. */
   launch(context: NodeContext): Launch;
   /** Runs once after boot, for example to join nodes. `first` is the first node, and `functions` are the workload's. */

@@ -77,7 +77,7 @@ test("a failed boot can be torn down, and cleaning and probing say the same", as
 
 test("invalid options are refused before any call to the engine", async () => {
   vi.stubEnv("DOCKER_HOST", `unix://${directory}/nowhere.sock`);
-  const error = await bootError({ ...tinySystem(), validateSize: () => "too shy" });
+  const error = await bootError({ ...tinySystem(), refuses: () => "too shy" });
   expect(error.message).toBe("too shy");
 });
 

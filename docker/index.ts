@@ -7,7 +7,7 @@ export { createDockerCluster } from "./cluster.js";
 export { buildMinosImage } from "./minos-image.js";
 export type { DockerClusterOptions } from "./options.js";
 export { probePackets } from "./packet-probe.js";
-export { probeDocker, type DockerProbe, type Finding } from "./probe.js";
+export { probeDocker, type Finding } from "./probe.js";
 
 // What `docker/compose/` builds on.
 export { unpackArchive } from "./archive.js";

@@ -68,7 +68,7 @@ class Node {
 }
 
 // One operation at a time: connect, send, and wait for the answer or the timeout. An operation that
-// was never sent has failed. Otherwise its outcome is unknown.
+// was never sent has failed. Otherwise it is indeterminate.
 class Client {
   ids = 0;
 
@@ -104,7 +104,7 @@ export default simulatedSystem({
   name: "primary-backup",
   initialValue: null,
   functions: ["get", "put", "cas"],
-  validateSize: (nodes, replication) => (nodes === replication ? null : "there is one group only"),
+  refuses: (nodes, replication) => (nodes === replication ? null : "there is one group only"),
   deterministic: {
     tickMs: 50,
     electionTimeoutMs: 500,

@@ -14,7 +14,7 @@ export interface HeaderEvent {
   readonly systemChecker?: string;
   /** Initial value of every key. */
   readonly initial: JsonValue;
-  /** Whether operations carry keys that are judged apart. */
+  /** Whether operations carry keys that are judged independently. */
   readonly keyed: boolean;
   /** With `line` or `event`, the source file had no times, and events use positions instead. */
   readonly clock: { readonly unit: "ns" | "line" | "event"; readonly origin: "run-start" };

@@ -10,7 +10,7 @@ export * from "./event.js";
 export { fieldOf } from "./field-of.js";
 export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
-export { fieldMeanings, KeySuspects, type Extra, type FieldMeaning } from "./meaning/fields.js";
+export { fieldMeanings, KeySuspects, type Extra } from "./meaning/fields.js";
 export { knownFunction, nothingIn, takesValue } from "./meaning/functions.js";
 export { notJsonIn, onlyJson } from "./meaning/json.js";
 export * from "./meaning/records.js";

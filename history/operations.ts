@@ -52,7 +52,7 @@ class Pairing {
         throw at(position, `process ${event.process} returns from an operation that it never called`);
       checkCompletion(call, event, position);
       this.#open.delete(event.process);
-      // A session of transactions outlives an unknown outcome.
+      // A session of transactions outlives an indeterminate outcome.
       if (event.type === "info" && event.function !== transactionFunction) this.#ended.set(event.process, position);
       this.operations[call.index] = operationOf(call, event, position);
     }
@@ -86,7 +86,7 @@ function checkCall(
   if (unknown !== undefined)
     throw at(
       position,
-      `process ${event.process} calls after its operation of unknown outcome (event ${unknown}); it must never call again`,
+      `process ${event.process} calls after its indeterminate operation (event ${unknown}); it must never call again`,
     );
 }
 

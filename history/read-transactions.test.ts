@@ -141,7 +141,7 @@ describe("Jepsen's transactions", () => {
     expect(document).toMatchObject({ history: { time: "none" }, warnings: { length: 2 } });
   });
 
-  test("an unknown outcome keeps the writes of its call, and its client goes on", () => {
+  test("an indeterminate outcome keeps the writes of its call, and its client goes on", () => {
     const text = line("invoke", 0, "[[:r :x] [:w :x 7]]") + line("info", 0, ":timeout") + pair.slice(0, -5);
     expect(brief(read(text))).toEqual(["0 info w,x,7", "0 info w,x,1"]);
     expect(read(text).leftOut).toEqual([{ count: 1, why: "line that was cut short", line: 4 }]);
@@ -214,7 +214,7 @@ describe("Jepsen's transactions", () => {
   });
 
   test.each(["[]", "[[:r :x nil]]"])(
-    "if a completion adds a write to its call %s, a call of unknown outcome may lack writes too",
+    "if a completion adds a write to its call %s, an indeterminate call may lack writes too",
     (call) => {
       const reading = (answer: string, end: string) => () =>
         read(

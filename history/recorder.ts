@@ -1,6 +1,6 @@
 // The only writer of a run's history. It stamps events from one monotonic clock and appends them
 // synchronously. Only a completion waits for the next event, which halves the writes. If the runner is
-// killed then, that operation is of unknown outcome. With `isBatched`, calls wait too.
+// killed then, that operation is indeterminate. With `isBatched`, calls wait too.
 //
 // Times strictly increase, and recorded intervals are never too narrow. A call is stamped before
 // its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
@@ -117,7 +117,7 @@ export class Recorder {
     if (this.#open.has(record.process)) throw new RecorderMisuse(`process ${record.process} is busy`);
     if (this.#silenced.has(record.process))
       throw new RecorderMisuse(
-        `process ${record.process} ended with an operation of unknown outcome and must not call again`,
+        `process ${record.process} ended with an indeterminate operation and must not call again`,
       );
     requireJson(record.function, record.key, record.input);
     const clockNs = this.#now();

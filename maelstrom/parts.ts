@@ -78,7 +78,7 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
     crashPatterns: [],
     filesToCollect: [],
     wipedNodeMayRejoin: false,
-    validateSize: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
+    refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
     groupOfKey: () => 0,
     launch: noPorts,
     status: noPorts,

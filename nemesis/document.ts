@@ -1,4 +1,5 @@
 // docs/faults.md, made from the definitions of faults.
+import { table } from "../workloads/index.js";
 import { compositions } from "./compositions.js";
 import { defaultExecutorLimits } from "./executors/contract.js";
 import { groupTargets } from "./faults/fields.js";
@@ -7,9 +8,6 @@ import { partitionShapes, shapeNamed } from "./faults/partition-shapes.js";
 import { modes } from "./faults/partitions.js";
 import { presets } from "./generators/index.js";
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
-}
 const code = (text: string): string => `\`${text}\``;
 
 /** Builds the page. `clusters` is the section on which cluster supports which fault; `example` a module. */

@@ -2,15 +2,13 @@
 // `generators/` draws a schedule of them from a seed, and `executors/` carries it out on a cluster.
 export * from "./check-schedule.js";
 export type { ClientControl, ClientCounts, ClientTrouble } from "./faults/client-control.js";
-export type { FaultAction } from "./faults/actions.js";
-export { NodeControl, type NodeControlOptions } from "./faults/node-control.js";
 export { compositions } from "./compositions.js";
 export { faultsDocument } from "./document.js";
 export * as fields from "./faults/fields.js";
 export * from "./faults/index.js";
 export type { BlindSpot } from "./faults/definition.js";
 export * from "./executors/contract.js";
-export { defineFault, type Active, type OwnFault } from "./faults/own.js";
+export { defineFault, type Active } from "./faults/own.js";
 export { hasUpgrade } from "./faults/upgrade-node.js";
 export * from "./executors/confirming.js";
 export * from "./generators/index.js";
@@ -26,7 +24,7 @@ export { fitsFewElections } from "./generators/timetable/slots.js";
 export * from "./executors/fault-host.js";
 export * from "./executors/overlapping.js";
 export { linksCutBy, targetsOfTrigger, parseTriggers, type Notice, type Trigger } from "./triggers.js";
-export { agreedLeader, linksBetween, type ClusterView } from "./faults/view.js";
+export { agreedLeader, type ClusterView } from "./faults/view.js";
 export type { Observation } from "./faults/confirmation.js";
 export * from "./faults/describe.js";
 export { delayWithTimer } from "./executors/delay.js";

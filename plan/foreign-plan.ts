@@ -25,7 +25,7 @@ type NamesCode = SystemChoice & Partial<Readonly<Record<OptionName, unknown>>>;
 function codeOf(plan: NamesCode): readonly string[] {
   const { commands, paths } = sourceOf(plan);
   const valuesOf = (when: RunOption["namesCode"]): readonly string[] =>
-    runOptions.flatMap(({ name, namesCode }) => (namesCode === when && plan[name] != null ? [String(plan[name])] : []));
+    runOptions.flatMap(({ name, namesCode }) => (namesCode === when ? (plan[name] ?? []) : [])).map(String);
   // A flag may choose another system than the file, so a patch counts whatever the system is.
   const patches = [...valuesOf("if-path"), String(bugOf(String(plan.settings)))].filter(isPath);
   return [...commands, ...Object.values(paths), ...valuesOf("always"), ...patches];

@@ -3,6 +3,7 @@ import { relative } from "node:path";
 import {
   quoted,
   runOptions,
+  withCurrentKeys,
   type OptionName,
   type OptionValue,
   type Origin,
@@ -52,10 +53,10 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
   // A test in code has no flags.
   if (provenance?.["seed"] === undefined || beyondFlags.some((name) => provenance[name]?.from === "plan"))
     return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
-  const values = optionValuesOf(plan);
+  const [values, origins] = [optionValuesOf(plan), withCurrentKeys(provenance)];
   const { implied = [] } = sourceOf(plan);
   const args = runOptions.flatMap(({ name, flag, type }) => {
-    const [value, from] = [values[name], provenance[name]?.from];
+    const [value, from] = [values[name], origins[name]?.from];
     if (value == null || implied.includes(name)) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];

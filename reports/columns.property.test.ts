@@ -46,7 +46,7 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-/** Each thread runs its steps in order. After an unknown outcome it becomes a new process. */
+/** Each thread runs its steps in order. After an indeterminate operation it becomes a new process. */
 function eventsOf(steps: readonly Step[]): readonly HistoryEvent[] {
   const events: (InvokeEvent | CompleteEvent)[] = [];
   const free = new Map<number, number>();

@@ -136,7 +136,7 @@ export interface Payload {
     readonly startedAt: string;
     readonly model: string;
     readonly initial: JsonValue;
-    /** Whether operations carry keys that are judged apart. */
+    /** Whether operations carry keys that are judged independently. */
     readonly keyed: boolean;
     readonly build: string | null;
   };

@@ -1,5 +1,5 @@
 // Tests client faults by hand and in simulated runs. Each is confirmed, only a death makes an
-// outcome unknown, and repeated requests expose a store without deduplication.
+// outcome indeterminate, and repeated requests expose a store without deduplication.
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName } from "../cluster/index.js";
 import type { Fault } from "../nemesis/index.js";
@@ -63,7 +63,7 @@ test("a thread loses three answers in each fault, and only at the target", () =>
   expect(clients.losesAnswers(0, n1)).toBe(true);
 });
 
-test("reads, mismatches and unknown outcomes do not count as acknowledged writes", () => {
+test("reads, mismatches and indeterminate outcomes do not count as acknowledged writes", () => {
   const clients = new ClientFaults(() => undefined);
   const cas = { function: "cas", key: "k", input: { expected: 1, new: 2 } };
   clients.answered(n1, { function: "get", key: "k", input: null }, { outcome: "ok", output: 1 });

@@ -7,7 +7,7 @@ import { builtInSignatures } from "../workloads/index.js";
 /** Virtual time from a request to its client's death: shorter than most answers take. */
 export const deathAfterNs = 1e6;
 
-/** Each lost answer may leave an unknown outcome, and many of those make a history hard to judge. */
+/** Each lost answer may leave an indeterminate outcome, and many of those make a history hard to judge. */
 const maxLossesOfThread = 3;
 
 /** A guess from the request, good enough to time a fault. No verdict depends on it. */

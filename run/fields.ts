@@ -23,7 +23,7 @@ const optional = <const Names extends string>(schema: v.GenericSchema, ...names:
 const systemSchema = {
   name: text, version: text, buildHash: v.nullable(text), initialValue: anything, functions: list,
   peerAddressing: text, ports: object, stopSignal: text, timing: object, crashPatterns: list, filesToCollect: list,
-  wipedNodeMayRejoin: flag, validateSize: method, launch: method, status: method, groupOfKey: method, connect: method,
+  wipedNodeMayRejoin: flag, refuses: method, launch: method, status: method, groupOfKey: method, connect: method,
   ...optional(text, "settings", "confined", "clientCommand"),
   ...optional(flag, "rejectsWipedNodes", "claimsDurability", "needsSurvivor", "repeatsRequests"),
   ...optional(flag, "reportsClock", "electsLeaders", "onlyLeaderServes", "clientsRoute", "guaranteesRecovery"),
@@ -71,14 +71,26 @@ export function assertFields(test: Parts): void {
 /** A part may well have a `port` or `names` of its own. If it misspells one of these, it lacks a required field. */
 const nearOwnFields = ["name", "ports"];
 
+/** Fields under their former names, as in an old module. To ignore one could accuse a correct system. */
+const renamed: Partial<Record<keyof typeof schemas, Readonly<Record<string, string>>>> = {
+  system: {
+    cannotTake: "unsupportedFaults",
+    operations: "adminActions",
+    owesRecovery: "guaranteesRecovery",
+    refusesWipedNodes: "rejectsWipedNodes",
+  },
+  workload: { bearsKeys: "createsKeys", followsAnswers: "dependsOnAnswers" },
+};
+
 /** Throws UsageError for a field that nearly has a known name, or that holds a checker which no run would call. */
 export function assertSpelling(test: Parts): void {
   for (const part of ["system", "workload", "on", "nemesis"] as const) {
-    const known = Object.keys(schemas[part]).filter((name) => !nearOwnFields.includes(name));
+    const known = Object.keys({ ...schemas[part], ...renamed[part] }).filter((name) => !nearOwnFields.includes(name));
     for (const [name, value] of Object.entries(test[part] ?? {})) {
       if (Object.hasOwn(schemas[part], name)) continue;
       const meant = known.find((one) => isNear(plain(name), plain(one), one.length < 8 ? 1 : 2));
-      if (meant !== undefined) throw new UsageError(`test.${part}.${name}: unknown field`, `write "${meant}"`);
+      if (meant !== undefined)
+        throw new UsageError(`test.${part}.${name}: unknown field`, `write "${renamed[part]?.[meant] ?? meant}"`);
       if ([value].flat().some(isChecker))
         throw new UsageError(
           `test.${part}.${name}: no run calls a checker in this field`,

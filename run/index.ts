@@ -15,7 +15,7 @@ export {
 export type { CommandHost, FileModel, HuntPlanOptions, SystemWithParts } from "./extension.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
-export { machineName, type MachineLoad } from "./machine-load.js";
+export type { MachineLoad } from "./machine-load.js";
 export {
   actAs,
   catchAll,

@@ -66,7 +66,7 @@ export function systemOf(module: string, system: System): System {
   return adminActions.length === 0 ? wrapped : { ...wrapped, adminActions: Object.fromEntries(adminActions) };
 }
 
-const mustNotThrow: ReadonlySet<string> = new Set(["validateSize", "launch", "setUp", "groupOfKey"]);
+const mustNotThrow: ReadonlySet<string> = new Set(["refuses", "launch", "setUp", "groupOfKey"]);
 
 function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {

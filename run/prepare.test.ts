@@ -42,10 +42,7 @@ test.each<readonly [object, string]>([
   [{ on: "local" }, "test.on: expected a backend, such as local()"],
   [{ on: simulation }, "test.on: expected a backend"],
   [{ system: Promise.resolve(baseTest.system) }, "test.system: expected a system, such as await store()"],
-  [
-    { system: { ...baseTest.system, version: undefined, validateSize: undefined } },
-    "test.system lacks version, validateSize",
-  ],
+  [{ system: { ...baseTest.system, version: undefined, refuses: undefined } }, "test.system lacks version, refuses"],
   [{ workload: { ...workloads.register, checker: "register" } }, 'the "checker" of register is not a checker'],
   [{ system: { ...baseTest.system, checker: () => true } }, 'the "checker" of store is not a checker'],
   [{ workload: undefined }, "test.workload: expected a workload"],

@@ -50,7 +50,7 @@ export async function prepare(given: Test): Promise<PreparedTest> {
   const system = withKindsOf(test);
   const numbers = numbersOf(test);
   const { nodes, replication, concurrency, seed } = numbers;
-  const problem = system.validateSize(nodes, replication);
+  const problem = system.refuses(nodes, replication);
   if (problem !== null) throw new UsageError(problem, `nodes ${nodes}, replication ${replication}`);
   const servers = serverCountOf(test);
   if (servers === 0 || new Set(system.servers).size < (system.servers?.length ?? 0))

@@ -55,10 +55,10 @@ const crashes: readonly ClusterEvent[] = [
 function following(isFullNow: () => boolean, exits?: ExpectedExits) {
   const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
   const recording = new Recording(() => undefined);
-  let listener = (_: ClusterEvent): void => undefined;
+  let listener: ((event: ClusterEvent) => void) | undefined;
   recording.follow({ nodes: [node], exits, onEvent: (given) => void (listener = given) }, isFullNow);
   recording.begin(recorder);
-  const emit = (event: ClusterEvent): void => (exits?.judge(event) ?? [event]).forEach((one) => listener(one));
+  const emit = (event: ClusterEvent): void => (exits?.judge(event) ?? [event]).forEach((one) => listener?.(one));
   return { recorder, recording, emit };
 }
 

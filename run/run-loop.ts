@@ -67,7 +67,7 @@ export class RunLoop {
     return this.#threads.filter((thread) => thread.isUnderWay).length;
   }
 
-  /** Ends all open operations with an unknown outcome. */
+  /** Ends all open operations as indeterminate. */
   hangUp(): void {
     for (const { thread, open } of this.#threads) if (open !== null) this.options.driver.retire(thread);
   }

@@ -96,7 +96,7 @@ const fields = <const T extends v.ObjectEntries>(entries: T) =>
   );
 
 const testSchema = fields({
-  system: part("validateSize", "a system, such as await store()"),
+  system: part("refuses", "a system, such as await store()"),
   on: part("create", "a backend, such as local()"),
   workload: part("create", "a workload, such as workloads.register"),
   nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),

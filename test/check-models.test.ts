@@ -40,7 +40,7 @@ test.each<[model: string, rows: string, code: number, message: string]>([
   ["", '0 echo "a" -> nil', 1, "asked to echo"],
   ["at-least-once-queue", "0 enqueue 1; 1 dequeue nil -> 1; 1 drain nil -> [1]", 0, "1 redelivered"],
   ["at-least-once-queue", "0 enqueue 1; 0 enqueue 2; 1 drain nil -> [1 1]", 1, "lost write"],
-  ["at-least-once-queue", "0 enqueue 1; 0 enqueue 2; 2 drain nil -> ?; 1 drain nil -> [1]", 2, "unknown outcome"],
+  ["at-least-once-queue", "0 enqueue 1; 0 enqueue 2; 2 drain nil -> ?; 1 drain nil -> [1]", 2, "indeterminate"],
   ["", "0 enqueue 1; 1 drain nil -> [1]", 2, "--model at-least-once-queue"],
   ["broadcast", "0 broadcast 1; 1 read nil -> []; 1 read nil -> [1]", 0, "only the last read"],
   ["broadcast", "0 broadcast 1; 0 broadcast 2; 1 read nil -> #{2}", 1, "process 1 still lacks the message 1"],

@@ -32,7 +32,7 @@ if (isNightly)
         readonly report: string;
       };
       expect([ended.code, document.valid]).toEqual([0, true]);
-      expect(ended.err).toMatch(/simulated s per processor second/);
+      expect(ended.err).toMatch(/simulated s per CPU second/);
       expect(existsSync(document.report)).toBe(true);
       histories.push(readFileSync(document.history, "utf8"));
     }

@@ -82,7 +82,7 @@ ${table(["kind", "simulation", "local", "docker"], rows)}
 - For \`disk-full\`, each node's data is on a volume of 32 MB in memory. Your own disk never fills up.
 - \`fail-fsync\`, \`fill-disk\` and \`slow-disk\` exist only in the simulation. Hunts inject them, and a plan file may list them.
 
-### Changes of members
+### Membership changes
 
 \`\`\`sh
 npx minos run --nemesis members --nodes 4 --set spares=1

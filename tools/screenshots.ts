@@ -56,7 +56,7 @@ async function draw(file: string, height: number, selector?: string): Promise<Bu
 async function publishedBug(name: string): Promise<Buffer> {
   const [, args = ""] = /^npx minos (.*?) +#/m.exec(readFileSync("README.md", "utf8")) ?? [];
   const printed = minos(args, 1);
-  const [verdict] = /^✗[^]*?^did .*\n(?: .*\n)*/m.exec(printed) ?? [];
+  const [verdict] = /^✗[^]*?^stats .*\n(?: .*\n)*/m.exec(printed) ?? [];
   const row = rows.find((one) => one.name === name);
   const outcome = row === undefined ? undefined : outcomeOf(row, join(project, "store/latest"));
   // The picture shows the seed, and we keep none that makes a system crash.

@@ -2,7 +2,7 @@
 import { burstOption, shapeOptions } from "./load-shape.js";
 import type { Workload } from "./workload.js";
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
@@ -117,7 +117,7 @@ How clients behave:
 - Sets, counters, ids and locks use the [system's own functions](clients.md#native-objects) if its client has them,
   and the verdict says so. Otherwise they are built from \`get\`, \`put\` and \`cas\`. Minos then judges both:
   the answers of the store, and the objects that result from them.
-- After an operation with unknown outcome, a thread continues as a new process with a new
+- After an indeterminate operation, a thread continues as a new process with a new
   connection.
 - After the faults, when the system has settled, Minos reads every key through every node.
 

@@ -1,8 +1,8 @@
 // A workload is a seeded generator of operations, and a checker that judges their answers.
 // Generators are pure state machines. The run loop in campaign/ drives them.
-export type { Choice, DefinedLoad, WorkloadDefinition } from "./define-workload.js";
+export type { WorkloadDefinition } from "./define-workload.js";
 export { defineWorkload } from "./define-workload.js";
-export { workloadsDocument } from "./document.js";
+export { table, workloadsDocument } from "./document.js";
 export { finalReads, getsOf } from "./final-reads.js";
 export * from "./generator.js";
 export { generatedWorkload, type Beginning } from "./generated-workload.js";

@@ -27,7 +27,7 @@ describe("counter", () => {
     expect(judge([...raised, get("1:0")])).toMatchObject({ valid: false, classes: ["lost write"] });
   });
 
-  test("a change of unknown outcome may count or not, a refused one may not", () => {
+  test("an indeterminate change may count or not, a refused one may not", () => {
     const unknown = [...raised, cas("1:1", "1:3", "info")];
     expect(judge([...unknown, get("1:1")])).toMatchObject(fine);
     expect(judge([...unknown, get("1:3")])).toMatchObject(fine);
@@ -59,7 +59,7 @@ describe("unique-ids", () => {
     expect(twice.result?.violations[0]?.operations).toEqual([1, 2]);
   });
 
-  test("a cas with an unknown outcome owns no id", () => {
+  test("an indeterminate cas owns no id", () => {
     expect(judge([put("1:0"), cas("1:0", "1:1", "info"), cas("1:0", "1:1")])).toMatchObject(fine);
   });
 
@@ -99,7 +99,7 @@ describe("mutex", () => {
     expect(judge([lock, a, cas("1:1:a", "1:1:", "fail"), b])).toMatchObject({ valid: false });
   });
 
-  test("an acquire of unknown outcome holds nothing for certain", () => {
+  test("an indeterminate acquire holds nothing for certain", () => {
     expect(judge([lock, a, free, cas("1:1:", "1:2:c", "info"), b])).toMatchObject(fine);
   });
 
@@ -140,7 +140,7 @@ describe("monotonic", () => {
     expect(judge([...raised, at(4, get("1:0")), at(0, get("2:0"))])).toMatchObject(fine);
   });
 
-  test("a raise with an unknown outcome counts only once it was seen", () => {
+  test("an indeterminate raise counts only once it was seen", () => {
     expect(judge([...raised, at(1, cas("1:3", "1:4", "info")), at(0, get("1:3"))])).toMatchObject(fine);
     const seen = [...raised, at(1, cas("1:3", "1:4", "info")), at(1, get("1:4")), at(0, get("1:3"))];
     expect(judge(seen)).toMatchObject({ valid: false });

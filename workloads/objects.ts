@@ -1,6 +1,6 @@
 // Stores a set, counter or lock as a string in one key. A cas replaces the string.
 // Each string begins with the unique number of the put that created the object (`7:…`). A put with
-// an unknown outcome may take effect late and legally erase later additions. The number shows that
+// an indeterminate outcome may take effect late and legally erase later additions. The number shows that
 // this is a different object, so checkers do not report a loss.
 import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
 import { fieldOf, type Operation } from "../history/index.js";
@@ -45,7 +45,7 @@ export type Change = (object: ObjectText, seenMs: number) => string | null;
 
 /**
  * Reads a key and applies `change` by cas; returns whether it did. `known` saves the read. Retries
- * only after a mismatch: after an unknown outcome, a second cas could apply the change twice.
+ * only after a mismatch: after an indeterminate operation, a second cas could apply the change twice.
  */
 export function* swap(key: string, change: Change, known: Answer | null = null): Steps<boolean> {
   const casAfter = ({ seen, atMs }: Answer): ClientRequest | null => {

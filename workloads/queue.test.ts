@@ -61,9 +61,9 @@ test("a broker that loses one message is detected", () => {
   expect(play({ loses: (message) => message === 100 }).violations).toMatchObject([{ class: "lost write", sentence }]);
 });
 
-test("a lossy broker is detected although some dequeues have an unknown outcome", () => {
+test("a lossy broker is detected although some dequeues are indeterminate", () => {
   const { violations } = play({ loses: (message) => message % 5 === 0, lostReplies: 0.05 });
-  expect(violations[0]?.sentence).toContain("dequeues of unknown outcome can have taken at most");
+  expect(violations[0]?.sentence).toContain("indeterminate dequeues can have taken at most");
 });
 
 test("the drain asks for each queue through each node that serves", () => {

@@ -30,8 +30,8 @@ interface Chain {
 }
 
 /**
- * Creates the generator of a script. A failed step is retried through another node. So is a get or
- * put with an unknown outcome, because both are idempotent here. An unknown cas ends its chain.
+ * Creates the generator of a script. A failed step is retried through another node. So is an indeterminate get or
+ * put, because both are idempotent here. An indeterminate cas ends its chain.
  */
 export function scriptLoad(script: Script, nodes: number): Generator {
   const chains: Chain[] = script.chains.map((steps, number) => ({

@@ -33,7 +33,7 @@ describe("the outcome of an addition", () => {
     expect(add).toMatchObject({ outcome: "ok", index: 1, callNs: 10, returnNs: 15 });
   });
 
-  test("stays unknown when a certain refusal follows an attempt of unknown outcome", () => {
+  test("stays unknown when a certain refusal follows an indeterminate attempt", () => {
     const two = handMade(cas("1:", "1:4", "info"), cas("1:", "1:4", "fail"));
     expect(adds(two)).toEqual([[4, "info"]]);
     expect(setHistory(two)[0]).toMatchObject({ callNs: 0, returnNs: null });

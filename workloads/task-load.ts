@@ -12,7 +12,7 @@ import type { WorkloadOptions } from "./workload.js";
 export interface Task {
   readonly first: ClientRequest;
   /**
-   * Returns the next step, or null when the task is done. It also gets unknown outcomes, after
+   * Returns the next step, or null when the task is done. It also gets indeterminate outcomes, after
    * which the task may continue as a new process.
    */
   after(reply: ClientReply, step: ClientRequest, nowMs: number): ClientRequest | null;

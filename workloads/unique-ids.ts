@@ -17,7 +17,7 @@ function check({ operations }: Recorded): CheckerResult {
   const [granted, unknown] = [swapsThat(ids, "done"), swapsThat(ids, "unknown").length];
   const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...ids.filter(({ isRead }) => isRead)]);
   const twice = grantedTwice(granted);
-  const sentence = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are of unknown outcome.`;
+  const sentence = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are indeterminate.`;
   const details = { ids: granted.length, unknown, compared: rising.compared };
   return judgeDerived("unique-ids", [twice, rising], { done: granted.length, what: "id", sentence, details });
 }

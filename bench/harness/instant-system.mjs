@@ -28,7 +28,7 @@ export default {
   filesToCollect: [],
   wipedNodeMayRejoin: false,
   electsLeaders: false,
-  validateSize: () => null,
+  refuses: () => null,
   launch: () => ({ program: { kind: "executable", path: "sleep" }, args: ["86400"], environment: {}, files: [] }),
   status: async (_admin, _signal, { node, nodes }) => ({ node, ready: true, groups: [{ group: 0, members: nodes }] }),
   groupOfKey: () => 0,

@@ -51,11 +51,13 @@ export async function measureRun(
   const resultsFolder = mkdtempSync(join(tmpdir(), "minos-harness-"));
   try {
     const main = join(checkout, "dist/cli/main.js");
+    // Builds from before the table of options have another name for this flag.
+    const results = [existsSync(join(checkout, "run/options/table.ts")) ? "--results" : "--store", resultsFolder];
     const usageFile = join(resultsFolder, "usage.json");
     const atExit = new URL(`at-exit.mjs?to=${encodeURIComponent(usageFile)}`, import.meta.url);
     const [busyS, startMs] = [machineBusyS(), Date.now()];
     // Not in NODE_OPTIONS, which the runner's children would inherit.
-    const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...args, "--results", resultsFolder], {
+    const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...args, ...results], {
       stdio: ["ignore", "ignore", "pipe"],
       timeout: capMs,
       killSignal: "SIGKILL",

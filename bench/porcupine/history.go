@@ -28,7 +28,7 @@ type operation struct {
 	Text string `json:"text"`
 	// Nanoseconds, or positions; only their order counts.
 	Call int64 `json:"call"`
-	// Absent if the outcome is unknown.
+	// Absent if the outcome is indeterminate.
 	Return *int64 `json:"return"`
 }
 
@@ -66,7 +66,7 @@ func readHistory(path string) (history, error) {
 		if err != nil {
 			return history{}, err
 		}
-		// An operation of unknown outcome stays open to the end, where it has no visible effect.
+		// An indeterminate operation stays open to the end, where it has no visible effect.
 		end := int64(math.MaxInt64)
 		if one.Return != nil {
 			end = *one.Return

@@ -68,7 +68,7 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   const loadFactor = loadFactorOf(seed, input);
   const settings = settingsOf(seed, input, loadFactor);
   const boundMs = deterministic.leaseOf?.(pairsOf(settings).join(","))?.clockBoundMs ?? null;
-  const fits = (size: Size): boolean => system.validateSize(size.nodes + sparesOf(system), size.replication) === null;
+  const fits = (size: Size): boolean => system.refuses(size.nodes + sparesOf(system), size.replication) === null;
   const fitting = sizes.filter(fits);
   // An operation costs least in the smallest size.
   const smallest = (): Size => random.pick(fitting.slice(0, 1));

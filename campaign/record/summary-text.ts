@@ -38,7 +38,7 @@ export function figuresLine(figures: ReturnType<Tally["figures"]>): string {
   return [
     ...(figures.void > 0 ? [`${figures.void} inconclusive`] : []),
     `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
-    `${whole(simulatedMs / (elapsedMs || 1))} simulated s/s (${whole(simulatedMs / (processorMs || 1))} a processor)`,
+    `${whole(simulatedMs / (elapsedMs || 1))} simulated s/s (${whole(simulatedMs / (processorMs || 1))} per CPU)`,
     ...(figures.states === 0 && simulatedMs > 0
       ? []
       : [

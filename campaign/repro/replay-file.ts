@@ -17,6 +17,7 @@ import {
   type JudgedSimulation,
   type SourceOptions,
 } from "../../plan/index.js";
+import { classesOf } from "../batch/run-summary.js";
 import { loadSchema, type HuntWork } from "../record/header.js";
 
 export interface ReplayFile {
@@ -95,7 +96,7 @@ export function replayOf({ plan, run, verdict }: JudgedSimulation): ReplayFile {
     ...packPlan(plan),
     summary: verdict.summary,
     valid: verdict.valid,
-    classes: [...new Set(verdict.violations.map((violation) => violation.class))],
+    classes: classesOf(verdict),
     fingerprints: [...new Set(verdict.violations.map(({ fingerprint }) => fingerprint))],
     history_sha256: historyHash(run.events),
     ...(sourceOf(plan).isEditedInPlace ? { node: process.version } : {}),

@@ -57,7 +57,7 @@ describe("set", () => {
     ]);
   });
 
-  test("an element of unknown outcome may be missing until a read has shown it, and is then recovered", () => {
+  test("an indeterminate element may be missing until a read has shown it, and is then recovered", () => {
     const fine = judge(add(1, 0, null), get([], 2, 3), get([1], 4, 5));
     expect([fine.valid, fine.details]).toMatchObject([true, { recovered: 1 }]);
     expect(reported(judge(add(1, 0, null), get([1], 2, 3), get([], 4, 5)))).toEqual(["dirty read: lost 1+2"]);

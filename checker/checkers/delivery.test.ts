@@ -11,7 +11,7 @@ const isEmpty = (answer = true, node = "n1"): Row => [4, "is-empty", null, answe
 test.each<[string, readonly Row[], readonly string[]]>([
   ["messages may come again, in any order", [enqueue(2), dequeue(2), dequeue(1), dequeue(2), isEmpty()], []],
   ["a dequeue may miss a message that comes later", [[2, "dequeue", null, null, 2, 3], dequeue(1), isEmpty()], []],
-  ["a message of unknown outcome need not come", [[5, "enqueue", 2, null, 2, null], dequeue(1), isEmpty()], []],
+  ["an indeterminate message need not come", [[5, "enqueue", 2, null, 2, null], dequeue(1), isEmpty()], []],
   ["an acknowledged message must come", [isEmpty()], ["lost write"]],
   ["a redelivery does not make up for a loss", [enqueue(2), dequeue(2), dequeue(2), isEmpty()], ["lost write"]],
   ["a failed dequeue explains no loss", [[2, "dequeue", null, null, 2, 3, failed], isEmpty()], ["lost write"]],
@@ -45,7 +45,7 @@ test("one unknown dequeue does not explain two losses, and the sentence is true"
   const operations = timedHistory(unknownDequeue, enqueue(1), enqueue(2), isEmpty());
   const { violations } = checkDelivery(operations, null);
   expect(violations.map(({ sentence }) => sentence)).toEqual([
-    "is-empty by process 4 (n1) returned true at 9.000 s, but enqueue 1 by process 1 was answered at 1.500 s, and no dequeue returned that message. In all, 2 acknowledged messages are missing, and dequeues of unknown outcome can have taken at most 1.",
+    "is-empty by process 4 (n1) returned true at 9.000 s, but enqueue 1 by process 1 was answered at 1.500 s, and no dequeue returned that message. In all, 2 acknowledged messages are missing, and indeterminate dequeues can have taken at most 1.",
   ]);
   const history = {
     operations,

@@ -2,11 +2,11 @@
 // - lost: acknowledged, never delivered, and the queue was empty in the end.
 // - phantom: delivered before any enqueue of it began.
 // - redelivered: delivered more than once. This is not a violation.
-// - recovered: delivered after an enqueue of unknown outcome. This is not a violation.
+// - recovered: delivered after an indeterminate enqueue. This is not a violation.
 //
 // A dequeue that finds nothing proves nothing, because a dead consumer may still hold messages.
 // Only `is-empty` counts those too, and so does the end of a drain.
-// A dequeue of unknown outcome may have taken one message.
+// An indeterminate dequeue may have taken one message.
 import { unknownReason } from "../common/causes.js";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
@@ -60,7 +60,7 @@ export function checkDelivery(
     const durationMs = performance.now() - beganMs;
     keys.push({ key, valid, operations: own.length, engine: "delivery", durationMs, linearization: null, reason });
   }
-  const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.undelivered} of them never delivered; ${counts.redelivered} redelivered; ${counts.recovered} delivered after an enqueue of unknown outcome.`;
+  const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.undelivered} of them never delivered; ${counts.redelivered} redelivered; ${counts.recovered} delivered after an indeterminate enqueue.`;
   return { ...resultOf("delivery", violations, counts, unknown), sentence, keys };
 }
 
@@ -109,7 +109,7 @@ function lossOf(
   if (missing.length <= unknown)
     return unknownReason(
       "unknown-outcomes",
-      `may have given messages to dequeues of unknown outcome (${unknown}); ${undelivered}`,
+      `may have given messages to indeterminate dequeues (${unknown}); ${undelivered}`,
     );
   return {
     kind: "lost",

@@ -7,7 +7,7 @@ import { violationsOf } from "../explain/describe-violation.js";
 
 /**
  * Like Jepsen's set-full checker, it follows each element by itself. `linearizable("set")` proves more.
- * `recovered` counts the elements that are shown after an add of unknown outcome, which is no violation.
+ * `recovered` counts the elements that are shown after an indeterminate add, which is no violation.
  * `initial`: a list of elements, or null for none.
  */
 export function checkSet(operations: readonly Operation[], initial: JsonValue): CheckerResult {

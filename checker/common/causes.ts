@@ -127,7 +127,7 @@ export const causes = {
   ],
   "unknown-outcomes": [
     "weak",
-    "too many operations are of unknown outcome",
+    "too many operations are indeterminate",
     "let the client answer `fail` where nothing can have happened, as for a read or a refused connection; " +
       "if the system is only slow, raise --operation-timeout",
   ],

@@ -122,7 +122,7 @@ class Indices {
   }
 }
 
-/** Checks that each process is sequential and stops after an operation of unknown outcome. */
+/** Checks that each process is sequential and stops after an indeterminate operation. */
 export class Clients {
   readonly #last = new Map<number, Operation>();
   /** A faster `#last` for the usual process numbers 0, 1, 2, … */
@@ -139,7 +139,7 @@ export class Clients {
     const earlier = this.#replaceLast(process, operation);
     if (earlier === undefined) return null;
     if (earlier.returnNs === null)
-      return `process ${process} calls again after operation ${earlier.index} of unknown outcome`;
+      return `process ${process} calls again after operation ${earlier.index}, which is indeterminate`;
     return earlier.returnNs > callNs ? `process ${process} is busy with operation ${earlier.index}` : null;
   }
 

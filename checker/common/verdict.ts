@@ -58,7 +58,7 @@ export interface WeakerModels {
   readonly guarantees: readonly GuaranteeFinding[];
 }
 
-/** Operations in an order that explains their answers, and what had no place in it. */
+/** Operations in an order that explains their answers, and what could not be linearized. */
 export interface PartialLinearization {
   /** Operation.index, in order; the last ones only. */
   readonly order: readonly number[];
@@ -267,7 +267,7 @@ export interface Verdict {
   /** What the run did not test. */
   readonly cannotSee: readonly string[];
   readonly counts: { readonly operations: number; readonly ok: number; readonly fail: number; readonly info: number };
-  /** Why operations failed or are of unknown outcome. Absent if the history is malformed. */
+  /** Why operations failed or are indeterminate. Absent if the history is malformed. */
   readonly errors?: readonly ErrorCount[];
   /** Only in `verdict.json`: the SHA-256 of the `history.jsonl` that was judged, in hex. */
   readonly historySha256?: string;

@@ -63,7 +63,7 @@ const legal: readonly (readonly [string, JsonValue, readonly Maker[]])[] = [
     [cas(0, 1, 0, 1), cas(0, 2, 0, null), put(0, 2, 3), get(2, 4, 5)],
   ],
   [
-    "a chain of unknown CASes seen only at its end",
+    "a chain of indeterminate CASes seen only at its end",
     0,
     [cas(0, 1, 0, null), cas(1, 2, 0, null), cas(2, 3, 0, null), get(3, 5, 6)],
   ],

@@ -1,4 +1,4 @@
-// Histories as runs make them: a simulated register under many clients, unknown outcomes that take
+// Histories as runs make them: a simulated register under many clients, indeterminate outcomes that take
 // effect late or never, long stalls and values that go round; correct, or with one deliberate bug.
 import { describe, expect, test } from "vitest";
 import { operationsOf, type HistoryEvent, type Operation } from "../../history/index.js";

@@ -62,7 +62,7 @@ export type Claim =
   | { readonly says: "gone"; readonly operation: number; readonly since: number; readonly shownBy: number }
   /** No operation that began after this one saw the value. */
   | { readonly says: "not seen again"; readonly value: JsonValue; readonly after: number }
-  /** Its outcome is unknown, and it alone can have written the value. */
+  /** It is indeterminate, and it alone can have written the value. */
   | { readonly says: "never acknowledged"; readonly operation: number; readonly value: JsonValue }
   /** It writes the value and may have done so again after `since`: it was resent or is unknown. */
   | {
@@ -99,7 +99,7 @@ export type Claim =
   | { readonly says: "left in"; readonly operation: number; readonly value: JsonValue; readonly since: number }
   /**
    * `count` enqueues, `since` among them, were answered before the operation began, and no dequeue
-   * returned their elements. Fewer dequeues than that, of `unknown` outcome, can have taken one.
+   * returned their elements. Fewer indeterminate dequeues (`unknown`) than that can have taken one.
    */
   | {
       readonly says: "never delivered";
@@ -148,7 +148,7 @@ export type Claim =
   | { readonly says: "out later"; readonly operation: number; readonly after: number }
   /**
    * No dequeue returned `count` values that were acknowledged before the enqueue `later` began.
-   * Fewer dequeues of `unknown` outcome had begun when the operation ended.
+   * Fewer dequeues that are indeterminate (`unknown`) had begun when the operation ended.
    */
   | {
       readonly says: "never out";
@@ -157,7 +157,7 @@ export type Claim =
       readonly count: number;
       readonly unknown: number;
     }
-  /** It found nothing. Answered dequeues leave `count` copies inside, and fewer of `unknown` outcome had begun. */
+  /** It found nothing. Answered dequeues leave `count` copies inside, and fewer that are indeterminate (`unknown`) had begun. */
   | { readonly says: "copies left"; readonly operation: number; readonly count: number; readonly unknown: number }
   /** The same process had seen more of a grow-only value before. */
   | { readonly says: "less than before"; readonly operation: number; readonly before: number }

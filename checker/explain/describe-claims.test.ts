@@ -49,7 +49,7 @@ describe("a line", () => {
 
   test.each<[string, Row]>([
     ["get by process 3 returned 7, 10.000 s to 12.250 s", [3, "get", null, 7, 10, 12.25]],
-    ["put 9 by process 3, its outcome unknown, 1.000 s to the end", [3, "put", 9, null, 1, null]],
+    ["put 9 by process 3, indeterminate, 1.000 s to the end", [3, "put", 9, null, 1, null]],
     ["put 9 by process 3 failed, 1.000 s to 2.000 s", [3, "put", 9, null, 1, 2, failed]],
     [
       "put 9 by process 3 failed (no leader), 1.000 s to 2.000 s",
@@ -62,7 +62,7 @@ describe("a line", () => {
   test("names the lines or the events of a file without times", () => {
     expect(reported("lines", 3, "get", null, 7, 4e-9, 6e-9)).toBe("get by process 3 returned 7, line 4 to line 6");
     expect(reported("events", 3, "put", 7, null, 4e-9, null)).toBe(
-      "put 7 by process 3, its outcome unknown, event 4 to the end",
+      "put 7 by process 3, indeterminate, event 4 to the end",
     );
   });
 });
@@ -133,7 +133,7 @@ describe("a claim", () => {
       { says: "saw itself", value: 9, operation: 5, since: 1 },
     ],
     [
-      ", which only put 7 by process 2, of unknown outcome, can have led to",
+      ", which only put 7 by process 2, which is indeterminate, can have led to",
       { says: "came of", value: 7, seenBy: 0, operation: 2 },
     ],
     [
@@ -161,7 +161,7 @@ describe("a claim", () => {
       { says: "same replaced", value: 7, one: 4, other: 5, shownBy: null },
     ],
     [
-      ", and put 7 by process 2, of unknown outcome, took effect too, for get by process 3 returned 7 at 6.000 s: both replaced the same 1",
+      ", and put 7 by process 2, which is indeterminate, took effect too, because get by process 3 returned 7 at 6.000 s: both replaced the same 1",
       { says: "same replaced", value: 1, one: 4, other: 2, shownBy: 0 },
     ],
     [", and get by process 3 returned 7 at 6.000 s", { says: "seen too", value: 7, operation: 0 }],
@@ -172,11 +172,11 @@ describe("a claim", () => {
       { says: "never acknowledged", value: 7, operation: 2 },
     ],
     [
-      ": put 7 by process 2, begun at 0.000 s, may have taken effect again, for its outcome is unknown",
+      ": put 7 by process 2, begun at 0.000 s, may have taken effect again, because it is indeterminate",
       { says: "may have come again", value: 7, operation: 2, attempts: null, since: 1 },
     ],
     [
-      ": put 9 by process 1 (n2), begun at 1.000 s, may have taken effect again, for it was sent 3 times",
+      ": put 9 by process 1 (n2), begun at 1.000 s, may have taken effect again, because it was sent 3 times",
       { says: "may have come again", value: 9, operation: 1, attempts: 3, since: 1 },
     ],
     [

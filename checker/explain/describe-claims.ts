@@ -57,7 +57,7 @@ export function line(operation: Operation, moments: Moments): string {
   const span = moments.span(operation);
   const { outcome, error } = operation;
   if (outcome === "fail") return `${subject(operation)} failed${reason(error)}, ${span}`;
-  if (outcome === "info") return `${subject(operation)}, its outcome unknown, ${span}`;
+  if (outcome === "info") return `${subject(operation)}, indeterminate, ${span}`;
   return `${subject(operation)} ${describeAnswer(operation, "")}, ${span}`;
 }
 
@@ -154,7 +154,7 @@ class ClaimWriter {
       case "never acknowledged":
         return `; ${this.#subject(claim.operation)}, which wrote ${show(claim.value)}, was never acknowledged`;
       case "may have come again":
-        return `: ${this.#subject(claim.operation)}, begun ${this.moments.at(this.at(claim.operation), "call")}, may have taken effect again, for ${whyAgain(this.at(claim.operation), claim.attempts)}`;
+        return `: ${this.#subject(claim.operation)}, begun ${this.moments.at(this.at(claim.operation), "call")}, may have taken effect again, because ${whyAgain(this.at(claim.operation), claim.attempts)}`;
       case "held twice":
         return `, ${this.#holders(claim)}: the lock was held twice`;
       case "nobody held it":
@@ -215,7 +215,7 @@ class ClaimWriter {
   }
 
   #unknown(index: number): string {
-    return `${this.#subject(index)}, of unknown outcome,`;
+    return `${this.#subject(index)}, which is indeterminate,`;
   }
 
   #denial(index: number): string {
@@ -262,7 +262,7 @@ class ClaimWriter {
 
   #rival(index: number, shownBy: number | null): string {
     const operation = this.at(index);
-    if (shownBy !== null) return `${this.#unknown(index)} took effect too, for ${this.#answer(shownBy)}`;
+    if (shownBy !== null) return `${this.#unknown(index)} took effect too, because ${this.#answer(shownBy)}`;
     return `so did ${this.#subject(index)} ${this.moments.at(operation, "return")}`;
   }
 }
@@ -277,11 +277,11 @@ function noOrder(others: number): string {
 }
 
 function whyAgain({ outcome }: Operation, attempts: number | null): string {
-  return outcome === "info" || attempts === null ? "its outcome is unknown" : `it was sent ${attempts} times`;
+  return outcome === "info" || attempts === null ? "it is indeterminate" : `it was sent ${attempts} times`;
 }
 
 function unknownDequeuesClause(unknown: number): string {
-  return unknown === 0 ? "" : `, and dequeues of unknown outcome can have taken at most ${unknown}`;
+  return unknown === 0 ? "" : `, and indeterminate dequeues can have taken at most ${unknown}`;
 }
 
 function otherLosses({ count, unknown }: { readonly count: number; readonly unknown: number }): string {

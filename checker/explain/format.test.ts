@@ -45,10 +45,10 @@ These contradict each other; without any one of them the rest is consistent:
   [2] get by process 1 returned 7, 6.000 s to 7.000 s
 
 In order, leaving 9: [0] [1]
-  no place for [2]: while it was under way there was only 9
+  cannot linearize [2]: while it was under way there was only 9
 
 In order, leaving 7: [0] [2]
-  no place for [1]: where it fits, get by process 1 could not have been answered so afterwards
+  cannot linearize [1]: where it fits, get by process 1 could not have been answered so afterwards
 
 The strongest weaker model known to hold on this key: monotonic writes, writes follow reads and monotonic reads.
   sequential consistency: does not hold, as [0] [1] [2] show
@@ -77,10 +77,10 @@ These contradict each other; without any one of them the rest is consistent:
   [2] get by process 2 returned "a", 5.000 s to 6.000 s
 
 In order, leaving ab: [0] [1]
-  no place for [2]: while it was under way there was only ab
+  cannot linearize [2]: while it was under way there was only ab
 
 In order, leaving a: [0] [2]
-  no place for [1]: where it fits, get by process 2 could not have been answered so afterwards
+  cannot linearize [1]: where it fits, get by process 2 could not have been answered so afterwards
 
 The strongest weaker model known to hold on this key: sequential consistency.`,
   );

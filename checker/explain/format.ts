@@ -27,7 +27,7 @@ export function formatExplanation(violation: Violation): string {
   for (const { order, before, state, notPlaced } of explanation.partials) {
     const earlier = before === 0 ? "" : `${before} earlier, `;
     lines.push("", `In order, leaving ${state}: ${earlier}${marks(order)}`);
-    for (const { operation, reason } of notPlaced) lines.push(`  no place for [${operation}]: ${reason}`);
+    for (const { operation, reason } of notPlaced) lines.push(`  cannot linearize [${operation}]: ${reason}`);
   }
   lines.push("", ...formatWeaker(explanation.weaker));
   const others = explanation.legend.filter(({ operation }) => !listed.has(operation));

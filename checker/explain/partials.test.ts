@@ -30,7 +30,7 @@ function reason(initial: JsonValue, given: readonly Operation[], culprit: number
 const add = (by: number, answer: JsonValue, from: number, to: number | null) => (index: number) =>
   operation(index, "add", by, answer, from, to);
 
-describe("why an operation has no place", () => {
+describe("why an operation cannot be linearized", () => {
   test("only what was there while it was under way counts: neither what came before nor what came after", () => {
     const given = operations(put(9, 0, 1), put(1, 2, 3), get(9, 4, 5), put(9, 6, 7));
     expect(partialsOf(casRegister, 0, given, [2])).toEqual([

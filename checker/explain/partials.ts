@@ -47,7 +47,7 @@ interface Order<State> {
 interface Rest<State> {
   readonly begin: State;
   readonly before: number;
-  /** Its operations, the culprit, and those of unknown outcome that no order has used yet. */
+  /** Its operations, the culprit, and the indeterminate ones that no order has used yet. */
   readonly available: ReadonlySet<Operation>;
 }
 
@@ -157,7 +157,7 @@ function after<State>(model: Model<State>, state: State, operation: Operation): 
   return next.state;
 }
 
-/** Explains why an operation fits no place in its interval. At least one place always exists. */
+/** Explains why an operation cannot be linearized in its interval. At least one place always exists. */
 function reasonAgainst<State>(
   model: Model<State>,
   states: readonly State[],

@@ -19,7 +19,7 @@ export interface Effect {
   readonly shownBy: RegisterOperation;
 }
 
-/** The longest chain of unknown operations that is followed. */
+/** The longest chain of indeterminate operations that is followed. */
 const deepest = 500;
 
 export class RegisterFacts {

@@ -168,12 +168,12 @@ describe("resurrected write", () => {
     const violation = violationOf(rows, { attempts: { 0: 2 } });
     expect(violation.class).toBe("resurrected write");
     expect(violation.sentence).toMatch(
-      /put 1 by process 0 \(n1\), begun at 1\.000 s, may have taken effect again, for it was sent 2 times\.$/,
+      /put 1 by process 0 \(n1\), begun at 1\.000 s, may have taken effect again, because it was sent 2 times\.$/,
     );
     expect(new Set([...violation.operations, ...(violation.related ?? [])])).toEqual(new Set([0, 1, 2]));
   });
 
-  test("a put of unknown outcome that takes effect twice", () => {
+  test("an indeterminate put that takes effect twice", () => {
     const violation = violationOf([
       [0, "n1", "put", 1, null, 1, null],
       [1, "n2", "get", null, 1, 2, 3],
@@ -288,7 +288,7 @@ describe("value from nowhere", () => {
 });
 
 describe("dirty read", () => {
-  test("a get of what a put of unknown outcome wrote, before the old value is there again", () => {
+  test("a get of what an indeterminate put wrote, before the old value is there again", () => {
     const violation = violationOf([
       [0, null, "put", 1, null, 1, 2],
       [1, null, "put", 2, null, 3, null],

@@ -22,7 +22,7 @@ interface Part {
   size: number;
   /** The operations behind the cut. */
   rest: number[];
-  /** The operations of unknown outcome that took effect before the cut. */
+  /** The indeterminate operations that took effect before the cut. */
   spent: number[];
   /** The model's state at the cut. Null before the first cut. */
   cut: { readonly state: unknown } | null;

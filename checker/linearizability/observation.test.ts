@@ -108,7 +108,7 @@ test("the reason counts the reads that got no answer", async () => {
     ["get", null, null, timedOut],
   ]);
   const { unknown } = await check(history, "register");
-  expect(unknown[0]?.sentence).toMatch(/^no read was answered \(1 failed, 1 of unknown outcome\)/);
+  expect(unknown[0]?.sentence).toMatch(/^no read was answered \(1 failed, 1 indeterminate\)/);
 });
 
 describe("a user's model", () => {

@@ -113,7 +113,7 @@ function lackOf(operations: Sequence<Operation>, isRead: boolean, model: AnyMode
     ...those(operations, (one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
   ]);
   const failed = lost.filter(({ outcome }) => outcome === "fail").length;
-  const why = lost.length === 0 ? "" : ` (${failed} failed, ${lost.length - failed} of unknown outcome)`;
+  const why = lost.length === 0 ? "" : ` (${failed} failed, ${lost.length - failed} indeterminate)`;
   const [read, write] = hasOne(operations, (one) => one.function === "enqueue")
     ? ["dequeue", "an enqueue"]
     : ["read", "a write"];

@@ -100,7 +100,7 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
   };
 }
 
-/** Types an operation, and drops its output if the outcome is unknown. */
+/** Types an operation, and drops its output if the outcome is indeterminate. */
 function typed<Functions extends FunctionTable<Functions>>(operation: Operation): OperationOf<Functions> {
   const plain = operation.outcome === "info" && operation.output !== null ? { ...operation, output: null } : operation;
   // `validate` checks the content of files. After that, the author's types are trusted.

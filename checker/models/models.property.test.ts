@@ -254,7 +254,7 @@ function sequentialRun(reference: Reference, random: Random, count: number): Ope
 
 const mayAnswerNothing = ["put", "delete", "append", "add", "remove", "acquire", "release", "enqueue"];
 
-/** Stretches intervals, makes some outcomes unknown, falsifies some answers. */
+/** Stretches intervals, makes some outcomes indeterminate, falsifies some answers. */
 function disturb(reference: Reference, random: Random, run: readonly Operation[], falsifies: boolean): Operation[] {
   return run
     .map((one) => {

@@ -65,7 +65,7 @@ function check({ operations, initial, clock }: Recorded): CheckerResult {
     const lost = missing.reduce((sum, { acknowledged, taken }) => sum + acknowledged.length - taken.length, 0);
     counts.lost += lost;
     const open = own.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
-    const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to dequeues of unknown outcome (${open})`;
+    const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to indeterminate dequeues (${open})`;
     const isUnread = lost > 0 && own.every((one) => one.function !== "dequeue");
     if (isUnread)
       unknown.push(

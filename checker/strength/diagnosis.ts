@@ -106,7 +106,7 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
     found.push(unknownReason(cause, sentence, unanswered === history.length ? "nothing-to-judge" : lack));
   }
-  // Whatever a client throws or leaves open after its call is of unknown outcome.
+  // Whatever a client throws or leaves open after its call is indeterminate.
   const open = has((cause) => cause === "unknown-outcomes")
     ? commonestError(history.where((index) => history.outcome(index) === "info"))
     : null;

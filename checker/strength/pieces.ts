@@ -82,7 +82,7 @@ function idleWritesOf({ operations, linearization }: Piece<Sequence<Operation>>)
   return [...idle.values()];
 }
 
-/** At least the operations of unknown outcome. A packed history need not make the others. */
+/** At least the indeterminate operations. A packed history need not make the others. */
 function unknownIn(operations: Sequence<Operation>): Sequence<Operation> {
   if (!(operations instanceof Picked)) return operations;
   const { all, places } = operations as Picked<Operation>;

@@ -73,7 +73,7 @@ const fault = (
 
 /**
  * Completed on k0: [10,20], [20,30] and [80,90], the first two touching; on k1 [25,40] alone. On k0
- * of unknown outcome [50,70], given up then, and [95,∞), never heard of again.
+ * indeterminate [50,70], given up then, and [95,∞), never heard of again.
  */
 const events: readonly HistoryEvent[] = [
   header,

@@ -38,7 +38,7 @@ function meaningOf(
     return { is: known && previous !== undefined ? [numberOf(previous)] : [], isNot: -1, becomes: numberOf(input) };
   }
   const { expected, new: replacement } = object(input);
-  // Of unknown outcome: where it does not match it does nothing, which is the same as not having
+  // Indeterminate: where it does not match it does nothing, which is the same as not having
   // happened.
   if (!known) return { is: [numberOf(expected)], isNot: -1, becomes: numberOf(replacement) };
   const { status, observed } = object(output);

@@ -52,7 +52,7 @@ export const put =
   (value: JsonValue, from: number, to: number | null): Maker =>
   (index) =>
     operation(index, "put", value, null, from, to);
-/** A successful cas, or one of unknown outcome. */
+/** A successful cas, or an indeterminate one. */
 export const cas =
   (expected: JsonValue, replacement: JsonValue, from: number, to: number | null): Maker =>
   (index) =>

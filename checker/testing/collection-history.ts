@@ -24,7 +24,7 @@ export interface CollectionShape {
 
 type Call = readonly [name: string, input: JsonValue, output: JsonValue, effect?: () => unknown];
 
-/** A linearizable history, in order of call. Half of the operations of unknown outcome take effect. */
+/** A linearizable history, in order of call. Half of the indeterminate operations take effect. */
 export function collectionHistory(shape: CollectionShape, random: Random): readonly Operation[] {
   const { count, spread, unknownShare, failedShare = 0 } = shape;
   const next = callsOf(shape, random);

@@ -1,5 +1,5 @@
 // Turns operations into events in time order. Ties come in any order that sequential clients allow,
-// and unknown outcomes come late or never.
+// and indeterminate outcomes come late or never.
 import {
   History,
   type CompleteEvent,

@@ -48,7 +48,7 @@ const renamedKinds: readonly (readonly number[])[] = renamings.map((names) =>
 interface Shape {
   readonly intervals: readonly (readonly [from: number, to: number])[];
   readonly symmetries: readonly (readonly number[])[];
-  /** By operation: none is called after its return, so it may be of unknown outcome. */
+  /** By operation: none is called after its return, so it may be indeterminate. */
   readonly mayBeOpen: readonly boolean[];
 }
 

@@ -1,4 +1,4 @@
-// A history that is exponential for any search: from 0, operations of unknown outcome lead through
+// A history that is exponential for any search: from 0, indeterminate operations lead through
 // a random graph, each usable once, and then, all at once, more values are read than there is any
 // order for. No engine can say so without trying nearly all paths.
 import { createRandom, type Operation } from "../../history/index.js";

@@ -1,5 +1,5 @@
 // Random histories of one register for the long fuzz: 2 to 9 operations, with ties, operations of
-// no length, up to half of unknown outcome, every shape of cas answer, the initial value written
+// no length, up to half indeterminate, every shape of cas answer, the initial value written
 // again, duplicates and failed cas that observed nothing.
 //
 // Half of them are answered by a real register, at a moment inside each operation, and then damaged

@@ -1,5 +1,5 @@
 // Random histories of a register that are too large for brute force: correct ones, made from a real
-// order, and the same with an answer or two changed. Ties, long operations, unknown outcomes that
+// order, and the same with an answer or two changed. Ties, long operations, indeterminate outcomes that
 // take effect late or never, small and large domains.
 import { registerHistory } from "../../bench/checker-histories.js";
 import type { JsonValue, Operation, Random } from "../../history/index.js";

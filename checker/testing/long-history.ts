@@ -6,7 +6,7 @@ import type { JsonValue, Operation, Random } from "../../history/index.js";
 export interface LongHistoryShape {
   readonly operations: number;
   readonly clients: number;
-  /** Share of operations of unknown outcome; half of them take effect. */
+  /** Share of indeterminate operations; half of them take effect. */
   readonly unknownShare: number;
   /** Share of failed cas that do not report what they observed. */
   readonly silentShare: number;

@@ -1,5 +1,5 @@
 // Random histories of models that are not registers, made from a real order: strings, sets and
-// queues, with unknown outcomes.
+// queues, with indeterminate outcomes.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import { canonical } from "../common/values.js";
 import { operation } from "./builders.js";

@@ -171,7 +171,7 @@ export const saw = (operation: Operation, value: JsonValue): boolean => seenBy(o
 export const isOver = (one: Operation, before: Operation): boolean =>
   one.outcome === "ok" && (one.returnNs ?? Infinity) < before.callNs;
 
-/** At least `count` messages are missing, and the dequeues of unknown outcome cannot have taken them all. */
+/** At least `count` messages are missing, and the indeterminate dequeues cannot have taken them all. */
 export function exceeds(
   missing: number,
   { operation, count, unknown }: Readonly<Record<"operation" | "count" | "unknown", number>>,

@@ -1,5 +1,5 @@
 // Small recorded histories as files of every format, to be damaged by the fuzz of the readers: a
-// register (or one for each of two keys) asked by a few sequential clients, with unknown outcomes,
+// register (or one for each of two keys) asked by a few sequential clients, with indeterminate outcomes,
 // mismatches and faults; and a history of strings that are appended to.
 import {
   fieldOf,

@@ -1,5 +1,5 @@
 // Histories of a simulated key-value register, correct or with one deliberate bug, as a run would
-// record them: clients pinned to nodes, unknown outcomes whose effect comes late or never, long
+// record them: clients pinned to nodes, indeterminate outcomes whose effect comes late or never, long
 // stalls, values of small domains that go round and round.
 import {
   createRandom,

@@ -1,6 +1,6 @@
 // Small random histories of one text that is put and appended to, and the truth about them: every
 // order is tried. Dense in what goes wrong when strings are split: ties, operations of no length,
-// unknown outcomes, failures, strings written twice, empty ones, puts in the middle, and strings
+// indeterminate outcomes, failures, strings written twice, empty ones, puts in the middle, and strings
 // that begin with others or are made of them.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import { operation } from "./builders.js";

@@ -1,5 +1,5 @@
 // Tiny random histories of one register, dense in everything that goes wrong: ties, zero-length
-// operations, unknown outcomes, every shape of cas answer, duplicate values and writes back to the
+// operations, indeterminate outcomes, every shape of cas answer, duplicate values and writes back to the
 // initial value.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import { operation } from "./builders.js";

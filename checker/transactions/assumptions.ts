@@ -97,8 +97,8 @@ export function assumptionsOf({ history, committed }: Facts, level: IsolationLev
   if (open > 0)
     assumed.push(
       allowsDirtyReads(level)
-        ? `This level allows dirty reads, so a transaction of unknown outcome may have failed even if a read shows it (${seen} of ${open}).`
-        : `A transaction of unknown outcome counts as committed if a read shows one of its writes (${seen} of ${open}).`,
+        ? `This level allows dirty reads, so an indeterminate transaction may have failed even if a read shows it (${seen} of ${open}).`
+        : `An indeterminate transaction counts as committed if a read shows one of its writes (${seen} of ${open}).`,
     );
   if (history.time === "order") assumed.push("The order of the events in the history is their order in real time.");
   if (history.version !== null) assumed.push("A value with a larger version number was written later.");

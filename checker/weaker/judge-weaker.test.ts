@@ -10,7 +10,7 @@ import { judgeGuarantees, sessionGuarantees } from "./session-guarantees.js";
 
 type Step = readonly [process: number, name: string, input: JsonValue, output?: JsonValue];
 
-/** Sequential operations. A write with the output `null` has an unknown outcome. */
+/** Sequential operations. A write with the output `null` is indeterminate. */
 function line(...steps: readonly Step[]): Operation[] {
   return steps.map(([process, name, input, output], at) => {
     const isUnknown = output === null && name !== "get";

@@ -36,7 +36,7 @@ export type Reading =
   | { readonly known: Sessions; readonly guess: Sessions | null }
   /**
    * An operation saw a value that was never written, which no model explains.
-   * If its outcome is unknown, the witness includes the operations that prove it happened.
+   * If it is indeterminate, the witness includes the operations that prove it happened.
    */
   | { readonly witness: readonly number[] };
 
@@ -46,7 +46,7 @@ const maxGuessing = 5_000_000;
 /**
  * Finds the write that each operation saw.
  * This is certain if the value has one source: a single write, or the initial value. Such a write
- * happened even if its outcome is unknown. Otherwise the guess is the last write called before the
+ * happened even if it is indeterminate. Otherwise the guess is the last write called before the
  * answer.
  */
 export function readSessions({ operations }: NormalisedRegister, given: readonly Operation[]): Reading {

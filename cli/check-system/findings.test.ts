@@ -197,8 +197,8 @@ test("finds a `fail` that took effect, and names its error", () => {
 test("outcomes and functions that never occur", () => {
   const events = [...calls.slice(0, 3).flatMap(operation), ...faults];
   expect(tried({ events })).toEqual([
-    "unused: no write was of unknown outcome (`info`), though nodes were stopped",
-    "unused: no operation failed for certain (`fail`)",
+    "unused: no write was indeterminate (`info`), though nodes were stopped",
+    "unused: no operation definitely failed (`fail`)",
     "unused: no `cas` ever reported a mismatch",
   ]);
   const functions = ["get", "put", "cas", "append"];

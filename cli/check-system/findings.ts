@@ -221,7 +221,7 @@ function* ofOutcomes({
     );
   }
   const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
-  // A transaction that ends before its commit is sent has failed for certain, whatever the error.
+  // A transaction that ends before its commit is sent has definitely failed, whatever the error.
   // So has a dequeue that ends before its acknowledgement.
   const uncertain = writes
     .filter((one) => !isTransaction(one) && one.function !== "dequeue" && !aboutUnsent.test(one.error ?? ""))
@@ -239,12 +239,12 @@ function* ofOutcomes({
   if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.sentence}`, advice.answers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
-      `no write was of unknown outcome (\`${advice.unknown}\`), though nodes were stopped`,
+      `no write was indeterminate (\`${advice.unknown}\`), though nodes were stopped`,
       `check whether the client answers \`${advice.unknown}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
     );
   if (!operations.some(({ outcome }) => outcome === "fail"))
     yield unused(
-      "no operation failed for certain (`fail`)",
+      "no operation definitely failed (`fail`)",
       "let the client answer `fail` where nothing was sent, where a read was not answered, and for refusals that the system documents as definite",
     );
 }

@@ -13,7 +13,7 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
   // Long enough for the rules of schedules, and for the election of a new leader.
   const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
   const gapMs = 4 * electionTimeoutMs;
-  const isFixed = sourceOf(flags).fixesNodes || system.validateSize(3, 3) !== null;
+  const isFixed = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
   const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
   const group = nodesOn(backendNamed(flags.on ?? "auto", system), flags.replication ?? flags.nodes ?? nodes);
   const [first, ...others] = group;

@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { assertBugOfBuild, bisect, commitRunners, readRepro, Repository } from "../../campaign/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
-import { knownBadOf, assertNoCode, withKnownBad } from "../../plan/index.js";
+import { isSimulated, knownBadOf, assertNoCode, withKnownBad } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
@@ -81,7 +81,7 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
           prepare: options.prepare ?? null,
           signal,
         }),
-        isSimulated: plan.on === "simulation",
+        isSimulated: isSimulated(plan),
         firstSeed: options.seed ?? plan.seed + 1,
         budgetMs: options.budget,
         signal,

@@ -8,10 +8,8 @@ import {
   allowedUnknown,
   bisectOf,
   chosenRegressions,
-  ciLines,
   commitHere,
   unknownShareOfCi,
-  exitCodeOfCi,
   performChecks,
   readRegressions,
   replayOf,
@@ -22,6 +20,7 @@ import {
   type CiResult,
   type Part,
   type CheckResult,
+  type Results,
 } from "../../campaign/index.js";
 import { exitCodes, makeResultsFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
 import { buildOf, loadBuild } from "../../plan/index.js";
@@ -93,11 +92,11 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
     // An interrupted run has not seen everything, so it tolerates no unknown results.
     return { kept, allowed: signal.aborted ? 0 : tolerated };
   });
-  const exitCode = exitCodeOfCi(results, allowed);
-  for (const line of ciLines(results, allowed)) terminal.out(line);
-  terminal.document(documentOf(results, exitCode, allowed));
-  terminal.results(resultsOfCi(results, allowed));
-  return exitCode;
+  const summary = resultsOfCi(results, allowed);
+  for (const line of summary.lines) terminal.out(line);
+  terminal.document(documentOf(results, summary, allowed));
+  terminal.results(summary);
+  return summary.exitCode;
 }
 
 const lastPart: Part = "seeds of this commit";
@@ -132,12 +131,12 @@ async function keepViolation(result: CheckResult, resultsFolder: string, termina
   }
 }
 
-function documentOf(results: readonly CiResult[], exitCode: ExitCode, allowed: number): object {
+function documentOf(results: readonly CiResult[], { exitCode, lines }: Results, allowed: number): object {
   return {
     passed: exitCode === exitCodes.valid ? true : exitCode === exitCodes.violation ? false : "unknown",
     exit_code: exitCode,
     unknown: unknownShareOfCi(results, allowed),
-    lines: ciLines(results, allowed),
+    lines,
     checks: results.map((result) => {
       const { check, outcome, tookMs, replayFile, reportFile } = result;
       return {

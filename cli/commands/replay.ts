@@ -116,7 +116,7 @@ async function withOptions({ path, replay: read }: StoredRepro, flags: ReplayFla
   const plan =
     changed === undefined ? recorded : { ...recorded, settings: [recorded.settings ?? [], changed].flat().join(",") };
   const system = await loadBuild(buildOf(plan), flags.on);
-  const problem = system.validateSize(plan.nodes, plan.replication);
+  const problem = system.refuses(plan.nodes, plan.replication);
   if (problem !== null) throw new UsageError(`${path}: ${problem}`);
   if (isEditedInPlace) return { path, file, system, plan: { ...plan, system: system.name, build: system.buildHash } };
   if (system.buildHash !== plan.build && flags.anyBuild !== true) {

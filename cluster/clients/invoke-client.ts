@@ -55,7 +55,7 @@ export class OpenInvocation {
       const client = await attempt(connect);
       answer = replyOf(await client.invoke(invocation, this.#guarded));
     } catch (error) {
-      // If the request was sent, its outcome is unknown.
+      // If the request was sent, the operation is indeterminate.
       answer = reply(this.#isCalled ? "info" : "fail", `${brokenContract.threw} \`${errorText(error)}\``);
     }
     this.#end(answer);

@@ -37,7 +37,7 @@ export interface Connection {
 export interface LibraryClientOptions {
   /** Connects. If this rejects or takes too long, nothing was sent, so the operation fails. */
   readonly open: (signal: AbortSignal) => Promise<Connection>;
-  /** The first match decides. A write with any other error has an unknown outcome. */
+  /** The first match decides. A write with any other error is indeterminate. */
   readonly errors?: readonly KnownError[];
   /** Functions that change nothing, so that every error means `fail`. Default: `get`. */
   readonly reads?: readonly string[];

@@ -37,7 +37,7 @@ const serversOf = async (one: ClockOfNode): Promise<readonly Server[]> =>
   serversAmong(await one.pids(), one.clientPort);
 
 /** The clock of the process that serves clients, as of its last reading. Throws if it cannot be seen. */
-export async function readingInside(one: ClockOfNode): Promise<ClockReading> {
+export async function readNodeClock(one: ClockOfNode): Promise<ClockReading> {
   const servers = (await serversOf(one)).filter(({ servesClients }) => servesClients);
   const distance = (offsetMs: number): number => Math.abs(offsetMs - one.clock.offsetMs);
   // Workers share their port, and an idle one has not read the clock lately.
@@ -87,7 +87,7 @@ async function tryClock(one: ClockOfNode, signal: AbortSignal): Promise<void> {
     for (let polls = 1; ; polls += 1) {
       let why = `the server read no time of day within ${checkMs / 1000} s, so nothing would confirm that its clock moved`;
       try {
-        const reading = (await one.reported()) ?? (await readingInside(one));
+        const reading = (await one.reported()) ?? (await readNodeClock(one));
         if (Math.abs(aheadMs(reading) - beforeMs - offsetMs) <= toleranceMs) break;
         if (first !== undefined) why = "the clock in the status did not move when Minos moved the node's clock";
       } catch (error) {

@@ -6,7 +6,7 @@ import { allOrFirstError } from "../common/all-or-first-error.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
 import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
-import { readingInside, tryClocks, type ClockOfNode } from "./clock-check.js";
+import { readNodeClock, tryClocks, type ClockOfNode } from "./clock-check.js";
 import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
 import { NodeClock } from "./fake-clock.js";
@@ -232,7 +232,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       this.assertCapable("clock");
       await made(this.member(node).clock, "clocks that can be changed").set(trouble);
     },
-    observe: async (node) => readingInside(made(this.#clockOf(node), "clocks that can be changed")),
+    observe: async (node) => readNodeClock(made(this.#clockOf(node), "clocks that can be changed")),
   };
 
   #clockOf(node: NodeName): ClockOfNode | null {

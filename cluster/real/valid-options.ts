@@ -6,6 +6,6 @@ export function assertValidOptions({ system, nodes, replication, runId }: Cluste
   if (!/^[a-z0-9-]{1,100}$/.test(runId))
     throw new ClusterError(`invalid run id "${runId}": use lower-case letters, digits and "-"`);
   if (new Set(nodes).size !== nodes.length) throw new ClusterError("two nodes have the same name");
-  const problem = system.validateSize(nodes.length, replication);
+  const problem = system.refuses(nodes.length, replication);
   if (problem !== null) throw new ClusterError(problem);
 }

@@ -49,7 +49,7 @@ const unsupported: UnsupportedReasons = {
 };
 
 const bootLimitNs = 60e9;
-/** Marks the requests for changes of members in a trace. No thread of the load has this number. */
+/** Marks the requests for membership changes in a trace. No thread of the load has this number. */
 const nemesisThread = -1;
 
 export class SimulatedCluster implements Cluster {
@@ -73,7 +73,7 @@ export class SimulatedCluster implements Cluster {
     signal.throwIfAborted();
     const world = this.world;
     const { nodes, replication, systemSettings } = world.options;
-    const problem = this.system.validateSize(nodes, replication, systemSettings);
+    const problem = this.system.refuses(nodes, replication, systemSettings);
     if (problem !== null) throw new ClusterError(problem);
     const beganNs = world.queue.nowNs;
     for (const name of this.nodes) world.start(name);

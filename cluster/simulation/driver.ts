@@ -4,7 +4,7 @@ import type { EventQueue } from "./queue.js";
 
 export interface DrivenClient {
   invoke(request: ClientRequest, timeoutMs: number, events: InvocationEvents, repeat: RequestRepeat | null): void;
-  /** Ends an open operation with an unknown outcome. */
+  /** Ends an open operation as indeterminate. */
   close(): void;
 }
 

@@ -14,7 +14,7 @@ export interface SimulatedSystemDescription {
   /** As in `SystemTiming`; by default one election timeout. */
   readonly loadAfterReturnMs?: number;
   /** Why it cannot run in this size, or null; by default any whole number of groups will do. */
-  readonly validateSize?: System["validateSize"];
+  readonly refuses?: System["refuses"];
   /** The group that serves a key; by default the first one. */
   readonly groupOfKey?: System["groupOfKey"];
 }
@@ -25,7 +25,7 @@ function onlySimulated(name: string): never {
 
 /** Makes a system that exists only in simulation, from nodes without I/O (docs/simulation.md). */
 export function simulatedSystem(description: SimulatedSystemDescription): System {
-  const { name, initialValue, functions, deterministic, hasLog, validateSize, groupOfKey } = description;
+  const { name, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
   const { electionTimeoutMs } = deterministic;
   const { loadAfterReturnMs = electionTimeoutMs } = description;
   return {
@@ -41,8 +41,8 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     crashPatterns: [],
     filesToCollect: [],
     wipedNodeMayRejoin: false,
-    validateSize:
-      validateSize ??
+    refuses:
+      refuses ??
       ((nodes, replication) =>
         replication >= 1 && nodes % replication === 0 ? null : `${nodes} nodes do not divide into whole groups`),
     launch: () => onlySimulated(name),

@@ -19,7 +19,7 @@ export type ServerAction =
   | { readonly do: "close-after-read" }
   /** Refuses in the way that the system documents as definite. */
   | { readonly do: "refuse" }
-  /** Reports a lost leadership after appending the request, so the outcome is unknown. */
+  /** Reports a lost leadership after appending the request, so the outcome is indeterminate. */
   | { readonly do: "lose-leadership" };
 
 export interface ScriptedServer {
@@ -185,7 +185,7 @@ export function describeClientConformance(subject: ClientUnderTest): void {
       expectEachAttemptOnce(server, reply.attempts);
     });
 
-    it("reports a definite refusal after an attempt of unknown outcome as info", async () => {
+    it("reports a definite refusal after an indeterminate attempt as info", async () => {
       for (const unknown of [{ do: "close-after-read" }, { do: "lose-leadership" }, { do: "no-reply" }] as const) {
         const { server, client } = await start({ actions: [unknown, { do: "refuse" }] });
         const invoked = await invoke(client);

@@ -346,7 +346,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
 
     test("a size that the system refuses is an error with the system's message", async () => {
       const refusal = "this system is too shy for so many";
-      const shy = await BenchCluster.create(create, { ...system, validateSize: () => refusal }, of);
+      const shy = await BenchCluster.create(create, { ...system, refuses: () => refusal }, of);
       await expect(shy.cluster.boot(AbortSignal.timeout(60_000))).rejects.toThrow(refusal);
       expect((await shy.cluster.teardown()).leftBehind).toEqual([]);
       await shy.removeDirectory();

@@ -118,9 +118,9 @@ function onServices(system: System, project: Project, settings: Settings): Syste
       ...(system.faults ?? []),
       ...(client === null || system.clientsAt === undefined ? [] : [clientPartition(client)]),
     ],
-    validateSize: (count, replication) =>
+    refuses: (count, replication) =>
       count === nodes.length && (replication === count || system.clientsAt === undefined)
-        ? system.validateSize(count, replication)
+        ? system.refuses(count, replication)
         : `${project.file} decides the nodes, which form one group: ${nodes.join(", ")}; choose others with --targets`,
   };
   delete made.deterministic;

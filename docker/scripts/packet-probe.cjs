@@ -5,11 +5,13 @@ const socket = require("node:dgram").createSocket("udp4");
 const { datagrams, target } = JSON.parse(process.argv[1]);
 const run = (name, ...args) => {
   const { status, stdout, stderr, error } = spawnSync(name, args, { encoding: "utf8", timeout: 5000 });
-  return { refused: status === 0 ? null : String(error?.message || stderr || "exit code " + status).trim(), stdout };
+  return { refused: status === 0 ? null : (error?.message || stderr || "exit code " + status).trim(), stdout };
 };
 let received = 0;
 socket.on("message", () => received++);
-socket.bind(0, "127.0.0.1", async () => {
+socket.bind(0, "127.0.0.1", () => void probe());
+
+async function probe() {
   const { port } = socket.address();
   const half = ["-m", "statistic", "--mode", "random", "--probability", "0.5"];
   const rule = run("iptables-nft", "-A", "INPUT", "-p", "udp", "--dport", String(port), ...half, "-j", ...target);
@@ -23,4 +25,4 @@ socket.bind(0, "127.0.0.1", async () => {
   const dropped = Number(new RegExp(String.raw`^\s*(\d+)\s+\d+\s+${target[0]}`, "m").exec(listed)?.[1] ?? 0);
   console.log(JSON.stringify({ ruleRefused: rule.refused, sent, received, dropped }));
   socket.close();
-});
+}

@@ -9,7 +9,7 @@ const nowMs = () => Number(process.hrtime.bigint() / 1000n) / 1000;
 function ss(id) {
   const startedMs = nowMs();
   execFile("ss", ["-4tineHO"], { maxBuffer: maxAnswerBytes, timeout: 5000 }, (error, output) =>
-    say(error ? { id, error: String(error.message) } : { id, output, read: { startedMs, endedMs: nowMs() } }),
+    say(error ? { id, error: error.message } : { id, output, read: { startedMs, endedMs: nowMs() } }),
   );
 }
 function dial(id, host, port) {

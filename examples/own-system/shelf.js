@@ -71,7 +71,7 @@ export function shelf(reads) {
     crashPatterns: [/Error:/],
     filesToCollect: ["changes.jsonl"],
     wipedNodeMayRejoin: false,
-    validateSize: (nodes, replication) => (nodes === replication ? null : "all nodes of a shelf are one group"),
+    refuses: (nodes, replication) => (nodes === replication ? null : "all nodes of a shelf are one group"),
     launch: (context) => ({
       program: { kind: "node", directory: fileURLToPath(new URL("shelf", import.meta.url)), entry: "server.js" },
       args: [JSON.stringify({ ...context, peers: Object.fromEntries(context.peers), reads })],

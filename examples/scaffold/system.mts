@@ -32,7 +32,7 @@ const system: System = {
   crashPatterns: [/Error:/],
   filesToCollect: ["values.json"],
   wipedNodeMayRejoin: false,
-  validateSize: (nodes, replication) => (nodes === replication ? null : "all nodes are one group"),
+  refuses: (nodes, replication) => (nodes === replication ? null : "all nodes are one group"),
   launch: (context) => ({
     // TODO: your program. A JavaScript folder runs as a process or in a container. Other kinds:
     //   { kind: "executable", path: "/usr/bin/my-server" }

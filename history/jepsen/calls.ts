@@ -13,7 +13,7 @@ export interface Call {
 
 export interface Part {
   readonly entry: Entry;
-  /** Differs from the entry's process if that continued after an unknown outcome. */
+  /** Differs from the entry's process if that continued after an indeterminate operation. */
   readonly process: number | null;
   /** The operation of a client's event. Null if it has no call. */
   readonly operation: Call | null;
@@ -58,6 +58,6 @@ export function callsOf(entries: readonly Entry[]): Calls {
   for (const part of parts) part.process = processes[part.session] ?? part.process;
   if (continued === null) return { parts, warnings: [], nextProcess };
   const line = parts.find(({ session }) => session === continued.session)?.entry.place.line ?? 0;
-  const warning = `line ${line}: process ${continued.from} goes on after an operation of unknown outcome, from here on as process ${continued.to}`;
+  const warning = `line ${line}: process ${continued.from} goes on after an indeterminate operation, from here on as process ${continued.to}`;
   return { parts, warnings: [warning], nextProcess };
 }

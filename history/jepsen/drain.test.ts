@@ -27,7 +27,7 @@ test("a drain answers its elements, then that there are no more", () => {
   expect(dequeues(drain(":ok", ":exhausted")).answers).toEqual([["ok", null]]);
 });
 
-test("a drain of unknown outcome may have taken whatever is not seen elsewhere", () => {
+test("an indeterminate drain may have taken whatever is not seen elsewhere", () => {
   const text = put(1) + put(2) + put(3) + drain(":info", ":timed-out") + drain(":ok", "[3]");
   expect(dequeues(text).answers).toEqual([
     ["info", null],

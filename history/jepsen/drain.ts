@@ -7,7 +7,7 @@ import type { JsonValue } from "../operation.js";
 import type { Calls, Call } from "./calls.js";
 import { itemsIn, type Entry } from "./entry.js";
 
-/** The dequeues of a drain. Null: one of unknown outcome. */
+/** The dequeues of a drain. Null: an indeterminate one. */
 export type Answers = readonly ({ readonly input: DrainPlace; readonly output: Edn } | null)[];
 
 const nil: Edn = { at: 0, kind: "nil" };

@@ -41,7 +41,7 @@ export function isEntryType(name: string | null): name is Entry["type"] {
   return entryTypes.some((known) => known === name);
 }
 
-/** Whether the outcome is unknown. This includes a dequeue that does not report what it took. */
+/** Whether the outcome is indeterminate. This includes a dequeue that does not report what it took. */
 export function leavesUnknown({ type, function: name, value }: Entry): boolean {
   return type === "info" || (type === "ok" && value === null && (name === "dequeue" || name === "drain"));
 }

@@ -179,14 +179,14 @@ describe("the meaning of answers", () => {
     expect(read("{:type :invoke, :process 0, :f :write, :value 1}").operations[0]?.outcome).toBe("info");
   });
 
-  test("a process that goes on after an unknown outcome gets a number of its own, and the operation stays open", () => {
+  test("a process that goes on after an indeterminate operation gets a number of its own, and the operation stays open", () => {
     const document = read(`${operation("write", "1", "info", "")}\n${operation("read", "nil", "ok", ", :value 1")}`);
     expect(document.operations.map(({ process, returnNs }) => [process, returnNs])).toEqual([
       [0, null],
       [1000, 4],
     ]);
     expect(document.warnings).toEqual([
-      "line 3: process 0 goes on after an operation of unknown outcome, from here on as process 1000",
+      "line 3: process 0 goes on after an indeterminate operation, from here on as process 1000",
     ]);
   });
 

@@ -1,5 +1,5 @@
 // How both readers of Jepsen's files pair events. A completion ends the open call of its process.
-// A call of unknown outcome may still run, so it ends its session, and the process gets a new one.
+// An indeterminate call may still run, so it ends its session, and the process gets a new one.
 // Transactions keep their session, because the levels of isolation ask about a client's past.
 
 /** The process of an event that names none. Each of its calls is a session. */

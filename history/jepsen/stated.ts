@@ -45,7 +45,7 @@ export function statedBy({ call, completion }: Call, model: string): Stated {
   const called = extrasOf(call);
   const answered = extrasOf(completion);
   const { place } = completion ?? call;
-  // A dequeue without a value has an unknown outcome, unless the value is in another field.
+  // A dequeue without a value is indeterminate, unless the value is in another field.
   const isSilent = completion?.type === "ok" && name === "dequeue" && form === null;
   const answer = form === null ? undefined : answerIn(form, name, model);
   return { function: name, input, outcome: isSilent ? "ok" : outcome, answer, error, called, answered, place };
@@ -122,7 +122,7 @@ export function requireKeys(calls: readonly Call[], isKeyed: boolean): void {
 /** An :info that ends no call is a note, unless it tells of a write. Throws MalformedHistory. */
 export function requireNote({ function: name, process, place }: Entry): void {
   if (writing.has(name) || name === "dequeue" || name === "drain")
-    throw new MalformedHistory(`process ${process} ends a ${name} of unknown outcome that it never called`, place);
+    throw new MalformedHistory(`process ${process} ends an indeterminate ${name} that it never called`, place);
 }
 
 /** An increment of a counter is an add, by default of 1. */

@@ -64,7 +64,7 @@ export function isReceipt(answer: JsonValue): boolean {
   return answer === true || (text !== null && /^:?[a-z]+$/i.test(text) && reasonIn(text) === "success");
 }
 
-/** Whether a write of unknown outcome has an error in place of its value: `{:code 7}`, `[:timeout 5]`, `false`. */
+/** Whether an indeterminate write has an error in place of its value: `{:code 7}`, `[:timeout 5]`, `false`. */
 function isErrorFor(input: JsonValue, answer: JsonValue): boolean {
   if (Array.isArray(answer)) return !Array.isArray(input) && stringOf((answer as readonly JsonValue[])[0]) !== null;
   return typeof answer !== typeof input && typeof answer !== "number";
@@ -73,7 +73,7 @@ function isErrorFor(input: JsonValue, answer: JsonValue): boolean {
 class Reader {
   /** Whether some write names its value only in its completion. */
   #callsLackValues = false;
-  /** A write of unknown outcome whose value is nil. */
+  /** An indeterminate write whose value is nil. */
   #unanswered: Stated | null = null;
   #observesTotals: boolean | null = null;
   #writtenTexts: ReadonlySet<string | null> | null = null;
@@ -101,7 +101,7 @@ class Reader {
     if (this.#callsLackValues && this.#unanswered !== null)
       throw refusal(
         this.#unanswered,
-        "this write has an unknown outcome and does not say what it writes, while others name their value only when they end: record the value in each call",
+        "this write is indeterminate and does not say what it writes, while others name their value only when they end: record the value in each call",
       );
   }
 

@@ -64,7 +64,7 @@ export function answeredBy({ output, others: beside, place }: Recorded, names: N
 
 const flagged = { unknown: "unknown", failure: "refused", missing: "absent" } as const;
 
-/** An error that Minos does not know leaves the outcome unknown. Such a status may also be a success. */
+/** An error that Minos does not know leaves the outcome indeterminate. Such a status may also be a success. */
 function reasonIn({ name, form }: Field, role: "error" | "status", place: TextPlace): Reason {
   const value = ednToJson(form);
   const reason = role === "status" && typeof value === "boolean" ? "other" : reasonOf(value);

@@ -61,7 +61,7 @@ test.each([
   expect(rows(read(operation(0, 1, 2, input, output)))).toEqual([[...expected, "ok", 1, 2]]);
 });
 
-test("an output marked unknown, or a return at the end of time, gives an unknown outcome", () => {
+test("an output marked unknown, or a return at the end of time, gives an indeterminate outcome", () => {
   const put = { Op: "put", Value: 1 };
   for (const text of [
     operation(0, 1, 2, put, { Unknown: true }),

@@ -120,7 +120,7 @@ export function operationsOfTransactions(history: TransactionHistory): Operation
 }
 
 /**
- * The calls and completions, in order of time. A transaction of unknown outcome stays open until its
+ * The calls and completions, in order of time. An indeterminate transaction stays open until its
  * client goes on.
  */
 export function eventsOfTransactions(history: TransactionHistory): (InvokeEvent | CompleteEvent)[] {

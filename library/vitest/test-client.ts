@@ -6,7 +6,7 @@ export interface TestClientInput {
   /** Null if the client routes. */
   readonly node: string | null;
   readonly thread: number;
-  /** The process number grows by this much after an unknown outcome. */
+  /** The process number grows by this much after an indeterminate operation. */
   readonly threads: number;
   readonly recorder: Recorder;
   readonly timeoutMs: number;

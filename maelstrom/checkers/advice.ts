@@ -1,7 +1,7 @@
 // The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
 // Many mistakes cause the same anomaly, so each cause has a condition on the history.
 import { fieldOf, type JsonValue, type Operation } from "../../history/index.js";
-import { isRefusedCas, keysWritten, listOf, stepsIn, type Violation } from "../../checker/index.js";
+import { endNs, isRefusedCas, keysWritten, listOf, stepsIn, type Violation } from "../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
 const oldCopy = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
@@ -11,8 +11,6 @@ const overwritten =
 const interleaved = "a transaction does not exclude the others between its steps, on its node or on another";
 const definiteError =
   "a node answers with a definite error although the write may have happened. The codes 0 (timeout) and 13 (crash) leave that open";
-
-const endNsOf = ({ returnNs }: Operation): number => returnNs ?? Infinity;
 
 /** The values that an operation leaves in a key, and those that it finds there. */
 function valuesOf(operation: Operation, key: JsonValue) {
@@ -31,8 +29,8 @@ function valuesOf(operation: Operation, key: JsonValue) {
 
 /** Whether `read` missed `write` only because its node lags. A lost write looks the same at first. */
 function isOldCopy(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
-  if (read.node === write.node || endNsOf(write) >= read.callNs) return false;
-  const isFaultFree = faultBetween(run.faults, -Infinity, endNsOf(read)) === undefined;
+  if (read.node === write.node || endNs(write) >= read.callNs) return false;
+  const isFaultFree = faultBetween(run.faults, -Infinity, endNs(read)) === undefined;
   return isFaultFree ? isFoundAfter(run, read, write, key) : isCutOff(run, read, write);
 }
 
@@ -41,9 +39,9 @@ function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operat
   const value = valuesOf(write, key).written.at(-1);
   if (value === undefined) return false;
   const again = operations.find(
-    (one) => one !== write && endNsOf(one) > write.callNs && valuesOf(one, key).written.includes(value),
+    (one) => one !== write && endNs(one) > write.callNs && valuesOf(one, key).written.includes(value),
   );
-  const between = operations.filter((one) => one.callNs > read.callNs && endNsOf(one) < (again?.callNs ?? Infinity));
+  const between = operations.filter((one) => one.callNs > read.callNs && endNs(one) < (again?.callNs ?? Infinity));
   return between.some((one) => valuesOf(one, key).found.includes(value));
 }
 
@@ -54,12 +52,12 @@ function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operat
 function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Operation): boolean {
   const fault = faultBetween(faults, read.callNs, read.callNs);
   const [fromNs, toNs] = [fault?.confirmedOn ?? Infinity, fault?.healRequested ?? Infinity];
-  if (fault?.kind !== "partition" || write.callNs < fromNs || endNsOf(read) > toNs) return false;
+  if (fault?.kind !== "partition" || write.callNs < fromNs || endNs(read) > toNs) return false;
   const own = operations.filter(
     (one) => one.node === read.node && keysWritten(one).length > 0 && one.callNs > fromNs && one.callNs < toNs,
   );
   return (
-    own.some(({ callNs }) => callNs > write.callNs) && own.every((one) => one.outcome !== "ok" || endNsOf(one) > toNs)
+    own.some(({ callNs }) => callNs > write.callNs) && own.every((one) => one.outcome !== "ok" || endNs(one) > toNs)
   );
 }
 
@@ -90,7 +88,7 @@ function ofTransactions({ class: name, counterexample, timeNs }: Violation, run:
     );
   // Transactions that follow each other cannot interleave, and across a fault they need not.
   const overlap = (one: Operation, other: Operation): boolean =>
-    one !== other && one.callNs <= endNsOf(other) && other.callNs <= endNsOf(one);
+    one !== other && one.callNs <= endNs(other) && other.callNs <= endNs(one);
   const keysOf = (at: number, isWrite: boolean): readonly JsonValue[] =>
     stepsIn(transactions[at]?.steps ?? []).flatMap((step) => (step.isWrite || !isWrite ? [step.key] : []));
   const conflict = (one: number, other: number): boolean =>

@@ -205,8 +205,7 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const violations = wrong.map((read) => {
     const value = Number(read.output);
     const [shape, why] = whyMiscounted(read, reads, acknowledged, open, isPossible);
-    const allowance =
-      unsure === 0 ? "" : ` No choice among the additions of unknown outcome (${unsure}) explains that.`;
+    const allowance = unsure === 0 ? "" : ` No choice among the indeterminate additions (${unsure}) explains that.`;
     const sentence = `${nodeOf(read)} reads ${value} at ${endOf(read)}, but the ${acknowledged.length} acknowledged additions make ${total}.${allowance} ${why}`;
     const foreign = acknowledged.filter(({ node, input }) => node !== read.node && input !== 0).slice(0, 1);
     return mistake(

@@ -136,7 +136,7 @@ export class Caller {
     this.#end({ outcome: "info", error: "a malformed reply" });
   }
 
-  /** Ends the open request with an unknown outcome. */
+  /** Ends the open request with an indeterminate outcome. */
   hangUp(): void {
     this.#end({ outcome: "info", error: "the client was closed" });
   }

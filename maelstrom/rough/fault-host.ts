@@ -38,7 +38,7 @@ const stateUnder = ({ kind }: Fault): State => (kind === "pause" ? "paused" : "e
 const isLoss = ({ kind }: Pick<Fault, "kind">): boolean => kind === "packet-loss";
 
 /** Longer than a node may take for `init`, so that the cluster reports a missing answer first. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const maxPollEveryMs = 25;
 const never = new AbortController().signal;
 
@@ -99,7 +99,7 @@ export class ProgramHost implements FaultHost {
       });
   }
 
-  insteadOf(spec: Fault): Fault {
+  substituteFor(spec: Fault): Fault {
     return spec.kind === "kill" && "target" in spec && this.#skipsKills() ? { ...spec, kind: "pause" } : spec;
   }
 
@@ -147,7 +147,7 @@ export class ProgramHost implements FaultHost {
     const spec: Fault =
       kind === "partition"
         ? { ...timed, kind, shape: "custom", mode: trigger.mode, links }
-        : this.insteadOf({ ...timed, kind, target: { by: "name", nodes } });
+        : this.substituteFor({ ...timed, kind, target: { by: "name", nodes } });
     const planned = definitionOf(spec, kinds).plan(spec, view, random.fork("trigger"));
     return planned.type === "planned" ? { ...planned, spec } : null;
   }
@@ -181,7 +181,7 @@ export class ProgramHost implements FaultHost {
       const { state, incarnation } = await cluster.processes.observe(node);
       return [node, { state, incarnation, ready: (await cluster.status(node, never)).ready }] as const;
     };
-    const giveUpMs = nowMs() + patienceMs;
+    const giveUpMs = nowMs() + timeoutMs;
     for (let waitMs = 1; ; waitMs = Math.min(2 * waitMs, maxPollEveryMs)) {
       const seen = await Promise.all(nodes.map(probe));
       const confirmed = seen.every(([, { state, ready }]) => state === wanted && (ready || wanted !== "running"));

@@ -7,7 +7,7 @@ import { programWorkload } from "./load.js";
 
 /** Maelstrom writes only the values from 0 to this one. */
 const largestRepeated = 4;
-/** Repeated values need a search, which grows with each write of unknown outcome. So a new key takes over. */
+/** Repeated values need a search, which grows with each indeterminate write. So a new key takes over. */
 const retireAfter = { writes: 60, unknown: 10 };
 
 /** The next write hides a wrong value. Without one, it stays until the node that holds it answers a read. */

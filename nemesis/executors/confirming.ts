@@ -87,12 +87,8 @@ class ConfirmingExecutor implements Executor {
   }
 
   active(): readonly ActiveFault[] {
-    return [...this.#open.values()].map(({ fault, spec, targets, stage }) => ({
-      fault,
-      kind: spec.kind,
-      targets,
-      stage,
-    }));
+    const open = [...this.#open.values()];
+    return open.map(({ fault, spec, targets, stage }) => ({ fault, kind: spec.kind, targets, stage }));
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -252,9 +248,9 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** Waits for a confirmation. `patienceMs` extends the limit for a slow system. */
-  #confirm(confirmation: Confirmation, signal: AbortSignal, patienceMs = 0): Promise<Observation> {
-    return confirm(confirmation, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, patienceMs), signal);
+  /** Waits for a confirmation. `timeoutMs` extends the limit for a slow system. */
+  #confirm(confirmation: Confirmation, signal: AbortSignal, timeoutMs = 0): Promise<Observation> {
+    return confirm(confirmation, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, timeoutMs), signal);
   }
 
   #confirmLinks(action: FaultAction, healed: boolean, confirmation: Confirmation): Confirmation {

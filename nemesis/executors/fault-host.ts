@@ -42,7 +42,7 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   /** One sentence for each problem that the final heal has left. */
   problemsAfterHeal(): Promise<readonly string[]>;
   /** The fault that is injected in place of a planned one. Default: that one. */
-  insteadOf?(spec: Fault): Fault;
+  substituteFor?(spec: Fault): Fault;
   /** Whether these nodes can take the fault, beyond what the view shows. Default: true. */
   allows?(spec: Fault, nodes: readonly NodeName[]): boolean;
   /** Plays faults of its own during the load. Resolves to the number that found no target. */

@@ -142,7 +142,7 @@ export class OverlappingExecutor implements Executor {
   /** Waits for a target for as long as the fault was to last, and injects it in the step in which it finds one. */
   async #one(listed: Fault, signal: AbortSignal): Promise<void> {
     await this.options.delay(listed.at_ms, signal);
-    const spec = this.host.insteadOf?.(listed) ?? listed;
+    const spec = this.host.substituteFor?.(listed) ?? listed;
     const giveUpNs = this.host.nowNs() + spec.for_ms * 1e6;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       const view = { ...this.host.view(spec, this.#open), ...(isChange(spec) ? this.#harmed : {}) };

@@ -9,7 +9,7 @@ export interface ClientCounts {
   readonly readsCalled: number;
   /** Answers that were dropped, with their connection, while their operation waited. */
   readonly answersLost: number;
-  /** Operations with an unknown outcome because their client died during the request. */
+  /** Operations that are indeterminate because their client died during the request. */
   readonly lost: number;
   /** Dead clients whose successors have not had an answer yet. */
   readonly unanswered: number;

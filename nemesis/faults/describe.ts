@@ -33,7 +33,7 @@ export function blindSpots(kinds: readonly string[]): readonly BlindSpot[] {
   return [
     ...new Set(spots),
     {
-      topic: "rare timings",
+      topic: "timing bugs",
       sentence:
         "The seed chose the times of the faults. A bug that needs exact timing may take many seeds, or a simulation.",
     },

@@ -1,6 +1,6 @@
-// Carries out changes of members, for both executors.
+// Carries out membership changes, for both executors.
 //
-// A change of unknown outcome may still take effect at any time. So none is ever given up: it is
+// An indeterminate change may still take effect at any time. So none is ever given up: it is
 // asked for until it is acknowledged, and only then undone. The pending steps of a fault stay on a list, which
 // the final heal works off.
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";

@@ -56,7 +56,7 @@ const common = {
   onlyByName: true,
   needsOfSystem: "`membership`",
   unseenWithout: {
-    topic: "changes of members",
+    topic: "membership changes",
     sentence: "No member was added or removed, so reconfiguration was not tested.",
   },
 } as const;

@@ -86,7 +86,7 @@ export class NodeControl {
     }
   }
 
-  /** Works on changes of members, and returns the evidence. Throws if one stays open. */
+  /** Works on membership changes, and returns the evidence. Throws if one stays open. */
   async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Observation>): Promise<JsonValue> {
     const { nowMs, deadline } = this.#options;
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
@@ -174,9 +174,9 @@ export class NodeControl {
   }
 
   /** Waits for a process state after a signal. Returns false on timeout. */
-  until(node: NodeName, state: "exited" | "paused", patienceMs = 0): Promise<boolean> {
+  until(node: NodeName, state: "exited" | "paused", timeoutMs = 0): Promise<boolean> {
     const hasState = async (): Promise<boolean> => (await this.cluster.processes.observe(node)).state === state;
-    return this.untilSeen(hasState, Math.max(callTimeoutMs / 2, patienceMs));
+    return this.untilSeen(hasState, Math.max(callTimeoutMs / 2, timeoutMs));
   }
 
   /** Waits as long as a slow election takes. `isElected` may ask for statuses. Returns false on timeout. */

@@ -1,6 +1,6 @@
 // The assumptions behind the verdict on a recorded history.
 import { keysOf } from "../../checker/index.js";
-import { isTransactionModel, type HistoryDocument, type JsonValue, type LeftOut } from "../../history/index.js";
+import { isTransactionModel, plural, type HistoryDocument, type JsonValue, type LeftOut } from "../../history/index.js";
 
 export type Assumed = Readonly<Omit<ReturnType<typeof assumedOf>, "format"> & { format: string }>;
 
@@ -34,8 +34,8 @@ export function describeAssumed(assumed: Assumed): readonly string[] {
   return [
     `format ${format}`,
     ...(model === null ? ["no model"] : [`model ${model}`, `initial value ${JSON.stringify(initial)}`]),
-    keys === null ? "one object" : `${keys} ${keys === 1 ? "key" : "keys"}`,
-    `${judged} ${noun}${judged === 1 ? "" : "s"} judged`,
+    keys === null ? "one object" : plural(keys, "key"),
+    `${plural(judged, noun)} judged`,
     ...(notJudged === 0 ? [] : [`${notJudged} not judged`]),
     leftOut.length === 0 ? "nothing left out" : `left out: ${leftOut.map(describeLeftOut).join("; ")}`,
   ];

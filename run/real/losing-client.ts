@@ -1,7 +1,7 @@
 // The client of the fault `lost-answers`: the system's own, behind a relay that drops answers.
 //
 // The relay exists only during the fault. A lasting proxy would slow every operation down. It would
-// also accept connections for a dead node, and so turn certain failures into unknown outcomes.
+// also accept connections for a dead node, and so turn certain failures into indeterminate outcomes.
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import type { Address, Client } from "../../cluster/index.js";

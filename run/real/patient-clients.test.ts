@@ -76,7 +76,7 @@ test("it waits for the node that does not answer, and then reads again and again
   expect(within(9_000, 10_000)).toBeLessThan(6);
 });
 
-test("at the end it gets an ordinary time-out, and its last outcome is unknown", async () => {
+test("at the end it gets an ordinary time-out, and its last outcome is indeterminate", async () => {
   const { operations, endedMs } = await played([1_000, Infinity], 3_000);
   expect(endedMs).toBe(3_500);
   expect(operations.filter(({ outcome }) => outcome === "info").map(({ process }) => process)).toEqual([6, 7]);

@@ -55,7 +55,7 @@ test("a client that connects at once and finds its node away is made again for t
   expect(outcomes).toEqual([refused, refused, "ok "]);
 });
 
-test("an unknown outcome needs no stamp of its call; an answer without one can never be judged", async () => {
+test("an indeterminate outcome needs no stamp of its call; an answer without one can never be judged", async () => {
   const answering = (reply: ClientReply) => async () => ({ close: () => undefined, invoke: async () => reply });
   expect(await outcomesOf(1, answering({ ...answer, outcome: "info", error: "no connection" }))).toEqual([
     "info no connection",

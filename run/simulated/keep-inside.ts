@@ -23,7 +23,7 @@ export function speedOf(inside: Inside, run: Executed, cpu: NodeJS.CpuUsage): st
   const seconds = (run.samples.at(-1)?.time_ns ?? 0) / 1e9;
   const text = (count: number): string => Math.round(count).toLocaleString("en-US");
   return (
-    `${text(seconds)} simulated s, ${text((seconds * 1e6) / (cpu.user + cpu.system))} simulated s per processor second; ` +
+    `${text(seconds)} simulated s, ${text((seconds * 1e6) / (cpu.user + cpu.system))} simulated s per CPU second; ` +
     `${text(events)} events, ${text(messages)} messages, ${text(writes)} writes`
   );
 }

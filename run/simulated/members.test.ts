@@ -101,5 +101,5 @@ test("about a third of a hunt's seeds change members, some with spares and some 
   const isTwice = (plan: Plan): boolean =>
     new Set(changesOf(plan).map(({ at_ms }) => at_ms)).size < changesOf(plan).length;
   expect(changing.filter(isTwice).length).toBeGreaterThan(10);
-  for (const plan of plans) expect(system.validateSize(plan.nodes, plan.replication, plan.settings)).toBeNull();
+  for (const plan of plans) expect(system.refuses(plan.nodes, plan.replication, plan.settings)).toBeNull();
 });

@@ -34,7 +34,7 @@ export interface LogQuery {
   readonly toNs: number;
   /** Lines of logs that do not match are left out. */
   readonly grep: RegExp | null;
-  /** Operations that failed or whose outcome is unknown. */
+  /** Operations that failed or are indeterminate. */
   readonly errors: boolean;
 }
 

@@ -36,7 +36,7 @@ test("a write has no tag if a refused cas has carried its value before", () => {
   expect(tags.writes.map(({ tag }) => tag !== null)).toEqual([false, false, true]);
 });
 
-test("a system that shortens a text gets an unknown outcome, not a wrong value", () => {
+test("a system that shortens a text gets an indeterminate outcome, not a wrong value", () => {
   const tags = new Tags(null);
   expect(send(tags, "get", null, "mQz0").reply).toMatchObject({ outcome: "info", output: null });
   expect(tags.foreign).toBe('"mQz0"');

@@ -1,7 +1,7 @@
 // Transactions in SQL, for every database of the catalogue.
 import { Socket } from "node:net";
 import {
-  keepingAsker,
+  pooledRequester,
   libraryClient,
   NotSent,
   transactionFunction,
@@ -109,4 +109,5 @@ function valueOf(rows: Rows): JsonValue {
 /** Sends one statement outside of the history. */
 export type Ask = (address: Address, statement: string, signal: AbortSignal) => Promise<Rows>;
 
-export const asker = (driver: Driver): Ask => keepingAsker((address, signal) => openSession(driver, address, signal));
+export const asker = (driver: Driver): Ask =>
+  pooledRequester((address, signal) => openSession(driver, address, signal));

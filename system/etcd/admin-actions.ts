@@ -1,5 +1,5 @@
 // What `etcdctl` lets an operator do. Source of the field numbers: etcd's api/etcdserverpb/rpc.proto.
-import { keepingAsker, type JsonValue, type AdminActionSite, type System } from "../../cluster/index.js";
+import { pooledRequester, type JsonValue, type AdminActionSite, type System } from "../../cluster/index.js";
 import { Channel } from "./grpc/channel.js";
 import type { Message } from "./grpc/protobuf.js";
 
@@ -9,7 +9,7 @@ const maintenance = "/etcdserverpb.Maintenance";
 const field = { header: 1, memberId: 2, revision: 3, databaseBytes: 3, hash: 2, target: 1 } as const;
 const compaction = { revision: 1, physical: 2 } as const;
 
-const ask = keepingAsker(async (address, signal) => {
+const ask = pooledRequester(async (address, signal) => {
   const channel = await Channel.open(address, signal);
   return { socket: channel.socket, query: (work: Work) => work(channel) };
 });

@@ -72,7 +72,7 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     watchThresholds,
     snapshotLines,
     ...upgrades,
-    validateSize: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
+    refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
     launch: (context) => ({ program, args: argsOf(context, release, settings), environment: {}, files: [] }),
     status: statusReader(),
     connect: async (address) => clientOf(address, settings),

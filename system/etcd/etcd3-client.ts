@@ -23,7 +23,7 @@ export function etcd3Client(address: Address, { reads }: EtcdSettings): Client {
 
 type Policy = NonNullable<NonNullable<IOptions["faultHandling"]>["global"]>;
 
-/** By default, etcd3 repeats a write whose outcome is unknown. It calls only `execute`, which must not throw. */
+/** By default, etcd3 repeats a write that is indeterminate. It calls only `execute`, which must not throw. */
 const tryOnce = { execute: async (send: () => unknown) => send() } as Policy;
 
 /** Ends the first request of an abandoned connection. */

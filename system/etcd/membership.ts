@@ -1,4 +1,4 @@
-// Changes of members as https://etcd.io/docs/v3.5/op-guide/runtime-configuration/ describes them.
+// Membership changes as https://etcd.io/docs/v3.5/op-guide/runtime-configuration/ describes them.
 // A new member begins as a learner with an empty disk. Source of the field numbers: etcd's rpc.proto.
 import { unlessAborted, type Membership, type MemberSite, type NodeName } from "../../cluster/index.js";
 import { range } from "./grpc/fields.js";

@@ -1,6 +1,6 @@
 // Reads a member's status. No request here needs a majority.
 import { createHash } from "node:crypto";
-import { keepingAsker, type NodeName, type System } from "../../cluster/index.js";
+import { pooledRequester, type NodeName, type System } from "../../cluster/index.js";
 import { range } from "./grpc/fields.js";
 import { Channel } from "./grpc/channel.js";
 import type { Fields } from "./grpc/protobuf.js";
@@ -40,7 +40,7 @@ export async function stateOf(channel: Pick<Channel, "call">, reported: number) 
   };
 }
 
-const ask = keepingAsker(async (address, signal) => {
+const ask = pooledRequester(async (address, signal) => {
   const channel = await Channel.open(address, signal);
   return {
     socket: channel.socket,

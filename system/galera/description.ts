@@ -62,7 +62,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
         },
       },
     },
-    validateSize: (nodes, replication) => {
+    refuses: (nodes, replication) => {
       if (process.platform !== "linux") return "Galera listens on 127.0.0.2, which only Linux has by default";
       return nodes === replication ? null : "all nodes of Galera form one group";
     },

@@ -70,7 +70,7 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
       "metadata.log.max.record.bytes.between.snapshots": [1_024, 4_096],
     },
     snapshotLines: { taken: /Successfully wrote snapshot/ },
-    validateSize(nodes, replication) {
+    refuses(nodes, replication) {
       if (isIdempotent && settings.acks !== "all") return "an idempotent producer needs acks=all";
       return nodes === replication ? null : "all brokers hold the one partition";
     },

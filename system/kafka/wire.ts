@@ -1,7 +1,7 @@
 // Single requests to one broker. The public parts of kafkajs choose their broker by themselves, so this
 // uses only its inner codecs. That is why its version is exact.
 import { createRequire } from "node:module";
-import { keepingAsker, type Address, type Line } from "../../cluster/index.js";
+import { pooledRequester, type Address, type Line } from "../../cluster/index.js";
 import { framedLine } from "../common/framed-line.js";
 
 interface Encoder {
@@ -74,7 +74,7 @@ export async function openBroker(address: Address, signal: AbortSignal): Promise
   return { socket: line.socket, query };
 }
 
-const ask = keepingAsker(openBroker);
+const ask = pooledRequester(openBroker);
 
 /** For requests outside of the history, which may be sent twice. */
 export const adminAt =

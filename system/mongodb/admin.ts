@@ -1,14 +1,14 @@
 // Commands outside of the history. A driver would keep watching its member after the run, so each command is
 // one OP_MSG on a plain connection: https://www.mongodb.com/docs/manual/reference/mongodb-wire-protocol/
 import { BSON } from "mongodb";
-import { keepingAsker, type Address } from "../../cluster/index.js";
+import { pooledRequester, type Address } from "../../cluster/index.js";
 import { framedLine } from "../common/framed-line.js";
 
 /** The length, two ids, the opcode, the flags, and the kind of the only section. */
 const headerBytes = 21;
 const opcode = { at: 12, ofMessage: 2013 };
 
-const ask = keepingAsker((address, signal) => framedLine(address, signal, (head) => head.readInt32LE()));
+const ask = pooledRequester((address, signal) => framedLine(address, signal, (head) => head.readInt32LE()));
 
 /** Runs a command in the database `admin`, or in its `$db`. Rejects if the member refuses it. */
 export async function runCommand<Answer>(address: Address, command: object, signal: AbortSignal): Promise<Answer> {

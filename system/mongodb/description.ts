@@ -82,7 +82,7 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
     // `syncdelay` is the seconds between two checkpoints.
     thresholds: { syncdelay: [1, 5], replBatchLimitOperations: [2, 20], minSnapshotHistoryWindowInSeconds: [1, 5] },
     snapshotLines: { taken: /saving checkpoint snapshot min/ },
-    validateSize: (nodes, replication) =>
+    refuses: (nodes, replication) =>
       nodes === replication && nodes <= 7 ? null : "all nodes form one replica set, in which at most seven vote",
     launch: (context) => ({ program, args: argsOf(context), environment: {}, files: [] }),
     setUp: (clients, signal, first) =>

@@ -57,7 +57,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     claimsDurability: settings.sync_interval === "always",
     adminActions,
     membership,
-    validateSize(nodes, replication) {
+    refuses(nodes, replication) {
       if (settings.sync_interval === "always" && isBefore("2.10"))
         return `nats ${version} has no sync_interval; choose 2.10 or later with --system-version`;
       return nodes === replication && nodes <= 5 ? null : "nats needs 1 to 5 nodes in one group";

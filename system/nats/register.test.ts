@@ -42,7 +42,7 @@ test("a key stays absent when a get confirms its absence", async () => {
   expect(await run(key, cas)).toEqual({ status: "not-found" });
 });
 
-test("a cas whose refused update took effect has an unknown outcome", async () => {
+test("a cas whose refused update took effect is indeterminate", async () => {
   const key = keyWith(["A"]);
   await expect(run({ ...key, update: (value) => key.put(value).then(() => false) }, cas)).rejects.toThrow(
     wrongRevision,

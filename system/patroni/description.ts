@@ -86,7 +86,7 @@ export async function describePatroni(
     adminActions: { ...maintenance(ask, "leader"), switchover: switchover(ask) },
     thresholds,
     snapshotLines: { taken: checkpointLine, received: /replica has been created using basebackup/ },
-    validateSize: (nodes, replication) =>
+    refuses: (nodes, replication) =>
       nodes >= 3 && nodes === replication ? null : "Patroni's etcd needs one group of at least three nodes",
     launch(context) {
       nodeAt.set(textOf(context.addressOf(context.node)), context.node);

@@ -57,7 +57,7 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
     adminActions: maintenance(ask, "any"),
     thresholds,
     snapshotLines: { taken: checkpointLine },
-    validateSize: (nodes) => (nodes === 1 ? null : "this is a single server; --system patroni has standbys"),
+    refuses: (nodes) => (nodes === 1 ? null : "this is a single server; --system patroni has standbys"),
     launch: (context) => launch(release.path ?? entry.server.file, settings, context),
     async setUp(clients, signal) {
       for (const address of clients.values())

@@ -65,7 +65,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       },
     },
     thresholds: { wal_max_entries: [200, 1_000], segment_max_entries: [64, 256] },
-    validateSize: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
+    refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
     launch: (context) => launch(program, context),
     async setUp(clients, signal) {
       const [first] = clients.values();

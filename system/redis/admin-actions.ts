@@ -1,11 +1,11 @@
 // The background saves of a server, and a failover that a Sentinel forces.
 import { setTimeout as elapse } from "node:timers/promises";
-import { keepingAsker, type System, type AdminAction } from "../../cluster/index.js";
+import { pooledRequester, type System, type AdminAction } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
 import { openRedis } from "./client.js";
 import { service } from "./sentinels.js";
 
-const ask = keepingAsker(async (address, signal) => {
+const ask = pooledRequester(async (address, signal) => {
   const redis = await openRedis(address, signal);
   return {
     socket: redis.stream,

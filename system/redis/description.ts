@@ -69,7 +69,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
       taken: /Background (?:AOF rewrite|saving) terminated with success/,
       received: /REPLICA sync: Finished with success/,
     },
-    validateSize(nodes, replication) {
+    refuses(nodes, replication) {
       if (Number.parseInt(release.version, 10) < 7) return "the script for cas needs Redis 7 or later";
       return nodes >= 3 && nodes === replication ? null : "Sentinel needs one group of at least three nodes";
     },

@@ -1,5 +1,5 @@
 // Asks a node's Sentinel who the primary is, and whether the node's own server answers.
-import { keepingAsker, textOf, type Address, type NodeName, type System } from "../../cluster/index.js";
+import { pooledRequester, textOf, type Address, type NodeName, type System } from "../../cluster/index.js";
 import { openRedis } from "./client.js";
 
 /** The name under which the Sentinels know the servers. */
@@ -18,7 +18,7 @@ async function openSentinel(admin: Address, signal: AbortSignal) {
 
 export class Sentinels {
   readonly #names = new Map<string, NodeName>();
-  readonly #askForServers = keepingAsker(openSentinel);
+  readonly #askForServers = pooledRequester(openSentinel);
 
   /** A Sentinel knows servers only by their addresses. */
   learn(node: NodeName, server: Address): void {

@@ -83,9 +83,9 @@ describe("a build", () => {
 describe("the system under test", () => {
   it("refuses node counts that are not a multiple of the replication degree", async () => {
     const system = await storeSystem(await buildSystem({ outDirectory: join(directory, "sized") }));
-    expect(system.validateSize(6, 3)).toBeNull();
-    expect(system.validateSize(5, 3)).toBe("5 nodes cannot be divided into groups of 3: give a multiple of 3");
-    expect(system.validateSize(3, 0)).toContain("at least 1");
+    expect(system.refuses(6, 3)).toBeNull();
+    expect(system.refuses(5, 3)).toBe("5 nodes cannot be divided into groups of 3: give a multiple of 3");
+    expect(system.refuses(3, 0)).toContain("at least 1");
   });
 
   it("puts a key in the same group whether it is a number or its text", async () => {

@@ -77,7 +77,7 @@ export async function storeSystem(
       change: ({ how, node }, { nodes, invoke }) =>
         invoke({ function: `member-${how}`, key: null, input: nodes.indexOf(node) + 1 }),
     },
-    validateSize: (nodes, replication, chosen = settings) =>
+    refuses: (nodes, replication, chosen = settings) =>
       validateGroups(nodes, replication, parseSettings(withBug(chosen, null)).spares),
     launch: (context) => ({
       program: { kind: "node", directory: build.directory, entry: build.node },

@@ -100,7 +100,7 @@ export function describeErrors(
   });
 }
 
-/** Numbers the writes, and keeps clients as a run does: until an outcome is unknown. */
+/** Numbers the writes, and keeps clients as a run does: until an outcome is indeterminate. */
 class Writer {
   readonly replies = new Map<number, ClientReply>();
   sent = 0;

@@ -59,7 +59,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     snapshotLines: { taken: /Snapshot taken in /, received: /Getting a snapshot from leader/ },
     membership,
     unsupportedFaults: {},
-    validateSize: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
+    refuses: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
     launch: (context) => launch(entry, release, settings, context),
     async setUp(clients, signal) {
       for (const address of clients.values())

@@ -69,7 +69,7 @@ function systemOf({ args: [path, ...args], needs }: Command, tellsTime: boolean)
     filesToCollect: [],
     wipedNodeMayRejoin: false,
     electsLeaders: false,
-    validateSize: () => null,
+    refuses: () => null,
     groupOfKey: () => 0,
     launch: ({ listen: { client } }) => ({
       program,

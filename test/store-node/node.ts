@@ -194,7 +194,7 @@ export class MaelstromNode {
   #complete(caller: Caller, reply: ClientReply): void {
     const { asked } = caller;
     caller.asked = null;
-    // Drop the client after an unknown outcome: a late answer could be mistaken for the next one.
+    // Drop the client after an indeterminate operation: a late answer could be mistaken for the next one.
     if (reply.outcome === "info") this.#callers.delete(caller.connection);
     else this.#idle.push(caller);
     if (asked === null) throw new Error("an operation completed without a request");

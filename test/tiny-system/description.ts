@@ -43,7 +43,7 @@ export function tinySystem(options: TinySystemOptions = {}): System {
     filesToCollect: ["registers.json"],
     wipedNodeMayRejoin: true,
     reportsClock: true,
-    validateSize: (nodes) => (nodes < 2 ? "a tiny system has at least two nodes" : null),
+    refuses: (nodes) => (nodes < 2 ? "a tiny system has at least two nodes" : null),
     launch: (context) => ({
       program: {
         kind: "node",

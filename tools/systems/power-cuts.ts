@@ -65,7 +65,7 @@ const statusTimeoutMs = 2_000;
 /** Three nodes, unless the system is a single server. */
 const groupOf = (system: System): GroupLayout => ({
   group: 0,
-  members: nodeNames(system.validateSize(3, 3) === null ? 3 : 1),
+  members: nodeNames(system.refuses(3, 3) === null ? 3 : 1),
 });
 
 /** Rejects if the machine fails. It tries at most twice the cuts, so read `confirmedCuts`. */

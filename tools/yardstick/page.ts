@@ -129,7 +129,7 @@ The row etcd-3.7.4-watch above also belongs here.
 
 ${counts("long")}
 
-## Changes of members
+## Membership changes
 
 Each run replaces the leader, shrinks the group to one member, and injects a fault during a change.
 

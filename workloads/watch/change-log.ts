@@ -101,7 +101,7 @@ export class ChangeLog {
     else this.mistake ??= operation.function === "events" ? this.#received(operation) : this.#written(operation);
   }
 
-  /** A delete has no value that tells it from others. So each unacknowledged one needs a call of unknown outcome. */
+  /** A delete has no value that tells it from others. So each unacknowledged one needs an indeterminate call. */
   finish(): void {
     const calls = new Map(
       [...grouped([...this.#deletes.values()], ({ name }) => name)].map(([name, own]) => [name, own.toReversed()]),

@@ -1,5 +1,5 @@
 // The load of `watch`. The first threads of each node watch, and the others write.
-// No thread does both, because a write of unknown outcome ends its client, and so its watcher.
+// No thread does both, because an indeterminate write ends its client, and so its watcher.
 import type { ClientRequest } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../history/index.js";
 import type { Arrival, ArrivalSource } from "../arrivals.js";

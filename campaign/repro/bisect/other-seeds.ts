@@ -14,7 +14,7 @@ export const lenientFloors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 6
  * Rejects if the system cannot run the recorded plan.
  */
 export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
-  const problem = system.validateSize(plan.nodes, plan.replication);
+  const problem = system.refuses(plan.nodes, plan.replication);
   if (problem !== null) throw new Error(problem);
   const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
   const same = { ...rest, system: system.name, build: system.buildHash, floors: lenientFloors };

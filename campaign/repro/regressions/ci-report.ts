@@ -6,7 +6,7 @@ import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
 import { oneLine } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
-import { unknownShareOf, parts, reasonOf, type Outcome, type Part, type CheckResult } from "./check.js";
+import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type CheckResult } from "./check.js";
 
 /** A check's result, with the files that the caller wrote for a violation. */
 export interface CiResult extends CheckResult {
@@ -187,7 +187,7 @@ function directedFaults(plan: Plan): string {
 function greenLines(results: readonly CiResult[], count: string): readonly string[] {
   const passed = (part: Part): number =>
     results.filter(({ check, outcome }) => check.part === part && outcome.kind === "passed").length;
-  const seconds = (results.reduce((sum, { tookMs }) => sum + tookMs, 0) / 1000).toFixed(1);
+  const took = seconds(results.reduce((sum, { tookMs }) => sum + tookMs, 0));
   const canaries = passed("canary") === 0 ? "" : `, and ${passed("canary")} canaries were detected`;
   const repeated = results.filter(({ check, outcome }) => check.lacksKnownBad === true && outcome.kind === "passed");
   const detecting = passed("regressions") - repeated.length;
@@ -197,7 +197,7 @@ function greenLines(results: readonly CiResult[], count: string): readonly strin
       : `${detecting} regressions still detect their`;
   return [
     // We reserve "valid" for runs that meet all requirements of a verdict.
-    `PASSED   ${passed("regressions")} regressions in ${seconds} s, no violation`,
+    `PASSED   ${passed("regressions")} regressions in ${took}, no violation`,
     count,
     ...(repeated.length > 0 && detecting === 0 ? [] : [`checked  ${which} known-bad build${canaries}`]),
     ...repeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),

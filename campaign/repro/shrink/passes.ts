@@ -170,7 +170,7 @@ async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: 
 function fewerNodes(system: SystemWithParts): SimulatedPass {
   return async ({ best: { plan }, accepts }, seeds) => {
     if (plan.nodes <= fewestNodes || listedIn(plan) === null) return;
-    if (system.validateSize(fewestNodes, fewestNodes, plan.settings) === null)
+    if (system.refuses(fewestNodes, fewestNodes, plan.settings) === null)
       await accepts(withNodes(plan, fewestNodes), Math.min(seeds, 4));
   };
 }

@@ -27,7 +27,7 @@ export interface Step {
   readonly operation: Operation;
   readonly position: number;
   readonly callNs: number;
-  /** Infinity if its outcome is unknown. */
+  /** Infinity if it is indeterminate. */
   readonly endNs: number;
 }
 

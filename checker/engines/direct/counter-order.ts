@@ -1,6 +1,6 @@
 // Builds a linearization of a counter from one answer to the next. Between two answers it needs
-// additions whose sum is the difference. It takes those that must end first, and an addition of
-// unknown outcome only as a last resort, because that one stays available for ever.
+// additions whose sum is the difference. It takes those that must end first, and an indeterminate
+// addition only as a last resort, because that one stays available for ever.
 //
 // With equal amounts this choice is never wrong: any other choice can be exchanged for it. With
 // other amounts, a dead end takes back some of the last choices, for a limited amount of work.

@@ -81,7 +81,7 @@ test.each<[string, string, readonly Row[], string, string]>([
     "unordered-queue",
     [put(1), put(2), put(3), [2, "dequeue", null, null, 4, null], answer("dequeue", 1, 5), answer("dequeue", null, 6)],
     "lost write",
-    "dequeue by process 60 returned null at 6.500 s, but enqueue 2 by process 1 was answered at 2.500 s, and no dequeue returned that message. In all, 2 acknowledged messages are missing, and dequeues of unknown outcome can have taken at most 1.",
+    "dequeue by process 60 returned null at 6.500 s, but enqueue 2 by process 1 was answered at 2.500 s, and no dequeue returned that message. In all, 2 acknowledged messages are missing, and indeterminate dequeues can have taken at most 1.",
   ],
   [
     "a message that comes out after an empty dequeue is not lost",

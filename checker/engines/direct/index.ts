@@ -1,4 +1,4 @@
-// Judges sets, counters and queues without a search, so that operations of unknown outcome cost little.
+// Judges sets, counters and queues without a search, so that indeterminate operations cost little.
 import type { JsonValue, Operation } from "../../../history/index.js";
 import type { Collection } from "../../common/model.js";
 import type { DirectAnswer } from "./answer.js";

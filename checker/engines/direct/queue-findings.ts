@@ -6,7 +6,7 @@ import type { Stay } from "./queue-order.js";
 
 interface Queue {
   readonly stays: readonly Stay[];
-  /** The dequeues of unknown outcome. */
+  /** The indeterminate dequeues. */
   readonly unknown: readonly Step[];
 }
 

@@ -3,7 +3,7 @@
 // which no value must be inside (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability
 // proofs", 2013). An unordered queue needs no rule about overtaking.
 //
-// A dequeue of unknown outcome can only have taken a value that no other returned. The first such
+// An indeterminate dequeue can only have taken a value that no other returned. The first such
 // dequeue takes the value that was acknowledged first, and so on. No other choice frees the queue sooner.
 //
 // If values repeat, it is a guess which enqueue a dequeue belongs to. A guess can prove, but not refute.

@@ -3,7 +3,7 @@
 // Its reads must form a chain by inclusion. That puts everything into layers: the elements that the
 // smallest read shows, that read, the elements that the next read adds, and so on. Each element
 // enters, and each read happens, as early as its interval and the layers before it allow. If that is
-// too late for one, no order exists. The reads tell which adds of unknown outcome happened.
+// too late for one, no order exists. The reads tell which indeterminate adds happened.
 //
 // An element that a client removes is judged by itself, as a register. That is exact without reads
 // of the whole set, because linearizability is local.

@@ -92,7 +92,7 @@ test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
     true,
     [1, 5, 1, 5],
   ],
-  ["writes of unknown outcome, one seen", operations(...unknowns(4), get(3, 200, 201)), true, [3, 7, 1, 1]],
+  ["indeterminate writes, one seen", operations(...unknowns(4), get(3, 200, 201)), true, [3, 7, 1, 1]],
   ["a value that was never written", operations(...writes(4), get(9, 200, 201)), false, [65, 56, 70, 5]],
   [
     "a value that no unknown write wrote",
@@ -113,7 +113,7 @@ test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
     [29, 30, 21, 6],
   ],
   [
-    "equal writes of unknown outcome",
+    "equal indeterminate writes",
     operations(put(1, 0, null), put(1, 1, null), put(2, 3, 4), get(1, 5, 6), get(2, 7, 8)),
     false,
     [11, 13, 7, 3],

@@ -53,7 +53,7 @@ interface UnknownKind {
 
 class Search<State> {
   /**
-   * Ranks: completed operations in order of call, then those of unknown outcome in order of call.
+   * Ranks: completed operations in order of call, then the indeterminate ones in order of call.
    */
   readonly #byRank: Operation[] = [];
   readonly #positionOf: Int32Array;

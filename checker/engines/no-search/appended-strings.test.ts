@@ -71,7 +71,7 @@ describe("splitting", () => {
     expect(judged([append("a", 0, 1), get("", 2, 3)])).toEqual({ kind: "violation", stuck: null });
   });
 
-  test("an append of unknown outcome that was seen happened; one that was not seen is left out", () => {
+  test("an indeterminate append that was seen happened; one that was not seen is left out", () => {
     expect(judged([append("a", 0, null), append("b", 0, null), get("b", 5, 6)])).toEqual([1, 2]);
   });
 

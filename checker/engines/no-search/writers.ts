@@ -75,7 +75,7 @@ function requireSeen(columns: RegisterColumns, writer: Int32Array): Map<number, 
     const what = kind[row];
     if (what === writeKind || what === notKind || columns.return[row] === Infinity) continue;
     let seen = (what === readKind ? value[row] : expected[row]) ?? 0;
-    // Each turn proves one more operation of unknown outcome, or ends.
+    // Each turn proves one more indeterminate operation, or ends.
     while (seen !== 0) {
       const by = writer[seen] ?? -1;
       if (by === -1) return violation(columns, evidence, "nowhere", [row]);

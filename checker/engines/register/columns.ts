@@ -33,7 +33,7 @@ export interface RegisterColumns {
   /** cas only; -1 otherwise. */
   readonly expected: Int32Array;
   readonly call: Float64Array;
-  /** Infinity: of unknown outcome. */
+  /** Infinity: indeterminate. */
   readonly return: Float64Array;
   readonly values: Pick<ValueNumbers, "size" | "strings">;
 }

@@ -10,11 +10,11 @@
 //   F  open plain writes that fit into the gap
 //   D  open reads that are linearized
 //   R  the other open reads that fit into the gap
-//   counts: how many operations of unknown outcome of each kind are used up
+//   counts: how many indeterminate operations of each kind are used up
 //
 // F and R are disjoint from T and D.
 
-/** The offsets within a row, and the relations between kinds of unknown operations. */
+/** The offsets within a row, and the relations between kinds of indeterminate operations. */
 export interface Layout {
   readonly writeWords: number;
   readonly readWords: number;

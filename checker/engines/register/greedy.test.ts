@@ -29,7 +29,7 @@ function found(history: readonly Operation[], initial: JsonValue = 0, budget = n
 }
 
 test.each<[string, readonly Maker[], readonly number[]]>([
-  ["a write of unknown outcome that was seen late", [put(1, 0, null), put(2, 2, 3), get(1, 4, 5)], [1, 0, 2]],
+  ["an indeterminate write that was seen late", [put(1, 0, null), put(2, 2, 3), get(1, 4, 5)], [1, 0, 2]],
   ["one that was never seen is left out", [put(1, 0, null), put(2, 2, 3), get(2, 4, 5)], [1, 2]],
   ["a write that returns late and is overwritten", [put(1, 0, 9), put(2, 1, 2), get(2, 10, 12)], [0, 1, 2]],
   ["and one that overwrites", [put(1, 0, 9), put(2, 1, 2), get(1, 8, 12)], [1, 0, 2]],

@@ -6,7 +6,7 @@ import type { SweepPlan, WriteKind } from "./plan.js";
 
 export class OpenOperations {
   readonly #slotOf: Int32Array;
-  /** Kinds of plain writes with an operation open, or called and of unknown outcome. */
+  /** Kinds of plain writes with an operation open, or called and indeterminate. */
   readonly plainKinds: WriteKind[] = [];
   /** Slots of open plain writes, cas, reads (with failed comparisons), and failed comparisons. */
   readonly plain: Int32Array;
@@ -123,7 +123,7 @@ export class OpenOperations {
 
   #kind(index: number): WriteKind {
     const kind = this.plan.kindOf[index] ?? null;
-    if (kind === null) throw new Error("invariant: a read of unknown outcome is nothing to be linearized");
+    if (kind === null) throw new Error("invariant: an indeterminate read is nothing to be linearized");
     return kind;
   }
 
@@ -198,7 +198,7 @@ export class OpenOperations {
   }
 }
 
-/** No operation of this kind is open, or called and of unknown outcome. */
+/** No operation of this kind is open, or called and indeterminate. */
 function isIdle({ open, called }: WriteKind): boolean {
   return open.length === 0 && called === 0;
 }

@@ -188,7 +188,7 @@ class Slots {
   }
 }
 
-/** Gives each kind of unknown operations a cell. */
+/** Gives each kind of indeterminate operations a cell. */
 function layOut(writes: number, reads: number, writersOf: readonly WriteKind[][]): Layout {
   const writeWords = wordsFor(writes);
   const readWords = wordsFor(reads);

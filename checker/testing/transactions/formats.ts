@@ -98,7 +98,7 @@ const own = (read: (events: readonly Row[]) => object): Format => ({
 });
 
 const sessionsOf = ({ transactions }: Sample) => [...grouped(transactions, ({ process }) => process).values()];
-/** These formats have no unknown outcome, and some have no initial value to read. */
+/** These formats have no indeterminate outcome, and some have no initial value to read. */
 const cells = ({ isWrite, key, values: [value = 0] }: Step) => ({ action: isWrite ? "w" : "r", key, value });
 const asText = (value: JsonValue): string => (typeof value === "string" ? value : JSON.stringify(value));
 

@@ -118,7 +118,7 @@ function withClients(random: Random, transactions: readonly Transaction[]): Tran
   for (const transaction of called) {
     const free = freeAtNs.findIndex((timeNs) => timeNs <= transaction.callNs && random.chance(0.6));
     transaction.process = free < 0 ? freeAtNs.length : free;
-    // A client may go on before its transaction of unknown outcome takes effect.
+    // A client may go on before its indeterminate transaction takes effect.
     freeAtNs[transaction.process] = transaction.outcome === "info" ? transaction.callNs : transaction.returnNs;
   }
   return called;

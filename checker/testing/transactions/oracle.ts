@@ -1,5 +1,5 @@
-// Judges a tiny history by running its transactions in every order, with and without each one of
-// unknown outcome. It builds no graph, and shares no code with the engines or the verifier.
+// Judges a tiny history by running its transactions in every order, with and without each
+// indeterminate one. It builds no graph, and shares no code with the engines or the verifier.
 import type { IsolationLevel } from "../../common/isolation.js";
 import { writesOf, type Sample, type Step, type Transaction } from "./generate.js";
 

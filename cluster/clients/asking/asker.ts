@@ -18,7 +18,7 @@ const maxIdleLines = 4;
  * Keeps a few connections to each address. An idle one does not keep this process alive.
  * A question is asked again if a kept connection ends under it, so a second one must do no harm.
  */
-export function keepingAsker<Question, Answer>(
+export function pooledRequester<Question, Answer>(
   open: (address: Address, signal: AbortSignal) => Promise<Line<Question, Answer>>,
 ): (address: Address, question: Question, signal: AbortSignal) => Promise<Answer> {
   const idle = new Map<string, Set<Line<Question, Answer>>>();

@@ -1,7 +1,7 @@
 // HTTP for what Minos asks many times a second. `node:http` takes three times the processor time for
 // such a question, and `fetch` more.
 import type { Address } from "../../names.js";
-import { keepingAsker, textOf, type Line } from "./asker.js";
+import { pooledRequester, textOf, type Line } from "./asker.js";
 import { openSocket } from "./open-socket.js";
 
 interface Response {
@@ -12,7 +12,7 @@ interface Response {
 const maxHeadBytes = 2 ** 16;
 const maxBodyBytes = 64 * 2 ** 20;
 
-const ask = keepingAsker(openLine);
+const ask = pooledRequester(openLine);
 
 /** Like `getText`. It also rejects if the document is not JSON. */
 export async function getJson(address: Address, path: string, signal: AbortSignal): Promise<unknown> {

@@ -40,7 +40,7 @@ export class CommandClient implements Client {
     const { outputs, prefix } = this.options;
     const { timeoutMs } = invocation;
     const beganMs = performance.now();
-    // A request that is sent near its limit would have an unknown outcome for no reason.
+    // A request that is sent near its limit would be indeterminate for no reason.
     const error = this.lease.isReady ? null : await this.lease.prepare(timeoutMs / 2);
     if (!this.lease.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
     const request = prefixed(invocation, prefix);

@@ -100,7 +100,7 @@ export class Conversation {
     this.#withProcess(({ input }) => input.end());
   }
 
-  /** Ends the process: at once if it is busy. An open request gets an unknown outcome. */
+  /** Ends the process: at once if it is busy. An open request gets an indeterminate outcome. */
   async close(): Promise<void> {
     const open = this.#open;
     const waitMs = open === null ? farewellMs : 0;

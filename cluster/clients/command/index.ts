@@ -1,4 +1,4 @@
 // Clients in any language: a command that reads and writes JSON lines. docs/clients.md has the protocol.
-export { describeClient, type DescribedClient, type DescribeOptions } from "./describe.js";
+export { describeClient, type DescribedClient } from "./describe.js";
 export { runningName, runningSystem } from "./running.js";
 export { systemOfClient, withClient } from "./system.js";

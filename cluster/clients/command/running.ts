@@ -26,7 +26,7 @@ export function runningSystem(given: DescribedClient): { readonly system: System
     // The system is up already, so a long wait would only hide a wrong address.
     timing: { ...known.timing, bootTimeoutMs: 15_000 },
     defaults: { ...known.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
-    validateSize: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
+    refuses: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false, prefix: prefixOf(site.runId) }),
   };
   return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };

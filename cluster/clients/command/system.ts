@@ -60,7 +60,7 @@ export function systemOfClient(name: string, described: DescribedClient): System
     electsLeaders: described.hasStatus,
     clientCommand: described.command,
     clientsRoute: described.routes,
-    validateSize: () => null,
+    refuses: () => null,
     groupOfKey: () => 0,
     launch: unknown("start a node"),
     status: unknown("ask a node itself"),

@@ -13,7 +13,6 @@ export const pointCalls = [
   "mkdir",
   "log",
 ] as const;
-export type PointCall = (typeof pointCalls)[number];
 
 /**
  * A call, a space, and a path below the data directory or the first words of a log line, such as

@@ -39,7 +39,7 @@ export const boxOffice = ({ isCareless }) => ({
   crashPatterns: [/Error:/],
   filesToCollect: [],
   wipedNodeMayRejoin: false,
-  validateSize: (nodes) => (nodes === 1 ? null : "this box office has one node"),
+  refuses: (nodes) => (nodes === 1 ? null : "this box office has one node"),
   launch: ({ listen }) => ({
     program: { kind: "node", directory: fileURLToPath(new URL(".", import.meta.url)), entry: "server.mjs" },
     args: [JSON.stringify({ listen, isCareless })],

@@ -18,7 +18,7 @@ export interface Aim {
 export const heldMs = 200;
 export const defaultReleaseMs = 40;
 /** How long to wait for a point that a plan names, and for one that Minos has chosen. */
-const patienceMs = { named: 5_000, chosen: 700 } as const;
+const timeoutMs = { named: 5_000, chosen: 700 } as const;
 /** So many requests for the admin action queue up behind a held call. */
 const queued = 3;
 /** If the admin action does not wait for a held call, the node is held at another point, up to this many. */
@@ -63,17 +63,17 @@ export class PointWait {
     const [{ points }, occasion] = [this.control, this.#occasion];
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
-    if (isNamed(pattern)) return this.#waitAt(pattern, patienceMs.named);
-    if (isNew) await this.control.withTimeout(patienceMs.named, () => this.#operate());
+    if (isNamed(pattern)) return this.#waitAt(pattern, timeoutMs.named);
+    if (isNew) await this.control.withTimeout(timeoutMs.named, () => this.#operate());
     const anywhere = pattern ?? "write *";
     // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
     const prefersFresh = behindMs === undefined && !occasion.startsWith("operation");
     const manner = `${how} ${cutsPower} ${prefersFresh}`;
     const chosen = points.choose({ pattern, occasion, manner, prefersFresh }) ?? anywhere;
-    const reached = await this.#waitAt(chosen, patienceMs.chosen);
+    const reached = await this.#waitAt(chosen, timeoutMs.chosen);
     if (reached !== null || chosen === anywhere) return reached;
     points.missed(chosen, occasion);
-    return occasion === "start" ? null : this.#waitAt(anywhere, patienceMs.chosen);
+    return occasion === "start" ? null : this.#waitAt(anywhere, timeoutMs.chosen);
   }
 
   async #waitAt(point: Point, forMs: number): Promise<Point | null> {

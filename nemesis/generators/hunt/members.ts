@@ -1,4 +1,4 @@
-// Draws the changes of members of a seed, with partitions and triggers around them. A separate
+// Draws the membership changes of a seed, with partitions and triggers around them. A separate
 // random stream keeps the rest of the seed unchanged.
 import { createRandom } from "../../../history/index.js";
 import { logUniform, timedUntil, type HuntInput } from "./random-faults.js";

@@ -13,7 +13,7 @@ export const floorsBeyondPace = {
   ...keepsLeaders("a restarted leader may lead again"),
   in_flight_at_fault: brief,
   called_during_fault: brief,
-  exposing_read_share: "writes of unknown outcome stay open, so only the number of exposing reads counts",
+  exposing_read_share: "indeterminate writes stay open, so only the number of exposing reads counts",
 } as const;
 
 /** How many faults outlast the time limit, if each takes `minMeanMs`. Throws an Error if a plan cannot hold them. */

@@ -43,7 +43,7 @@ function paired(rows: readonly Row[], name: string, timeOf: (row: Row, at: numbe
   for (const [at, row] of rows.entries()) {
     const number = open.get(row["process"]);
     const call = pairs[number ?? -1];
-    // A read of unknown outcome says nothing, with or without its call.
+    // An indeterminate read says nothing, with or without its call.
     if (row["type"] === "info" && call === undefined && row[name] === "get") continue;
     if (row["type"] === "invoke" && call === undefined)
       open.set(row["process"], pairs.push([row, undefined, timeOf(row, at), Infinity]) - 1);
@@ -113,7 +113,7 @@ function jepsenSteps([call, end, from, to]: Pair, kind: Kind, isLog: boolean): r
       return [f === "dequeue" && /empty/i.test(JSON.stringify(end)) ? { ...step, outcome: "ok" } : step];
     if (isRead(f)) return [answer === undefined ? { ...step, outcome: "info" } : { ...step, output: answer }];
     const isAnswer = outcome === "ok" && answer === false;
-    // In place of the value, an operation of unknown outcome may have its reason.
+    // In place of the value, an indeterminate operation may have its reason.
     const isReason = outcome === "info" && (answer === false || typeof answer === "string");
     const given = [call["value"] ?? null, isAnswer || isReason ? null : (answer ?? null)].filter(
       (value) => value !== null,

@@ -10,7 +10,7 @@ export interface CoreOperation {
   readonly operation: number;
   readonly number: number;
   readonly callNs: number;
-  /** Infinity if the outcome is unknown. */
+  /** Infinity if the outcome is indeterminate. */
   readonly endNs: number;
 }
 
@@ -27,7 +27,7 @@ export function coreOperations(run: Run, violation: Violation): readonly CoreOpe
   );
 }
 
-/** An operation's interval, exact if the page has it. An unknown outcome ends at Infinity. */
+/** An operation's interval, exact if the page has it. An indeterminate outcome ends at Infinity. */
 export function intervalOf(run: Run, operation: number): { readonly callNs: number; readonly endNs: number } {
   const { operations } = run;
   const exact = run.payload.exact.find((times) => times.operation === operation);

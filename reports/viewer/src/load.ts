@@ -121,7 +121,7 @@ export function whoOf({ process, node }: NamedOperation): string {
 export interface Description {
   readonly asked: string;
   readonly answered: string;
-  /** The system's reason for a refusal; null if it did not refuse or the outcome is unknown. */
+  /** The system's reason for a refusal; null if it did not refuse or the outcome is indeterminate. */
   readonly refusal: string | null;
   /** The operation succeeded, and its answer holds no result. */
   readonly isDone: boolean;

@@ -3,7 +3,7 @@
 
 interface Timed {
   readonly callNs: number;
-  /** Infinity if the outcome is unknown. */
+  /** Infinity if the outcome is indeterminate. */
   readonly endNs: number;
 }
 

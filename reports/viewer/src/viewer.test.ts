@@ -113,7 +113,7 @@ test("a violation's operations are described with the order that each forces", (
   expect(sentences[2]).toBe(`get returned ${value}, which ${older} had written, so it comes after it.`);
 });
 
-test("an operation of unknown outcome precedes nothing", () => {
+test("an indeterminate operation precedes nothing", () => {
   const info =
     Array.from({ length: operations.count }, (_, row) => row).find((row) => operations.outcome[row] === 2) ?? -1;
   const [violation] = run.payload.verdict.violations;

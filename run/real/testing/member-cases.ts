@@ -1,4 +1,4 @@
-// Changes of members on a real cluster. The tiny system of `executor-cases.ts` has fixed members.
+// Membership changes on a real cluster. The tiny system of `executor-cases.ts` has fixed members.
 import { expect } from "vitest";
 import { nodeNames, type Cluster, type ClusterOptions } from "../../../cluster/index.js";
 import type { Fault } from "../../../nemesis/index.js";

@@ -72,7 +72,7 @@ describe("the store's client", () => {
     expect(seen.sent).toBe(sent);
   });
 
-  it("reports an unknown outcome while an unanswered copy may still take effect", async () => {
+  it("reports an indeterminate outcome while an unanswered copy may still take effect", async () => {
     const server = await startScriptedServer({
       actions: [{ do: "refuse" }, { do: "no-reply" }, { do: "refuse" }],
       refusal: { reason: "no-leader", definite: true },

@@ -49,7 +49,7 @@ class World {
   attempts: OperationRequest[] = [];
   /** Attempts that were answered by definite refusals alone. */
   refused = new Set<number>();
-  /** Attempts for which some answer, also to a copy, left the outcome unknown. */
+  /** Attempts for which some answer, also to a copy, left the outcome indeterminate. */
   uncertain = new Set<number>();
   answered = new Set<number>();
   replies: ClientReply[] = [];

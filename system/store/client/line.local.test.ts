@@ -39,7 +39,7 @@ test("many clients share a connection, and each gets its own answer in any order
   expect(server.requests).toHaveLength(3 * count);
 });
 
-test("a client that is closed has an unknown outcome, and neither its end nor its late answer reaches another", async () => {
+test("a client that is closed reports an indeterminate outcome, and neither its end nor its late answer reaches another", async () => {
   const { server, clients, expectOwnAnswers } = await scene([{ do: "answer-after", delayMs: 10 }, { do: "answer" }]);
   const [leaving = expect.fail(), ...others] = clients;
   const pending = put(leaving, "last");

@@ -37,7 +37,7 @@ export function AsText({ diagram, view }: { readonly diagram: Diagram; readonly 
 export function Legend() {
   const legend = [
     ["leader", "leads"],
-    ["candidate", "asks for promises"],
+    ["candidate", "candidate"],
     ["down", "down"],
     ["paused", "stopped"],
   ] as const;

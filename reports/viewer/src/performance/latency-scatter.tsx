@@ -1,5 +1,5 @@
 // Plots each operation's latency at its end, on a logarithmic scale. Answered operations are
-// painted as pixels, which stays fast for millions. Failures are crosses and unknown outcomes are
+// painted as pixels, which stays fast for millions. Failures are crosses and indeterminate outcomes are
 // triangles, at most one in each small cell.
 import { useMemo, useRef } from "preact/hooks";
 import { isOnKey, outcomeFail, outcomeOk } from "../../../columns.js";

@@ -43,7 +43,7 @@ export function RecoveryTable({ run }: { readonly run: Run }) {
             cssClass: "value",
             of: ({ silent, others }) => [
               silent.length > 0 && `no answer from ${silent.join(", ")}. `,
-              others.length > 0 && `meanwhile fault ${others.join(", ")}`,
+              others.length > 0 && `overlaps fault ${others.join(", ")}`,
             ],
           },
         ]}

@@ -48,7 +48,7 @@ function Linearization({ run, order }: { readonly run: Run; readonly order: Int3
 
 export function Keys({ run, viewModel }: Viewed) {
   const rows = useMemo(() => run.keyRows.toSorted(byKey), [run]);
-  const about = rows.length === 0 ? "no key was judged" : `${plural(rows.length, "key")}, each judged apart`;
+  const about = rows.length === 0 ? "no key was judged" : `${plural(rows.length, "key")}, each judged independently`;
   const nameOf = ({ key }: KeyRow) => {
     const name = JSON.stringify(key);
     const index = run.operations.keys.indexOf(name);

@@ -1,5 +1,5 @@
 // Draws the operations. A sparse row shows each operation. A dense row shades each pixel by its
-// load, with ticks for failures and unknown outcomes. The work depends on the size of the picture,
+// load, with ticks for failures and indeterminate outcomes. The work depends on the size of the picture,
 // not of the run.
 import { outcomeFail, outcomeOk } from "../../../columns.js";
 import { cross, drawBackground, drawViolationLines, drawName, tintFaults, type Chart } from "../canvas.js";
@@ -170,7 +170,7 @@ function drawSparse(picture: LanesPicture, row: ShownRow): void {
   if (labelled) drawLabels(picture, bars, row);
 }
 
-/** Draws a failure as a crossed box, and an unknown outcome as a pale box with an open end. */
+/** Draws a failure as a crossed box, and an indeterminate outcome as a pale box with an open end. */
 function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, { barTop, barHeight }: ShownRow): void {
   const { context, colours, run } = picture;
   if (run.operations.outcome[operation] === outcomeFail) {
@@ -214,7 +214,7 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHe
   }
 }
 
-/** Draws a line from the first unknown outcome to the end, since it may take effect until then. */
+/** Draws a line from the first indeterminate outcome to the end, since it may take effect until then. */
 function drawTail(picture: LanesPicture, row: ShownRow): void {
   const { context, scale, run, colours } = picture;
   const { operations } = run;

@@ -8,7 +8,7 @@ import type { LaneKind, View } from "../view.js";
 export interface Row {
   /** Operations in order of time, without overlaps. */
   readonly operations: Int32Array;
-  /** Sums over the first n operations: time spent, failures, unknown outcomes. */
+  /** Sums over the first n operations: time spent, failures, indeterminate outcomes. */
   readonly busyNs: Float64Array;
   readonly fails: Uint32Array;
   readonly infos: Uint32Array;

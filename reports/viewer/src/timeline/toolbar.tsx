@@ -154,9 +154,9 @@ export function Toolbar({ run, viewModel, found, children }: Properties & { read
 /** Signs on the lane of events, as `draw-head.ts` draws them. */
 const marks: readonly (readonly [string, (mark: MarkRecord) => boolean, string])[] = [
   ["◆", ({ what }) => what === "leader-change", "another leader"],
-  ["▽", ({ node, what, expected }) => node !== null && what === "exited" && expected, "node ended by a fault"],
+  ["▽", ({ node, what, expected }) => node !== null && what === "exited" && expected, "node stopped by a fault"],
   ["▲", ({ what }) => what === "started", "node started"],
-  ["!", ({ node }) => node === null, "Minos itself was held up, or notes something"],
+  ["!", ({ node }) => node === null, "runner lag, or a note from Minos"],
 ];
 
 export function Legend({ run }: { readonly run: Run }) {
@@ -169,7 +169,7 @@ export function Legend({ run }: { readonly run: Run }) {
         </li>
       ))}
       <li>
-        <span class="swatch swatch-fail">✕</span> failed for certain
+        <span class="swatch swatch-fail">✕</span> fail (definite)
       </li>
       <li>
         <span class="swatch swatch-info" /> info (indeterminate), open to the end
@@ -184,7 +184,7 @@ export function Legend({ run }: { readonly run: Run }) {
       )}
       {run.payload.groups.length > 0 && hasStatus(run) && (
         <li>
-          <Swatch colour="leader" /> says that it leads, by this ballot
+          <Swatch colour="leader" /> claims leadership, with this ballot
         </li>
       )}
       {marks

@@ -14,7 +14,7 @@ function inkOf({ from, fromStep }: Dependency): Ink {
   return fromStep === null ? "muted" : ((["bad", "put", "good", "unsure"] as const)[from % 4] ?? "bad");
 }
 
-const outcomes = { ok: ["committed", "muted"], fail: ["failed", "bad"], info: ["outcome unknown", "info"] } as const;
+const outcomes = { ok: ["committed", "muted"], fail: ["failed", "bad"], info: ["indeterminate", "info"] } as const;
 const bold = { "font-weight": 700 };
 const small = { "font-size": 12 };
 const atEnd = { "text-anchor": "end" };
