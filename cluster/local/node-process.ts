@@ -225,9 +225,12 @@ export class NodeProcess {
     const { node } = this;
     const nothing = { node, pid: null, incarnation: null, cpuTimeMs: null, exitCode: null, exitSignal: null };
     if (this.#current === null) return { ...nothing, state: "never-started" };
+    const observed = this.#current;
     const { state, living, cpuTimeMs, residentBytes } = await this.#processes.observe();
-    const { record, exit } = this.#current;
     const isGone = state === "exited";
+    // The kernel shows a zombie before Node.js has reaped it, and only then is its exit code known.
+    if (isGone && observed.exit === null) await endsWithin(observed, signalGraceMs);
+    const { record, exit } = this.#current;
     return {
       node,
       state,

@@ -242,3 +242,14 @@ test("a wiped node starts on an empty disk, and only a stopped node can be wiped
   await bench.untilReady();
   expect(await bench.operateUntilOk(first, "get", "k", null)).toMatchObject({ output: null });
 });
+
+test("a node that has ended is observed with its signal, even before Node.js has reaped it", async () => {
+  const { processes, nodes } = (await bootBench()).cluster;
+  const [node = expect.fail("no node")] = nodes;
+  const pid = (await processes.observe(node)).pid ?? expect.fail("no process");
+  process.kill(pid, "SIGKILL");
+  // This loop keeps the event loop from running, so the process stays a zombie.
+  for (const giveUpMs = performance.now() + 30_000; readProcess(pid)?.state !== "exited";)
+    expect(performance.now()).toBeLessThan(giveUpMs);
+  expect(await processes.observe(node)).toMatchObject({ state: "exited", exitSignal: "SIGKILL" });
+});
