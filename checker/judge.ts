@@ -136,7 +136,7 @@ export function judge({
     ],
     checkers,
     strength,
-    cannotSee: input.cannotSee ?? (mode === "history" ? unseenInHistories : []),
+    cannotSee: input.cannotSee ?? (mode === "history" ? notTestedInHistories : []),
     counts: countsIn(history),
     errors: countErrors(history),
   };
@@ -148,7 +148,7 @@ function countsIn(history: History): Verdict["counts"] {
   return counts;
 }
 
-export const unseenInHistories: readonly string[] = [
+export const notTestedInHistories: readonly string[] = [
   "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];

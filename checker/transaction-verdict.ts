@@ -4,7 +4,7 @@ import { outcomeCodes, type Outcome, type TransactionHistory } from "../history/
 import { isolationResult } from "./checkers/isolation.js";
 import { verdictVersion, type Verdict } from "./common/verdict.js";
 import { headlineOf } from "./common/worst-first.js";
-import { unseenInHistories } from "./judge.js";
+import { notTestedInHistories } from "./judge.js";
 import type { TransactionOptions } from "./transactions/result.js";
 
 const nothingRead = "no committed transaction has a read, so this verdict rests only on version numbers";
@@ -33,7 +33,7 @@ export function transactionVerdict(
     warnings: valid === true && !history.isWrite.includes(0) ? [...warnings, nothingRead] : warnings,
     checkers: [result],
     strength: [],
-    cannotSee: unseenInHistories,
+    cannotSee: notTestedInHistories,
     counts: { operations: history.count, ok: count("ok"), fail: count("fail"), info: count("info") },
   };
 }

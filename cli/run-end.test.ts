@@ -30,11 +30,11 @@ const valid: Verdict = {
   counts: { operations: 1_234_567, ok: 1_200_000, fail: 34_000, info: 567 },
 };
 
-const unseenAfter = (injected: readonly string[]) => blindSpots(injected).map(({ sentence }) => sentence);
+const notTestedAfter = (injected: readonly string[]) => blindSpots(injected).map(({ sentence }) => sentence);
 
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
   const paths = { directory: "store/latest", report: "store/latest/report.html", again: "minos run --seed 3" };
-  const cannotSee = unseenAfter((more.faults ?? faults).map(({ kind }) => kind));
+  const cannotSee = notTestedAfter((more.faults ?? faults).map(({ kind }) => kind));
   const end = { verdict: { ...valid, cannotSee, ...verdict }, faults, ...paths, isSimulated: false, ...more };
   return endOfRun(end, createColors(false));
 }
@@ -68,9 +68,9 @@ test("a valid run sets code that was not tested apart from code that may not hav
   expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain("elections; possibly also: snapshots, compaction");
 });
 
-test("a partition during another fault is not listed as unseen", () => {
+test("a partition during another fault counts as tested", () => {
   const removal = { kind: "member-remove", confirmedOn: 1 } as unknown as FaultSpan;
-  const lines = said({ cannotSee: unseenAfter(["member-remove", "partition"]) }, { faults: [removal] });
+  const lines = said({ cannotSee: notTestedAfter(["member-remove", "partition"]) }, { faults: [removal] });
   expect(lines.join()).not.toContain("partitions");
 });
 

@@ -59,11 +59,11 @@ function validLines({ verdict, faults, source }: EndOfRun, label: string): reado
     .filter(({ topic }) => source?.hasStatus !== false || topic === "partitions");
   const topics = (unknown: boolean): string =>
     [...new Set(spots.flatMap(({ topic = [], isUnknown = false }) => (isUnknown === unknown ? topic : [])))].join(", ");
-  const unseen = topics(false) + (topics(true) === "" ? "" : `; possibly also: ${topics(true)}`);
+  const notTested = topics(false) + (topics(true) === "" ? "" : `; possibly also: ${topics(true)}`);
   return [
     ...folded(label, meaningOf(verdict)),
     ...folded("stats", statsText(verdict, faults)),
-    ...(unseen.length === 0 ? [] : folded("not tested", unseen)),
+    ...(notTested.length === 0 ? [] : folded("not tested", notTested)),
   ];
 }
 

@@ -70,7 +70,7 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
     reproduced_as: Object.fromEntries([...byClass].map(([name, runs]) => [name, runs.length])),
     faults: shrunk.needs.map(({ index, fault, needed, without }) => ({
       index,
-      title: describeFault(fault, [], kinds).title + aimOf(fault),
+      title: describeFault(fault, [], kinds).title + targetText(fault),
       fault,
       needed,
       without: countsOf(without),
@@ -83,7 +83,7 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
   };
 }
 
-function aimOf(fault: Fault): string {
+function targetText(fault: Fault): string {
   if (!("target" in fault)) return "";
   return ` (${fault.target.by === "name" ? fault.target.nodes.join(", ") : fault.target.by})`;
 }

@@ -235,7 +235,7 @@ export interface DeterministicSystem {
   nameOf?(message: unknown): string;
   /** The kinds of consensus messages: first those sent per election, then those per request. */
   readonly messageNames?: readonly string[];
-  /** The kinds of messages that a change of members causes. Hunts aim triggers at them. */
+  /** The kinds of messages that a membership change causes. Hunts set triggers on them. */
   readonly changeMessageNames?: readonly string[];
   /** The name of the setting that gives the system spare nodes. Without it, hunts draw none. */
   readonly sparesSetting?: string;

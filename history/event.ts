@@ -87,7 +87,7 @@ export interface FaultEvent {
   readonly kind: string;
   /** The fault as planned (see docs/schemas/fault.schema.json). */
   readonly spec: JsonValue;
-  /** Nodes, or links written "n1>n2", that it was aimed at, once resolved. */
+  /** Nodes, or links written "n1>n2", that it targeted, once resolved. */
   readonly targets: readonly string[];
   /** What was observed at the target. */
   readonly evidence: JsonValue;

@@ -51,10 +51,10 @@ function checkTarget(target: Target, limits: ScheduleLimits): readonly string[] 
   if (target.by === "random")
     return target.count > limits.nodes.length ? [`${target.count} of ${limits.nodes.length} nodes`] : [];
   const problems = checkGroup(target.group, limits);
-  const aimedAt = limits.groups.filter(({ group }) => target.group === "random" || group === target.group);
+  const targeted = limits.groups.filter(({ group }) => target.group === "random" || group === target.group);
   if (target.by === "spare")
     problems.push(
-      ...aimedAt.flatMap(({ group, spares }) => (spares === undefined ? `group ${group} has no spare` : [])),
+      ...targeted.flatMap(({ group, spares }) => (spares === undefined ? `group ${group} has no spare` : [])),
     );
   return target.by === "minority" && smallest(target.group, limits) < 3
     ? [...problems, "a group of fewer than three has no minority"]

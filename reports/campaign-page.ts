@@ -29,16 +29,18 @@ export interface CampaignPageRun {
   readonly durationMs: number;
   /** The link to its report, relative to the page; null without a report. */
   readonly link: string | null;
-  readonly machine: Machine | null;
+  readonly machine: MachineLoad | null;
   /** An earlier attempt, for which its machine was too busy. */
   readonly starvedBefore: Pick<CampaignPageRun, "detail" | "durationMs" | "link" | "machine"> | null;
 }
 
 /** The machine of a run, and its load meanwhile. */
-interface Machine {
+export interface MachineLoad {
   readonly name: string;
   readonly processors: number;
+  /** The share of the processors' time that any program used, from 0 to 1; null if unknown. */
   readonly busy_share: number | null;
+  /** The one-minute load average at the end of the run. */
   readonly load_average: number;
 }
 

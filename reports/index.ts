@@ -13,7 +13,7 @@ export {
   type ListedRun,
   type RunFilter,
 } from "./results-pages.js";
-export { campaignPage, type CampaignPageRun } from "./campaign-page.js";
+export { campaignPage, type CampaignPageRun, type MachineLoad } from "./campaign-page.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";
 export type { CanaryRow } from "./campaign-sections.js";
 export { drawPicture } from "./picture/picture.js";

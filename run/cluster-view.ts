@@ -1,4 +1,4 @@
-// The current groups and leaders according to recent statuses, for aiming faults.
+// The current groups and leaders according to recent statuses, for selecting the targets of faults.
 import type { GroupLayout, GroupStatus, NodeName, NodeStatus } from "../cluster/index.js";
 
 interface Observation {

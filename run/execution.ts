@@ -23,7 +23,7 @@ import { servingIn } from "./prepare.js";
 import { noProgress, type RunObserver } from "./progress.js";
 import { lacksRoom } from "./real/disk-room.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
-import { patientCount, runPatientClients } from "./real/patient-clients.js";
+import { backgroundReaderCount, runBackgroundReaders } from "./real/background-readers.js";
 import { realRuntime } from "./real/runtime.js";
 import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
@@ -58,8 +58,8 @@ export class Execution {
   readonly #watch: StatusWatch;
   readonly #collector: DecisionCollector | null;
   readonly #freeze: Freeze | null;
-  /** How many patient clients there are beside the load. */
-  readonly #patient: number;
+  /** How many background readers run in addition to the load. */
+  readonly #readers: number;
   #decisions: readonly NodeDecisions[] = [];
   #run: WorkloadRun | null = null;
   #executor: Executor | null = null;
@@ -83,7 +83,7 @@ export class Execution {
     if (runtime === null) throw new Error("a run on the real clock needs a folder");
     this.#runtime = runtime;
     this.#isVirtual = runtime.inside !== undefined;
-    this.#patient = patientCount(input);
+    this.#readers = backgroundReaderCount(input);
     // An empty log in place of a missing one would make every write look lost.
     this.#collector = system.decisions === undefined ? null : new DecisionCollector(runtime);
     this.#watch = new StatusWatch({
@@ -169,7 +169,7 @@ export class Execution {
       id: `simulation-${plan.seed}`,
       startedAt: new Date(0),
     };
-    const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#patient };
+    const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#readers };
     const isBatched = plan.rate_per_s === "max" || plan.rate_per_s > unbatchedRatePerS;
     const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header, isBatched });
     // Timers are events of a simulated world, and such a run waits for nothing at its end.
@@ -222,13 +222,13 @@ export class Execution {
       nodes,
       clientsRoute,
       concurrency: plan.concurrency,
-      among: { firstThread: 0, threads: plan.concurrency + this.#patient },
+      among: { firstThread: 0, threads: plan.concurrency + this.#readers },
       operationTimeoutMs: plan.operation_timeout_ms,
     });
     const nemesis = (this.#executor = this.#createExecutor(loop, recorder, pace));
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
-    const patients = { plan, driver, recorder, nodes, clientsRoute, run };
+    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, run };
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
@@ -239,7 +239,7 @@ export class Execution {
       recording,
       loop,
       run,
-      ...(this.#patient === 0 ? {} : { beside: (over: AbortSignal) => runPatientClients(patients, over) }),
+      ...(this.#readers === 0 ? {} : { background: (over: AbortSignal) => runBackgroundReaders(readerOptions, over) }),
       nemesis,
       nowNs: () => driver.now(),
       runtime,

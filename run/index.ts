@@ -15,7 +15,6 @@ export {
 export type { CommandHost, FileModel, HuntPlanOptions, SystemWithParts } from "./extension.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
-export type { MachineLoad } from "./machine-load.js";
 export {
   actAs,
   catchAll,
@@ -92,7 +91,7 @@ export {
   type RunDirectory,
 } from "./stored-runs/results-folder.js";
 export type { Load, PreparedTest, Test } from "./test.js";
-export { spotsOfStatuses } from "./unseen.js";
+export { spotsOfStatuses } from "./not-tested.js";
 export { verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";

@@ -1,14 +1,6 @@
 // `machine.json`: which machine made a run, and how busy it was meanwhile.
 import { cpus, hostname, loadavg } from "node:os";
-
-export interface MachineLoad {
-  readonly name: string;
-  readonly processors: number;
-  /** The share of the processors' time that any program used, from 0 to 1; null if unknown. */
-  readonly busy_share: number | null;
-  /** The one-minute load average at the end of the run. */
-  readonly load_average: number;
-}
+import type { MachineLoad } from "../reports/index.js";
 
 /** A container has a host name of its own, so its engine sets MINOS_MACHINE. */
 export const machineName = (): string => process.env["MINOS_MACHINE"] || hostname();

@@ -21,7 +21,7 @@ export interface PhasesOptions {
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
   /** Runs additional clients until the signal aborts. */
-  readonly beside?: (signal: AbortSignal) => Promise<void>;
+  readonly background?: (signal: AbortSignal) => Promise<void>;
   readonly nemesis: Executor;
   /** The clock that stamps events. */
   readonly nowNs: () => number;
@@ -128,8 +128,8 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
     .finally(() => {
       isLoaded = false;
     });
-  const besideOver = new AbortController();
-  const beside = options.beside?.(besideOver.signal).catch(fail);
+  const backgroundOver = new AbortController();
+  const background = options.background?.(backgroundOver.signal).catch(fail);
   await nemesis.run(noMoreFaults).catch(fail);
   await options.faultsOver?.();
   recording.record({ type: "phase", phase: "heal" });
@@ -148,8 +148,8 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   if (noMoreFaults.aborted) endLoad();
   await loading;
   noMoreFaults.removeEventListener("abort", endLoad);
-  besideOver.abort();
-  await beside;
+  backgroundOver.abort();
+  await background;
   noMoreLoad.removeEventListener("abort", endLoad);
   if (failures.length > 0) throw failures[0];
   return quiet;

@@ -9,7 +9,7 @@ import { servingIn } from "./prepare.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import type { PreparedTest } from "./test.js";
 import { snapshotFigures } from "./thresholds/snapshots.js";
-import { unseenIn } from "./unseen.js";
+import { notTestedIn } from "./not-tested.js";
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
@@ -17,7 +17,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
   const { samples, snapshots } = run;
   const events = history.others;
   const faults = effectiveFaults(events);
-  const unseen = unseenIn({ system, kinds: faults.map(({ kind }) => kind), events, samples, snapshots });
+  const notTested = notTestedIn({ system, kinds: faults.map(({ kind }) => kind), events, samples, snapshots });
   const verdict = judge({
     mode: "run",
     events: history,
@@ -39,7 +39,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
       : { recoveryBoundMs: plan.recovery_bound_ms, statuses: judgedStatuses(run.samples), decisions: run.decisions }),
     endedByViolation: run.endedByViolation,
     seenLive: run.seenLive,
-    cannotSee: unseen.map(({ sentence }) => sentence),
+    cannotSee: notTested.map(({ sentence }) => sentence),
     ...more,
   });
   // A client command replaces the library of the system.

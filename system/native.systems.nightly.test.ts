@@ -1,7 +1,7 @@
 // The native objects of each real system, without faults.
 import { expect, test } from "vitest";
 import { systemNamed } from "../plan/index.js";
-import { documentOf, minos, patientFloors, patientPlan, temporaryFolder } from "../test/testing/minos.js";
+import { documentOf, minos, lenientFloors, lenientPlan, temporaryFolder } from "../test/testing/minos.js";
 import { builtInWorkloads, workloads } from "../workloads/index.js";
 import { catalogue } from "./catalogue.js";
 import { describeInstalled } from "./testing/installed.js";
@@ -16,7 +16,7 @@ for (const entry of await catalogue())
     test("each native object of its client is valid", { timeout: 600_000 }, async () => {
       const { functions } = await systemNamed(entry.name);
       for (const { name } of natives.filter((one) => one.functions.some((own) => functions.includes(own)))) {
-        const plan = patientPlan({
+        const plan = lenientPlan({
           workload: name,
           nemesis: "none",
           time_limit_ms: "5s",
@@ -24,7 +24,7 @@ for (const entry of await catalogue())
           rate_per_s: 50,
           keys: 1,
           // Some followers serve no client.
-          floors: { ...patientFloors, operations_per_node: 0 },
+          floors: { ...lenientFloors, operations_per_node: 0 },
           ...ownFields[entry.name],
         });
         const run = await minos(["run", "--system", entry.name, ...plan, "--json"], { cwd: temporaryFolder() });

@@ -13,7 +13,7 @@ import { listPids, namesIn, readProcess, readText, textOf, type Address } from "
 import { until } from "../cluster/testing/until.js";
 import { withDescendants } from "../cluster/local/index.js";
 import type { RunAddresses } from "../run/index.js";
-import { patientPlan, runDirectoryOf, startMinos, temporaryFolder } from "../test/testing/minos.js";
+import { lenientPlan, runDirectoryOf, startMinos, temporaryFolder } from "../test/testing/minos.js";
 import { catalogue } from "./catalogue.js";
 import { describeInstalled } from "./testing/installed.js";
 
@@ -88,7 +88,7 @@ function passwordOf(pids: readonly number[], data: string): string | undefined {
 function start(name: string, environment = {}) {
   const cwd = temporaryFolder();
   const args = ["--nemesis", "none", "--time-limit", "5s", "--rate", "20", "--operation-timeout", "10s"];
-  return startMinos(["run", "--system", name, ...patientPlan(), ...args], { cwd, environment });
+  return startMinos(["run", "--system", name, ...lenientPlan(), ...args], { cwd, environment });
 }
 
 for (const entry of await catalogue()) {

@@ -3,7 +3,7 @@
 import { cpSync, existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { patientPlan, temporaryFolder } from "./testing/minos.js";
+import { lenientPlan, temporaryFolder } from "./testing/minos.js";
 import { runAction } from "./testing/run-action.js";
 
 test("its step runs regressions, a hunt and a real run, and says that all hold", () => {
@@ -12,7 +12,7 @@ test("its step runs regressions, a hunt and a real run, and says that all hold",
   const inputs = {
     budget: "1m",
     hunt: "--system store --runs 4 --seed 1 --time-limit 3s --search-time 5m",
-    run: `--system store --on local --time-limit 5s --seed 1 --nodes 3 --rate 40 ${patientPlan().join(" ")}`,
+    run: `--system store --on local --time-limit 5s --seed 1 --nodes 3 --rate 40 ${lenientPlan().join(" ")}`,
     minos: `${process.execPath} ${resolve("dist/cli/main.js")}`,
   };
   const { code, out, err, output, summary } = runAction(inputs, cwd);

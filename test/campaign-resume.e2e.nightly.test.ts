@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { documentOf, isolateCleaning, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, isolateCleaning, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 
 interface Row {
   readonly run: number;
@@ -15,7 +15,7 @@ interface Row {
 }
 
 function campaignIn(cwd: string, on: string, seeds: string): void {
-  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, operation_timeout_ms: 5s, floors: ${JSON.stringify(patientFloors)} }`;
+  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, operation_timeout_ms: 5s, floors: ${JSON.stringify(lenientFloors)} }`;
   writeFileSync(
     join(cwd, "c.yaml"),
     `name: small\n${plan}\nmatrix: { workloads: [register], nemeses: [none], seeds: ${seeds} }\n`,

@@ -2,7 +2,7 @@
 // class, and the three scenarios of the course project pass.
 import { test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { minos, patientPlan, temporaryFolder } from "./testing/minos.js";
+import { minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 import { expectDetected, expectScenario, expectValid } from "./testing/verdicts.js";
 
 const shows = (on: string, ids: readonly string[], scenarios: readonly string[]): void => {
@@ -23,5 +23,5 @@ await describeWithDocker("docker", () => shows("docker", ["M14"], ["scenario-3"]
 
 test("local: the real Toxiproxy in the proxy's place gives the same verdict", async () => {
   const args = ["run", "--nodes", "3", "--time-limit", "8s", "--rate", "60", "--seed", "21", "--toxiproxy", "PATH"];
-  expectValid(await minos([...args, ...patientPlan(), "--json"], { cwd: temporaryFolder() }), 2);
+  expectValid(await minos([...args, ...lenientPlan(), "--json"], { cwd: temporaryFolder() }), 2);
 });

@@ -6,20 +6,20 @@ import { until } from "../cluster/testing/until.js";
 import {
   isolateCleaning,
   minos,
-  patientFloors,
-  patientPlan,
+  lenientFloors,
+  lenientPlan,
   processesWith,
   startMinos,
   temporaryFolder,
 } from "./testing/minos.js";
 
-const { operations_per_node: _, ...floors } = patientFloors;
+const { operations_per_node: _, ...floors } = lenientFloors;
 
 function project() {
   const [cwd, data] = [temporaryFolder(), temporaryFolder()];
   const client = `${process.execPath} ${resolve("cluster/clients/command/testing/client.mjs")} ${data}`;
   const size = ["--concurrency", "2", "--keys", "1", "--operation-timeout", "10s", "--nemesis", "none"];
-  return { cwd, data, client, args: ["run", ...size, ...patientPlan({ floors })] };
+  return { cwd, data, client, args: ["run", ...size, ...lenientPlan({ floors })] };
 }
 
 test("a system that already runs is judged on keys of the run's own, also when its plan runs again", async () => {

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { describeWithCompose } from "../docker/compose/testing/tiny-project.js";
-import { minos, patientFloors, patientPlan } from "./testing/minos.js";
+import { minos, lenientFloors, lenientPlan } from "./testing/minos.js";
 import { usePackedProject } from "./testing/packed-project.js";
 import { runAction, type Workflow } from "./testing/run-action.js";
 
@@ -28,7 +28,7 @@ async function prepared(example: string) {
   await execute("bash", ["-ec", lines.slice(0, -2).join("\n")], { cwd });
   const [correct, wrong] = lines.slice(-2);
   // Valkey's client chooses its nodes, so no minimum can count by node.
-  const plan = patientPlan({ seed, floors: { ...patientFloors, operations_per_node: 0 } });
+  const plan = lenientPlan({ seed, floors: { ...lenientFloors, operations_per_node: 0 } });
   const run = (line?: string) => minos([...argsOf(line), ...plan], { cwd, environment, program });
   return { correct: () => run(correct), wrong: () => run(wrong) };
 }
@@ -54,7 +54,7 @@ await describeWithCompose("the compose examples", () => {
     const step = jobs["minos"]?.steps.find(({ uses }) => uses === "./node_modules/minos-suite");
     vi.stubEnv("IMAGE_PREFIX", environment.IMAGE_PREFIX);
     onTestFinished(() => void vi.unstubAllEnvs());
-    const shorter = { seeds: String(seed), run: `--time-limit 3s --keys 1 --nemesis none ${patientPlan().join(" ")}` };
+    const shorter = { seeds: String(seed), run: `--time-limit 3s --keys 1 --nemesis none ${lenientPlan().join(" ")}` };
     const { code, out, err, summary } = runAction(
       { ...(step?.with as Record<string, string>), ...shorter },
       inProject(),

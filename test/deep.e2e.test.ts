@@ -2,13 +2,13 @@
 import { expect, test } from "vitest";
 import { describeWithPowerCuts } from "../cluster/local/testing/require-power-cuts.js";
 import { isNightly } from "./testing/cases.js";
-import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 
 const crashPoint = { kind: "crash-point", target: { by: "all" }, at_ms: 0, for_ms: 1, glitch: true, paced: true };
 
 const runOf = async (fields: Readonly<Record<string, unknown>>) =>
   documentOf(
-    await minos(["run", ...patientPlan({ on: "local", nodes: 1, seed: 1, ...fields }), "--json"], {
+    await minos(["run", ...lenientPlan({ on: "local", nodes: 1, seed: 1, ...fields }), "--json"], {
       cwd: temporaryFolder(),
     }),
   );

@@ -2,12 +2,12 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import { patientPlan } from "./testing/minos.js";
+import { lenientPlan } from "./testing/minos.js";
 import { usePackedProject } from "./testing/packed-project.js";
 
 const inProject = usePackedProject();
 
-const shelf = "--nodes 3 --replication 3 --keys 1 --nemesis none --operation-timeout 5s $PATIENT";
+const shelf = "--nodes 3 --replication 3 --keys 1 --nemesis none --operation-timeout 5s $LENIENT";
 const init = "npx minos init --compose examples/compose/consul/compose.yaml --language";
 const ask = `echo '{"id":0,"f":"describe"}' |`;
 
@@ -53,7 +53,7 @@ test("each folder of the examples has a test", () => {
 });
 
 test.each(commands)("%s: `%s` ends with %i, and without a warning", (_folder, command, code, printed) => {
-  const env = { ...process.env, NO_COLOR: "1", PATIENT: patientPlan({ seed: 1 }).join(" ") };
+  const env = { ...process.env, NO_COLOR: "1", LENIENT: lenientPlan({ seed: 1 }).join(" ") };
   // npm has another package with the name `minos`, which npx must never fetch.
   const line = command.replaceAll("npx ", "npx --no-install ");
   const { status, stdout, stderr } = spawnSync("sh", ["-c", line], { cwd: inProject(), env, encoding: "utf8" });

@@ -5,7 +5,7 @@ import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync 
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { isNightly } from "./testing/cases.js";
-import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const program = `${process.execPath} ${resolve("dist/cli/main.js")}`;
 
@@ -123,7 +123,7 @@ if (isNightly)
       operation_timeout_ms: "5s",
       nemesis: "none",
       concurrency: 9,
-      floors: patientFloors,
+      floors: lenientFloors,
     };
     const matrix = [broken, failing, leaving, chatty].map((system) => ({ plan: { ...plan, system }, seeds: 1 }));
     writeFileSync(join(cwd, "four.json"), JSON.stringify({ matrix }));

@@ -5,22 +5,22 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { documentOf, minos, patientFloors, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientFloors, temporaryFolder } from "./testing/minos.js";
 import { npmEnvironment } from "./testing/environment.js";
 
 // Few operations and long timeouts, so that the test does not depend on the machine's speed.
 const run =
   "run --plan plan.yaml --nemesis none --keys 1 --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
 
-function makePatient(folder: string): void {
-  appendFileSync(join(folder, "plan.yaml"), `floors: ${JSON.stringify(patientFloors)}\n`);
+function makeLenient(folder: string): void {
+  appendFileSync(join(folder, "plan.yaml"), `floors: ${JSON.stringify(lenientFloors)}\n`);
 }
 
 test("the scaffold in an empty folder is valid when run by the printed steps, and type-checks", async () => {
   const cwd = temporaryFolder();
   const written = documentOf(await minos(["init", "my system", "--json"], { cwd }));
   const folder = join(cwd, "my system");
-  makePatient(folder);
+  makeLenient(folder);
   // Word for word, with options that make the run short.
   const line = `${(written["next"] as readonly string[]).join(" && ")} ${run.replace("run --plan plan.yaml ", "")}`;
   const printed = execFileSync("sh", ["-c", line], {
@@ -37,7 +37,7 @@ test("the scaffold in an empty folder is valid when run by the printed steps, an
 test("the scaffold's workload runs by name and from a plan, and an unknown name is refused", async () => {
   const cwd = temporaryFolder();
   await minos(["init"], { cwd });
-  makePatient(cwd);
+  makeLenient(cwd);
   const ended = await minos([...run.split(" "), "--workload", "hand-over"], { cwd });
   expect(documentOf(ended), ended.err).toMatchObject({ valid: true });
   const matrix = { workloads: ["hand-over", "register"], nemeses: ["none"], seeds: 1 };
@@ -53,7 +53,7 @@ await describeWithDocker("docker", () => {
   test("the scaffold is valid in containers", async () => {
     const cwd = temporaryFolder();
     await minos(["init"], { cwd });
-    makePatient(cwd);
+    makeLenient(cwd);
     const ended = await minos([...run.split(" "), "--on", "docker"], { cwd });
     expect(documentOf(ended), ended.err).toMatchObject({ valid: true });
   });

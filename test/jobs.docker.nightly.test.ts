@@ -20,7 +20,7 @@ import { buildMinosImage } from "../docker/index.js";
 import { describeUnless, describeWithDocker } from "../docker/testing/require-docker.js";
 import { outputOf, startSwarm, whatSwarmLacks, type Engine } from "../docker/testing/swarm.js";
 import { expandedByKubernetes, manifestOf } from "./testing/manifest.js";
-import { minos, patientFloors, temporaryFolder } from "./testing/minos.js";
+import { minos, lenientFloors, temporaryFolder } from "./testing/minos.js";
 
 const image = `minos.local/jobs:${process.pid}`;
 
@@ -106,7 +106,7 @@ await describeWithDocker("the image of Minos", () => {
     ];
     const plan = { on: "local", nodes: 3, keys: 1, time_limit_ms: "8s", rate_per_s: 20, operation_timeout_ms: "3s" };
     const file = join(temporaryFolder(), "plan.json");
-    writeFileSync(file, JSON.stringify({ ...plan, faults, seed: 1, floors: patientFloors }), { mode: 0o644 });
+    writeFileSync(file, JSON.stringify({ ...plan, faults, seed: 1, floors: lenientFloors }), { mode: 0o644 });
     const args = ["-v", `${file}:/plan.json`, image, "campaign", "--plan", "/plan.json", "--results", "/tmp/store"];
     const { status, stdout, stderr } = spawnSync("docker", ["run", ...confined, ...args], { encoding: "utf8" });
     expect(status, stdout + stderr).toBe(0);

@@ -2,7 +2,7 @@
 // clock fault must not change the position of a node's lines.
 import { expect, test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 
 interface Entry {
   readonly kind: "line" | "event";
@@ -44,7 +44,7 @@ function expectRecoveryAfterKill(entries: readonly Entry[]): void {
 test("local: a restarted node's lines come after the request to start it", async () => {
   const cwd = temporaryFolder();
   const faults = [{ kind: "kill", target: { by: "name", nodes: ["n2"] }, at_ms: 1_000, for_ms: 1_500 }];
-  await minos(["run", "--on", "local", ...nodes, ...patientPlan({ faults })], { cwd });
+  await minos(["run", "--on", "local", ...nodes, ...lenientPlan({ faults })], { cwd });
   const all = await logsOf(cwd, []);
   expect(new Set(all.flatMap(({ node }) => node ?? []))).toEqual(new Set(["n1", "n2", "n3"]));
   expectRecoveryAfterKill(all);

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, isolateCleaning, minos, patientFloors, patientPlan, temporaryFolder } from "./testing/minos.js";
+import { documentOf, isolateCleaning, minos, lenientFloors, lenientPlan, temporaryFolder } from "./testing/minos.js";
 
 function likeMacos() {
   // Its start times have another unit, so the runs of other tests would look dead.
@@ -22,7 +22,7 @@ test("a campaign with faults needs no /proc and no program of Linux, and never b
     { kind: "kill", target: { by: "name", nodes: ["n2"] }, at_ms: 500, for_ms: 1_500, glitch: true },
     { kind: "pause", target: { by: "name", nodes: ["n3"] }, at_ms: 5_000, for_ms: 1_500, glitch: true },
   ];
-  writeFileSync(join(options.cwd, "plan.json"), JSON.stringify({ faults, floors: patientFloors }));
+  writeFileSync(join(options.cwd, "plan.json"), JSON.stringify({ faults, floors: lenientFloors }));
   const command =
     "campaign --nodes 3 --plan plan.json --keys 1 --rate 20 --time-limit 9s --operation-timeout 5s --seed 1 --json";
   const ended = await minos(command.split(" "), options);
@@ -48,7 +48,7 @@ test("a program is paused and killed, and both faults are confirmed without /pro
   const options = likeMacos();
   const args = "--workload echo --nodes 2 --rate 20 --time-limit 5s --nemesis pause,kill --seed 1 --json".split(" ");
   const ended = await minos(
-    ["run", ...patientPlan(), "--program", resolve("examples/maelstrom/node.js"), ...args],
+    ["run", ...lenientPlan(), "--program", resolve("examples/maelstrom/node.js"), ...args],
     options,
   );
   const document = documentOf(ended);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { describe, expect, test } from "vitest";
 import { mistaken, mistakes } from "./testing/maelstrom-mistakes.js";
-import { documentOf, minos, patientPlan, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
+import { documentOf, minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
 
 const withDocument = (ended: Ended) => ({
   ...ended,
@@ -17,9 +17,9 @@ async function maelstrom(program: string, args: string, cwd = temporaryFolder())
 }
 
 /** For a run that must be valid, because `minos maelstrom` takes no `floors`. */
-async function patientRun(program: string, args: string, cwd = temporaryFolder()) {
+async function lenientRun(program: string, args: string, cwd = temporaryFolder()) {
   const options = `--nodes 3 --time-limit 2s --seed 1 --json ${args}`.split(" ");
-  return withDocument(await minos(["run", "--program", program, ...patientPlan(), ...options], { cwd }));
+  return withDocument(await minos(["run", "--program", program, ...lenientPlan(), ...options], { cwd }));
 }
 
 /** Some mistakes show only in one of many requests. */
@@ -46,7 +46,7 @@ describe.each(mistakes)("%s", (workload, message) => {
 
   test("the node without it is valid", async () => {
     const options = `--workload ${workload} --recovery-bound 3s${needs[workload]?.run ?? ""}`;
-    const { code, summary } = await patientRun(`${mistaken(workload)} fixed`, options);
+    const { code, summary } = await lenientRun(`${mistaken(workload)} fixed`, options);
     expect([code, summary]).toEqual([0, expect.stringMatching(/^Valid/)]);
   });
 });
@@ -65,7 +65,7 @@ test("the page's node loses messages in a partition, the diagram shows where, an
   const again = await minos(["run", "--plan", join(directory, "plan.json")], { cwd });
   expect([again.code, again.err]).toEqual([254, expect.stringContaining("--allow-code")]);
   writeFileSync(join(cwd, "node.js"), blocks.join(""));
-  const fixed = await patientRun("./node.js", "--workload broadcast --nemesis partition --recovery-bound 3s", cwd);
+  const fixed = await lenientRun("./node.js", "--workload broadcast --nemesis partition --recovery-bound 3s", cwd);
   expect([fixed.code, fixed.figures[0]?.name]).toEqual([0, "median stable latency"]);
 });
 
@@ -88,7 +88,7 @@ test.each([
 test("each fault is confirmed although the nodes never talk, and a kill makes them repeat ids", async () => {
   const faults =
     "--workload unique-ids --time-limit 6s --nemesis partition,latency,packet-loss,pause --set availability=1";
-  const { code, summary } = await patientRun(`${mistaken("unique-ids")} fixed`, faults);
+  const { code, summary } = await lenientRun(`${mistaken("unique-ids")} fixed`, faults);
   expect([code, summary]).toEqual([0, expect.stringMatching(/under [4-9] faults/)]);
   const killed = await maelstrom(mistaken("unique-ids"), "unique-ids --time-limit 3 --nemesis kill fixed");
   expect(killed.summary).toContain("A node must never repeat an id");
@@ -144,6 +144,6 @@ test("the included store stays linearizable on a slow, lossy network with partit
   const outfile = join(cwd, "store.cjs");
   await build({ entryPoints: ["test/store-node/main.ts"], bundle: true, platform: "node", outfile, logLevel: "error" });
   const network = "--set latency-ms=10,latency-dist=uniform,loss=0.02,fault-interval-ms=2000 --nemesis partition";
-  const { code, summary } = await patientRun(outfile, `--workload lin-kv --time-limit 8s --rate 30 ${network}`, cwd);
+  const { code, summary } = await lenientRun(outfile, `--workload lin-kv --time-limit 8s --rate 30 ${network}`, cwd);
   expect([code, summary]).toEqual([0, expect.stringContaining("faults are consistent")]);
 });

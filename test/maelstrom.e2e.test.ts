@@ -8,14 +8,14 @@ import {
   documentOf,
   isolateCleaning,
   minos,
-  patientPlan,
+  lenientPlan,
   processesWith,
   startMinos,
   temporaryFolder,
 } from "./testing/minos.js";
 
 test("nodes that ask a service are valid", async () => {
-  const plan = patientPlan({ workload: "lin-kv", nodes: 2, time_limit_ms: "1s", operation_timeout_ms: "10s", seed: 1 });
+  const plan = lenientPlan({ workload: "lin-kv", nodes: 2, time_limit_ms: "1s", operation_timeout_ms: "10s", seed: 1 });
   const args = ["run", "--program", `${mistaken("lin-kv")} fixed`, ...plan, "--json"];
   const ended = await minos(args, { cwd: temporaryFolder() });
   expect([ended.code, documentOf(ended)["valid"]], ended.err).toEqual([0, true]);

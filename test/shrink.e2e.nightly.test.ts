@@ -1,6 +1,6 @@
 // `minos shrink` on real processes, with a mutant that needs a fault.
 import { expect, test } from "vitest";
-import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 
 test("a stale leader needs only its partition, and the new plan repeats that", { timeout: 600_000 }, async () => {
   const here = { cwd: temporaryFolder() };
@@ -8,7 +8,7 @@ test("a stale leader needs only its partition, and the new plan repeats that", {
     { kind: "pause", target: { by: "follower", group: 0 }, at_ms: 500, for_ms: 100, glitch: true },
     { kind: "partition", shape: "isolate-leader", scope: "group", group: 0, mode: "stall", at_ms: 3000, for_ms: 3000 },
   ];
-  const plan = patientPlan({ on: "local", nodes: 3, keys: 2, mutant: "M14", seed: 1, time_limit_ms: 8000, faults });
+  const plan = lenientPlan({ on: "local", nodes: 3, keys: 2, mutant: "M14", seed: 1, time_limit_ms: 8000, faults });
   expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink store/m);
   const shrunk = documentOf(await minos(["shrink", "store/latest", "--repeats", "1", "--json"], here));
   expect(shrunk).toMatchObject({

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { readProcess, sendSignal } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
-import { isolateCleaning, minos, patientPlan, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
+import { isolateCleaning, minos, lenientPlan, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
 
 /** Starts a run of one program with a stray child. `strays` lists those that live. */
 function runWithStray(fields: Readonly<Record<string, unknown>>) {
@@ -18,7 +18,7 @@ exec "${process.execPath}" "${resolve("examples/maelstrom/node.js")}"`;
   writeFileSync(join(cwd, "node"), script, { mode: 0o755 });
   const strays = () => processesWith(name);
   onTestFinished(() => strays().forEach((pid) => sendSignal({ pid }, "SIGKILL")));
-  const plan = patientPlan({ workload: "echo", nodes: 1, rate_per_s: 20, operation_timeout_ms: "10s", ...fields });
+  const plan = lenientPlan({ workload: "echo", nodes: 1, rate_per_s: 20, operation_timeout_ms: "10s", ...fields });
   return { cwd, strays, started: startMinos(["run", "--program", "./node", ...plan], { cwd }) };
 }
 
@@ -72,7 +72,7 @@ test.for([
     LIKE_MACOS_LOG: join(cwd, "calls.txt"),
   };
   const args = "run --nodes 1 --replication 1 --nemesis none --rate 10 --time-limit 10m".split(" ");
-  const started = startMinos([...args, ...patientPlan()], { cwd, environment });
+  const started = startMinos([...args, ...lenientPlan()], { cwd, environment });
   const nodes = () => processesWith(`--data ${cwd}`);
   onTestFinished(() => nodes().forEach((pid) => sendSignal({ pid }, "SIGKILL")));
   await started.errMatches(/\d+ operations/);

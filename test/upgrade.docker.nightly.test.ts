@@ -5,10 +5,10 @@ import { nodeNames } from "../cluster/index.js";
 import { describeWithCompose, nodeImage, writeProject } from "../docker/compose/testing/tiny-project.js";
 import { connectEngine } from "../docker/index.js";
 import { compose, docker, run, store, workloads, type System, type Test } from "../library/index.js";
-import { patientFloors, temporaryFolder } from "./testing/minos.js";
+import { lenientFloors, temporaryFolder } from "./testing/minos.js";
 
 async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeTo">) {
-  const rest = { workload: workloads.register, seed: 1, load: { timeLimitMs: 5_000, keys: 2 }, floors: patientFloors };
+  const rest = { workload: workloads.register, seed: 1, load: { timeLimitMs: 5_000, keys: 2 }, floors: lenientFloors };
   return (await run({ ...parts, ...rest }, { results: temporaryFolder() })).verdict;
 }
 

@@ -3,12 +3,12 @@ import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { run as runTest, simulation, store, workloads, type System } from "../library/index.js";
-import { documentOf, minos, patientPlan, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 
 const runIn = async (cwd: string, ...args: readonly string[]) =>
   documentOf(await minos(["run", ...args, "--json"], { cwd }));
 const planOf = (nodes: number) =>
-  patientPlan({ nodes, seed: 1, keys: 2, time_limit_ms: "5s", operation_timeout_ms: 500 });
+  lenientPlan({ nodes, seed: 1, keys: 2, time_limit_ms: "5s", operation_timeout_ms: 500 });
 
 test("an upgrade to a compatible version is valid, and names the versions", async () => {
   const run = await runIn(temporaryFolder(), ...planOf(3), "--upgrade-to", "next");

@@ -43,7 +43,7 @@ test("each kind of forbidden import is found, with its place", () => {
   ]);
 });
 
-test("two folders of a room may not import values from each other, not even by way of a third; types may", () => {
+test("two folders of a module may not import values from each other, not even by way of a third; types may", () => {
   const root = tree({
     "checker/a/one.ts": values("../b/two.js"),
     "checker/b/two.ts": values("../c/three.js"),
@@ -128,7 +128,7 @@ test("only one line outside of a removable folder may import it", () => {
   ]);
 });
 
-test("types of cluster are allowed to system, and tests may join rooms", () => {
+test("types of cluster are allowed to system, and tests may join modules", () => {
   const root = tree({
     "system/index.ts": 'import type { Client } from "../cluster/index.js";\nexport type C = Client;\n',
     "history/far.test.ts": 'import "../cli/index.js";\n',

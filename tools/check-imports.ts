@@ -1,5 +1,5 @@
-// Checks the import rules of ARCHITECTURE.md. A room is a folder with a row there. It may import only the
-// index.ts of the rooms in its row, and some only as types. A pure folder imports only itself.
+// Checks the import rules of ARCHITECTURE.md. A module is a folder with a row there. It may import only the
+// index.ts of the modules in its row, and some only as types. A pure folder imports only itself.
 // No files import values from each other in a circle, only some folders compare names,
 // and no file decides by the wording of a message of Minos.
 // Only a source reads the options that name a program, a compose file or a client.
@@ -16,7 +16,7 @@ import {
   pureFolders,
   readsOtherPrograms,
   removableFolders,
-  rooms,
+  modules,
   shippedNames,
 } from "./import-rules.js";
 import { matchedMessages } from "./matched-messages.js";
@@ -61,13 +61,13 @@ const targetOf = (path: string, { specifier }: ImportFound): string =>
 /** The viewer is a program of its own, which takes single files from other folders. */
 const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/");
 
-const innermostFirst = Object.keys(rooms).toSorted((one, other) => other.length - one.length);
-const roomOf = (path: string): string => innermostFirst.find((room) => path.startsWith(`${room}/`)) ?? "";
+const innermostFirst = Object.keys(modules).toSorted((one, other) => other.length - one.length);
+const moduleOf = (path: string): string => innermostFirst.find((module) => path.startsWith(`${module}/`)) ?? "";
 
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
 function problemWith(path: string, found: ImportFound): string | null {
-  const room = roomOf(path);
-  const rule = rooms[room];
+  const module = moduleOf(path);
+  const rule = modules[module];
   if (rule === undefined || isOfViewer(path)) return null;
   const pure = pureFolders.find((folder) => path.startsWith(folder));
   if (!found.specifier.startsWith(".")) {
@@ -76,16 +76,16 @@ function problemWith(path: string, found: ImportFound): string | null {
   const target = targetOf(path, found);
   if (pure !== undefined && !target.startsWith(pure))
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
-  const targetRoom = roomOf(target);
-  if (targetRoom === room) return null;
-  if (rooms[targetRoom] === undefined) return `"${target}" is in no room`;
-  const permission = rule.may[targetRoom];
-  if (permission === undefined) return `${room} may not import ${targetRoom}`;
-  if (permission === "type" && !found.typeOnly) return `${room} may import only types of ${targetRoom}`;
+  const targetModule = moduleOf(target);
+  if (targetModule === module) return null;
+  if (modules[targetModule] === undefined) return `"${target}" is in no module`;
+  const permission = rule.may[targetModule];
+  if (permission === undefined) return `${module} may not import ${targetModule}`;
+  if (permission === "type" && !found.typeOnly) return `${module} may import only types of ${targetModule}`;
   // A backend has an entry of its own, which loads the rest of its folder only for a run.
-  return target === `${targetRoom}/index.js` || target === `${targetRoom}/backend.js`
+  return target === `${targetModule}/index.js` || target === `${targetModule}/backend.js`
     ? null
-    : `${targetRoom}'s inside ("${target}"): import ${targetRoom}/index.js`;
+    : `${targetModule}'s inside ("${target}"): import ${targetModule}/index.js`;
 }
 
 function sourceFiles(root: string, folder: string): string[] {
@@ -103,9 +103,9 @@ export function checkTree(
   names: Names,
 ): { readonly files: number; readonly problems: readonly string[] } {
   const present = new Set(readdirSync(root));
-  const files = Object.keys(rooms)
-    .filter((room) => present.has(room))
-    .flatMap((room) => sourceFiles(root, room));
+  const files = Object.keys(modules)
+    .filter((module) => present.has(module))
+    .flatMap((module) => sourceFiles(root, module));
   const problems: string[] = [];
   const edges: Edge[] = [];
   const entrances = new Map<string, string>();
@@ -144,13 +144,13 @@ interface Edge {
   readonly place: string;
 }
 
-/** The imports between the folders of one room. The files that these folders share do not count. */
+/** The imports between the folders of one module. The files that these folders share do not count. */
 function betweenFolders(edges: readonly Edge[]): readonly Edge[] {
   return edges.flatMap((edge) => {
     if (isOfViewer(edge.from)) return [];
-    const room = roomOf(edge.from);
-    if (room !== roomOf(edge.to)) return [];
-    const [from, to] = [edge.from, edge.to].map((path) => new RegExp(`^${room}/[^/]+(?=/)`).exec(path)?.[0]);
+    const module = moduleOf(edge.from);
+    if (module !== moduleOf(edge.to)) return [];
+    const [from, to] = [edge.from, edge.to].map((path) => new RegExp(`^${module}/[^/]+(?=/)`).exec(path)?.[0]);
     return from && to && from !== to ? [{ ...edge, from, to }] : [];
   });
 }

@@ -4,15 +4,15 @@ import type { Names } from "./compared-names.js";
 /** `value`: anything; `type`: only `import type`. */
 export type Permission = "value" | "type";
 
-export interface Room {
-  /** Rooms it may import, by name, and how. */
+export interface Module {
+  /** Modules it may import, by name, and how. */
   readonly may: Readonly<Record<string, Permission>>;
 }
 
-const value = (...rooms: string[]): Record<string, Permission> =>
-  Object.fromEntries(rooms.map((room) => [room, "value"]));
-const type = (...rooms: string[]): Record<string, Permission> =>
-  Object.fromEntries(rooms.map((room) => [room, "type"]));
+const value = (...modules: string[]): Record<string, Permission> =>
+  Object.fromEntries(modules.map((module) => [module, "value"]));
+const type = (...modules: string[]): Record<string, Permission> =>
+  Object.fromEntries(modules.map((module) => [module, "type"]));
 
 const belowPlan = [
   "history",
@@ -34,7 +34,7 @@ const belowPlan = [
 ];
 
 /** A file belongs to the innermost folder that has a row. */
-export const rooms: Readonly<Record<string, Room>> = {
+export const modules: Readonly<Record<string, Module>> = {
   history: { may: {} },
   checker: { may: value("history") },
   cluster: { may: { ...value("history"), ...type("checker", "nemesis", "run") } },
@@ -74,7 +74,7 @@ export const pureFolders: readonly string[] = ["system/store/core/"];
 /** One line imports each of these folders, so that deleting the folder breaks nothing else. */
 export const removableFolders: readonly string[] = ["maelstrom/", "system/store/mutants/"];
 
-/** Tests may import any room, because they are not part of the product. */
+/** Tests may import any module, because they are not part of the product. */
 export function isTest(path: string): boolean {
   return path.endsWith(".test.ts") || path.includes("/testing/");
 }

@@ -1,7 +1,8 @@
 // What a batch knows about one run. A process and a thread give the same fields.
 import type { Cause, UnknownReason, Validity } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
-import { failureOf, moduleErrorOf, type Coverage, type ExitCode, type MachineLoad } from "../../run/index.js";
+import { failureOf, moduleErrorOf, type Coverage, type ExitCode } from "../../run/index.js";
+import type { MachineLoad } from "../../reports/index.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
 export interface RunSummary {

@@ -80,15 +80,15 @@ export function drawShape(seed: number, random: Random, input: ShapeInput): Shap
   // A write blocks a client of a leader that is cut off. In a duel, some must be left to read.
   if (boundMs !== null && loadFactor === 1 && random.fork("duel").chance(0.35))
     return { ...shape, directed: "duels", size: smallest(), loadFactor: 2, perNode: 6 };
-  const mayAimAtLeaders = system.electsLeaders === true && loadFactor === 1;
+  const mayTargetLeaders = system.electsLeaders === true && loadFactor === 1;
   // Late answers need a free client at the old leader even after the election.
-  if (mayAimAtLeaders && random.fork("answers").chance(0.08))
+  if (mayTargetLeaders && random.fork("answers").chance(0.08))
     return { ...shape, directed: "late-answers", size: smallest(), loadFactor: 2, perNode: 24 };
   // Only a large group tells a majority from a fixed number of nodes.
-  if (mayAimAtLeaders && fits(seven) && random.fork("halves").chance(0.07))
+  if (mayTargetLeaders && fits(seven) && random.fork("halves").chance(0.07))
     return { ...shape, directed: "splits", size: seven, perNode: 4 };
   // Clients wait long on slow links. More of them keep writes under way during each handshake.
-  if (mayAimAtLeaders && random.fork("links").chance(0.13))
+  if (mayTargetLeaders && random.fork("links").chance(0.13))
     return { ...shape, directed: "flaky-links", size: smallest(), loadFactor: 2, perNode: 12 };
   const picked = random.pick(fitting);
   const grows = picked.replication === 5 && fits(seven) && loadFactor === 1 && random.fork("seven").chance(0.25);

@@ -47,7 +47,7 @@ export function campaignRunner({ plans, words }: CampaignWork, around: Surroundi
     // The runs of a job leave nothing in its folder before they end, and their processes may be anywhere.
     ...(isJob(header)
       ? { collect: (run, result) => moveRun(resultsFolder, runNameOf(header, run), result, around) }
-      : { settle: () => settle(around) }),
+      : { cleanUp: () => cleanUp(around) }),
   };
 }
 
@@ -88,7 +88,7 @@ function isData(path: string): boolean {
 }
 
 /** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
-async function settle({ record, executable, note }: Surroundings): Promise<void> {
+async function cleanUp({ record, executable, note }: Surroundings): Promise<void> {
   const { header, folder, tally } = record;
   const begun = [...runsOf(header, record.shard)]
     .map((run) => ({ ...tally.state(run), run, name: runNameOf(header, run) }))

@@ -17,7 +17,7 @@ export interface Runner {
   /** Called when a run has ended. Returns the result that counts. */
   collect?(run: number, result: RunSummary): RunSummary;
   /** Deals with what a killed session left, before the first run starts. */
-  settle?(): Promise<void>;
+  cleanUp?(): Promise<void>;
 }
 
 export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
@@ -74,7 +74,7 @@ export function* openRuns(record: BatchRecord): Generator<number> {
 /** Makes and records the open runs. Returns why it stopped early, or null. */
 export async function performSession(session: Session, observer: SessionObserver): Promise<string | null> {
   const { record, runner } = session;
-  await runner.settle?.();
+  await runner.cleanUp?.();
   record.begin();
   return performRuns(session, openRuns(record), observer);
 }

@@ -1,4 +1,4 @@
-// One life of a node, from its start to the end of its last process.
+// One incarnation of a node, from its start to the end of its last process.
 import { setTimeout as elapse } from "node:timers/promises";
 import type { ProcessFacts } from "../index.js";
 import type { ChildRecord } from "./registry.js";

@@ -42,7 +42,7 @@ export class SimulatedNode {
   turns = 0;
   exit: { readonly code: number | null; readonly signal: string | null } | null = null;
   node: DeterministicNode | null = null;
-  /** Its last wipe was part of a change of members, so it must serve again. */
+  /** Its last wipe was part of a membership change, so it must serve again. */
   isReplaced = false;
   readonly #identity: NodeIdentity;
   readonly #tickNs: number;

@@ -10,7 +10,7 @@ import { until } from "../../cluster/testing/until.js";
 import { leftoversOf } from "../testing/leftovers.js";
 import { useOwnRegistry } from "../../cluster/local/testing/own-registry.js";
 import { isNightly } from "../../test/testing/cases.js";
-import { minos, patientPlan, startMinos, temporaryFolder, type Ended } from "../../test/testing/minos.js";
+import { minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "../../test/testing/minos.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { describeWithCompose, nodeImage, writeProject } from "./testing/tiny-project.js";
 
@@ -24,7 +24,7 @@ async function project(more: Parameters<typeof writeProject>[3] = {}, count = 2)
   const file = await writeProject(cwd, tinySystem(), nodeNames(count), { "x-minos": quick, ...more });
   const args = (faults: readonly object[], timeLimit: string) => [
     ...`run --compose compose.json --concurrency 1n --keys 1 --rate 40 --time-limit ${timeLimit}`.split(" "),
-    ...patientPlan(faults.length === 0 ? { nemesis: "none" } : { faults, operation_timeout_ms: 300 }),
+    ...lenientPlan(faults.length === 0 ? { nemesis: "none" } : { faults, operation_timeout_ms: 300 }),
   ];
   return { cwd, file, args };
 }
@@ -77,7 +77,7 @@ await describeWithCompose("minos run --compose", () => {
       { services: { tests: { image, volumes } }, "x-minos": { ...quick, client: "tests" } },
       3,
     );
-    const aimed = [
+    const targeted = [
       ...["kill", "terminate", "pause", "power-cut", "memory-limit"].map((kind) => ({ kind })),
       { kind: "cpu-quota", cores: 0.01 },
       { kind: "latency", latency_ms: 150, jitter_ms: 10 },
@@ -90,7 +90,7 @@ await describeWithCompose("minos run --compose", () => {
       mode,
       links: ["n1>n2", "n3>n2"],
     }));
-    const faults = [...aimed, ...cuts].map((fault, index) => at(index, fault));
+    const faults = [...targeted, ...cuts].map((fault, index) => at(index, fault));
     const ended = await minos([...args(faults, "40s"), "--client", "node /client.mjs"], { cwd });
     expect(ended.code, ended.out + ended.err).toBe(0);
     for (const stage of ["confirmed-on", "confirmed-off"])

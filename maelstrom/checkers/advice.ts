@@ -4,7 +4,7 @@ import { fieldOf, type JsonValue, type Operation } from "../../history/index.js"
 import { endNs, isRefusedCas, keysWritten, listOf, stepsIn, type Violation } from "../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
-const oldCopy = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
+const staleRead = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
 const twoSteps = "a cas compares and writes in two steps, or on a copy that the other nodes do not share";
 const overwritten =
   "a transaction does not exclude the others between its read and its write. Write with a cas, and start again if it fails";
@@ -28,7 +28,7 @@ function valuesOf(operation: Operation, key: JsonValue) {
 }
 
 /** Whether `read` missed `write` only because its node lags. A lost write looks the same at first. */
-function isOldCopy(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
+function isStaleRead(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   if (read.node === write.node || endNs(write) >= read.callNs) return false;
   const isFaultFree = faultBetween(run.faults, -Infinity, endNs(read)) === undefined;
   return isFaultFree ? isFoundAfter(run, read, write, key) : isCutOff(run, read, write);
@@ -72,7 +72,7 @@ function ofRegisters(violation: Violation, run: ProgramRun): string | false {
   );
   const [read, write] = [run.operations[culprit], run.operations[by]];
   if (name !== "stale read" || read?.function !== "get" || write === undefined) return false;
-  return isOldCopy(run, read, write, key) && oldCopy;
+  return isStaleRead(run, read, write, key) && staleRead;
 }
 
 function ofTransactions({ class: name, counterexample, timeNs }: Violation, run: ProgramRun): string | false {
@@ -83,8 +83,8 @@ function ofTransactions({ class: name, counterexample, timeNs }: Violation, run:
     return (
       edges.some(({ kind, from, to, key }) => {
         const [read, write] = [shown[from], shown[to]];
-        return kind === "rw" && read !== undefined && write !== undefined && isOldCopy(run, read, write, key);
-      }) && oldCopy
+        return kind === "rw" && read !== undefined && write !== undefined && isStaleRead(run, read, write, key);
+      }) && staleRead
     );
   // Transactions that follow each other cannot interleave, and across a fault they need not.
   const overlap = (one: Operation, other: Operation): boolean =>

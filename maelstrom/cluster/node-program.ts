@@ -36,7 +36,7 @@ export interface NodeProgramOptions extends NodeHooks {
 /** A process that the program left behind can keep its pipes open for ever. */
 const lastOutputMs = 200;
 
-interface Life {
+interface Incarnation {
   readonly child: ChildProcessWithoutNullStreams;
   readonly incarnation: string;
   readonly ended: Promise<void>;
@@ -47,7 +47,7 @@ interface Life {
 export class NodeProgram implements ProgramNode {
   readonly #log: LimitedFile;
   readonly #times: LogTimes;
-  #life: Life | null = null;
+  #current: Incarnation | null = null;
   #starts = 0;
   #unsent = "";
   #output: OutputLines | null = null;
@@ -69,11 +69,11 @@ export class NodeProgram implements ProgramNode {
 
   /** Only its first process. */
   get pids(): readonly number[] {
-    return this.isRunning ? [this.#life?.child.pid ?? []].flat() : [];
+    return this.isRunning ? [this.#current?.child.pid ?? []].flat() : [];
   }
 
   get isRunning(): boolean {
-    return this.#life?.isOver === false && !this.#life.isEndRequested;
+    return this.#current?.isOver === false && !this.#current.isEndRequested;
   }
 
   get unfinishedLine(): string {
@@ -81,7 +81,7 @@ export class NodeProgram implements ProgramNode {
   }
 
   get unreadBytes(): number {
-    return (this.#life?.child.stdin.writableLength ?? 0) + this.#unsent.length;
+    return (this.#current?.child.stdin.writableLength ?? 0) + this.#unsent.length;
   }
 
   /** Minos does not see what a process reads, so it goes by the name. */
@@ -98,7 +98,7 @@ export class NodeProgram implements ProgramNode {
   async start(): Promise<void> {
     const { node, command, directory, place, processes, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
-    await this.#life?.ended;
+    await this.#current?.ended;
     const launch = launchOf(command);
     const [file, ...args] = launch.command;
     const [marked, markedArgs] =
@@ -125,7 +125,7 @@ export class NodeProgram implements ProgramNode {
     child.stderr.on("data", (bytes: Buffer) => this.#keep(bytes));
     this.#starts += 1;
     const incarnation = String(this.#starts);
-    this.#life = { child, incarnation, isEndRequested: false, isOver: false, ended: this.#watch(child) };
+    this.#current = { child, incarnation, isEndRequested: false, isOver: false, ended: this.#watch(child) };
     emit({ type: "started", node, pid: child.pid ?? null, incarnation });
   }
 
@@ -136,14 +136,14 @@ export class NodeProgram implements ProgramNode {
   }
 
   readonly #flush = (): void => {
-    this.#life?.child.stdin.write(this.#unsent);
+    this.#current?.child.stdin.write(this.#unsent);
     this.#unsent = "";
   };
 
   end(signal: NodeJS.Signals): void {
-    if (this.#life?.isOver !== false) return;
-    this.#life.isEndRequested = true;
-    signalAll(this.#life.child, signal);
+    if (this.#current?.isOver !== false) return;
+    this.#current.isEndRequested = true;
+    signalAll(this.#current.child, signal);
   }
 
   async pause(): Promise<void> {
@@ -163,7 +163,7 @@ export class NodeProgram implements ProgramNode {
 
   async observe(): Promise<ProcessObservation> {
     const { node } = this.options;
-    const { child, incarnation = null, isOver = false } = this.#life ?? {};
+    const { child, incarnation = null, isOver = false } = this.#current ?? {};
     const table = this.#paused.length === 0 || isOver ? null : await operatingSystem.processes(this.#paused);
     const living = this.#paused.flatMap((pid) => table?.factsOf(pid) ?? []).filter(({ state }) => state !== "exited");
     const isPaused = living.length > 0 && living.every(({ state }) => state === "paused");
@@ -182,23 +182,23 @@ export class NodeProgram implements ProgramNode {
   /** Kills the program and closes its log. Returns false if it did not end within `limitMs`. */
   async destroy(limitMs: number): Promise<boolean> {
     this.end("SIGKILL");
-    await Promise.race([this.#life?.ended, elapse(limitMs, undefined, { ref: false })]);
-    for (const stream of this.#life?.child.stdio ?? []) stream?.destroy();
+    await Promise.race([this.#current?.ended, elapse(limitMs, undefined, { ref: false })]);
+    for (const stream of this.#current?.child.stdio ?? []) stream?.destroy();
     this.#times.close();
     this.#log.close();
-    return this.#life?.isOver !== false;
+    return this.#current?.isOver !== false;
   }
 
-  #living(): Life {
-    if (this.#life === null || this.#life.isOver) throw new ClusterError(`${this.options.node} is not running`);
-    return this.#life;
+  #living(): Incarnation {
+    if (this.#current === null || this.#current.isOver) throw new ClusterError(`${this.options.node} is not running`);
+    return this.#current;
   }
 
   async #watch(child: ChildProcessWithoutNullStreams): Promise<void> {
     const closed = new Promise((resolve) => child.once("close", resolve));
     await new Promise((resolve) => child.once("exit", resolve));
-    const life = this.#living();
-    const expected = life.isEndRequested;
+    const current = this.#living();
+    const expected = current.isEndRequested;
     if (!isWindows) signalAll(child, "SIGKILL");
     const { node, emit, processes, place } = this.options;
     await processes?.killNode(place).catch((error: unknown) => {
@@ -207,7 +207,7 @@ export class NodeProgram implements ProgramNode {
     await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
     for (const stream of child.stdio) stream?.destroy();
     const logTail = expected ? [] : await readTail(this.#log.path);
-    life.isOver = true;
+    current.isOver = true;
     emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, logTail });
   }
 

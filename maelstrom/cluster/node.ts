@@ -36,7 +36,7 @@ export interface NodeHooks {
 
 export const maxLineBytes = 32 * 2 ** 20;
 
-/** Splits the standard output of one life of a node into lines. */
+/** Splits the standard output of one incarnation of a node into lines. */
 export class OutputLines {
   unfinished = "";
 

@@ -20,7 +20,7 @@ async function expectAlike(code: Code): Promise<string> {
   onTestFinished(() => void child.kill());
   child.stdin.on("error", () => undefined).write(input);
   const [output] = await Promise.all([text(child.stdout), once(child, "exit")]);
-  // The second life gets the realm of the first.
+  // The second incarnation gets the realm of the first.
   for (const seed of [1, 2]) {
     const seen = await live(file, { seed, atMs: { 0: (guest) => guest.input(input) } });
     expect(seen.output, seen.errors).toBe(output);

@@ -51,7 +51,7 @@ describe("time and chance", () => {
   });
 });
 
-describe("lives", () => {
+describe("incarnations", () => {
   test.each([
     ["globalThis.mark", "mark = 1"],
     ["[].mark", "Array.prototype.mark = 1"],
@@ -59,7 +59,7 @@ describe("lives", () => {
     ["setTimeout.mark", "setTimeout = { mark: 1 }"],
     ["console.mark", "console = { ...console, mark: 1 }"],
     ["fs.mark ?? console.mark ?? process.env.mark", "fs.mark = console.mark = process.env.mark = 1"],
-  ])("the next life does not see %s", async (mark, change) => {
+  ])("the next incarnation does not see %s", async (mark, change) => {
     const code = `console.log(${mark}); ${change}; console.log(${mark});`;
     expect((await run(code)).output + (await run(code)).output).toBe("undefined\n1\n".repeat(2));
   });

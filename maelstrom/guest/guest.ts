@@ -1,13 +1,13 @@
-// One life of a program, from its start to its exit or its kill.
+// One incarnation of a program, from its start to its exit or its kill.
 import type { Random } from "../../history/index.js";
 import { Modules } from "./code/modules.js";
 import type { GuestProgram } from "./code/program.js";
 import type { GuestDisk } from "./files/disk.js";
 import { OpenFiles } from "./files/open-files.js";
-import { EventLoop, type GuestClock, type GuestEnd } from "./life/event-loop.js";
-import type { Life } from "./life/life.js";
-import type { Realm } from "./life/realm.js";
-import { drain, takeTurn } from "./life/turn.js";
+import { EventLoop, type GuestClock, type GuestEnd } from "./incarnation/event-loop.js";
+import type { Incarnation } from "./incarnation/incarnation.js";
+import type { Realm } from "./incarnation/realm.js";
+import { drain, takeTurn } from "./incarnation/turn.js";
 import { createBuiltin } from "./node/builtins.js";
 import { createRealm } from "./node/globals.js";
 import { GuestProcess } from "./node/process.js";
@@ -15,14 +15,14 @@ import { GuestProcess } from "./node/process.js";
 export interface GuestOptions {
   readonly program: GuestProgram;
   readonly disk: GuestDisk;
-  /** A stream for this life alone. */
+  /** A stream for this incarnation alone. */
   readonly random: Random;
   readonly clock: GuestClock;
   /** A piece of standard output. It comes during the guest's turn, so plan an event, and resolve no promise. */
   readonly onOutput: (text: string) => void;
   /** The same for standard error. */
   readonly onError: (text: string) => void;
-  /** The life has ended by itself. This comes in an event of its own. */
+  /** The incarnation has ended by itself. This comes in an event of its own. */
   readonly onEnd: (end: GuestEnd) => void;
 }
 
@@ -35,7 +35,7 @@ export interface Guest {
   resume(): void;
   /** Sends a signal that a program can handle, and that otherwise ends it. */
   signal(signal: NodeJS.Signals): void;
-  /** Ends the life without `onEnd`. Also call it after a run, because the next life then starts faster. */
+  /** Ends the incarnation without `onEnd`. Also call it after a run, because the next one then starts faster. */
   kill(): void;
 }
 
@@ -50,17 +50,17 @@ function checkDraining(): void {
   if (!hasRun) throw new Error("the clock of a simulated program must not run inside of a promise");
 }
 
-function createLife(options: GuestOptions): Life {
+function createIncarnation(options: GuestOptions): Incarnation {
   const { program, disk, random, clock, onEnd } = options;
   const realm = pooledRealms.pop() ?? createRealm();
   const loop = new EventLoop(clock, random.fork("loop"), {
-    turn: (run) => takeTurn(life, run),
-    onIdle: () => life.process.exitIfIdle(),
+    turn: (run) => takeTurn(incarnation, run),
+    onIdle: () => incarnation.process.exitIfIdle(),
     onOver: () => void (pooledRealms.length < maxPooledRealms && realm.reset() && pooledRealms.push(realm)),
     onEnd,
   });
   const builtins = new Map<string, object>();
-  const life: Life = {
+  const incarnation: Incarnation = {
     loop,
     realm,
     random,
@@ -74,13 +74,13 @@ function createLife(options: GuestOptions): Life {
       return module;
     },
   };
-  return life;
+  return incarnation;
 }
 
-/** Starts a life. The program loads in an event at the clock's present time. */
+/** Starts an incarnation. The program loads in an event at the clock's present time. */
 export function startGuest(options: GuestOptions): Guest {
   const { clock } = options;
-  const { loop, process, modules } = createLife(options);
+  const { loop, process, modules } = createIncarnation(options);
   clock.at(clock.nowNs, checkDraining);
   loop.request(0, () => modules.runMain());
   let heldBytes = 0;

@@ -22,7 +22,7 @@ interface Exit {
   readonly signal: string | null;
 }
 
-interface Life {
+interface Incarnation {
   readonly guest: Guest;
   readonly input: Pipe;
   readonly output: Pipe;
@@ -33,7 +33,7 @@ interface Life {
 }
 
 export class VirtualNode implements ProgramNode {
-  #life: Life | null = null;
+  #current: Incarnation | null = null;
   #starts = 0;
   #isHalted = false;
   #hasSpoken = false;
@@ -45,15 +45,15 @@ export class VirtualNode implements ProgramNode {
   }
 
   get isRunning(): boolean {
-    return this.#life?.exit === null && !this.#life.isEndRequested;
+    return this.#current?.exit === null && !this.#current.isEndRequested;
   }
 
   get unfinishedLine(): string {
-    return this.#life?.lines.unfinished ?? "";
+    return this.#current?.lines.unfinished ?? "";
   }
 
   get unreadBytes(): number {
-    return this.#life === null ? 0 : this.#life.input.waitingBytes + this.#life.guest.unreadBytes();
+    return this.#current === null ? 0 : this.#current.input.waitingBytes + this.#current.guest.unreadBytes();
   }
 
   stateFile(): string | undefined {
@@ -63,61 +63,61 @@ export class VirtualNode implements ProgramNode {
   async start(): Promise<void> {
     const { node, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
-    // The last life may have ignored SIGTERM.
+    // The last incarnation may have ignored SIGTERM.
     this.end("SIGKILL");
-    this.#life?.output.flush();
+    this.#current?.output.flush();
     this.#starts += 1;
-    this.#life = this.#newLife(this.options.random.fork(`life ${this.#starts}`));
+    this.#current = this.#newIncarnation(this.options.random.fork(`life ${this.#starts}`));
     if (this.#isHalted) this.halt();
     emit({ type: "started", node, pid: null, incarnation: String(this.#starts) });
   }
 
   write(line: string): void {
-    this.#life?.input.write(`${line}\n`);
+    this.#current?.input.write(`${line}\n`);
   }
 
   end(signal: "SIGKILL" | "SIGTERM"): void {
-    const life = this.#life;
-    if (life?.exit !== null) return;
-    life.isEndRequested = true;
-    if (signal === "SIGTERM") return void this.options.clock.after(0, () => life.guest.signal(signal));
-    life.guest.kill();
-    this.#exited(life, { code: null, signal });
+    const current = this.#current;
+    if (current?.exit !== null) return;
+    current.isEndRequested = true;
+    if (signal === "SIGTERM") return void this.options.clock.after(0, () => current.guest.signal(signal));
+    current.guest.kill();
+    this.#exited(current, { code: null, signal });
   }
 
   async pause(): Promise<void> {
-    if (this.#life?.exit !== null) throw new ClusterError(`${this.options.node} is not running`);
-    this.#life.isPaused = true;
-    this.#life.guest.pause();
+    if (this.#current?.exit !== null) throw new ClusterError(`${this.options.node} is not running`);
+    this.#current.isPaused = true;
+    this.#current.guest.pause();
   }
 
   resume(): void {
-    if (this.#life?.isPaused !== true) return;
-    this.#life.isPaused = false;
-    this.#life.guest.resume();
+    if (this.#current?.isPaused !== true) return;
+    this.#current.isPaused = false;
+    this.#current.guest.resume();
   }
 
   async observe(): Promise<ProcessObservation> {
-    const life = this.#life;
+    const last = this.#current;
     return {
       node: this.options.node,
-      state: life === null ? "never-started" : life.exit !== null ? "exited" : life.isPaused ? "paused" : "running",
+      state: last === null ? "never-started" : last.exit !== null ? "exited" : last.isPaused ? "paused" : "running",
       pid: null,
-      incarnation: life === null ? null : String(this.#starts),
+      incarnation: last === null ? null : String(this.#starts),
       cpuTimeMs: 0,
       mayIdle: true,
-      exitCode: life?.exit?.code ?? null,
-      exitSignal: life?.exit?.signal ?? null,
+      exitCode: last?.exit?.code ?? null,
+      exitSignal: last?.exit?.signal ?? null,
     };
   }
 
   /** The run is over. None of the program's code runs from now on, and that is no exit. */
   halt(): void {
     this.#isHalted = true;
-    this.#life?.guest.kill();
+    this.#current?.guest.kill();
   }
 
-  #newLife(random: Random): Life {
+  #newIncarnation(random: Random): Incarnation {
     const { program, disk, clock, log, onError } = this.options;
     const lines = new OutputLines(this.options);
     const output = new Pipe(clock.queue, clock.noise(random.fork("output")), (text) => lines.read(text));
@@ -135,19 +135,19 @@ export class VirtualNode implements ProgramNode {
         log.append(clock.nowNs(), text);
         onError(text);
       },
-      onEnd: (end) => this.#ended(life, end),
+      onEnd: (end) => this.#ended(current, end),
     });
-    const life: Life = { guest, input, output, lines, isPaused: false, isEndRequested: false, exit: null };
-    return life;
+    const current: Incarnation = { guest, input, output, lines, isPaused: false, isEndRequested: false, exit: null };
+    return current;
   }
 
-  #ended(life: Life, end: GuestEnd): void {
+  #ended(current: Incarnation, end: GuestEnd): void {
     if (end.type === "not-simulated") return this.options.onNotSimulated(end.reason);
     // Packages probe odd corners of Node.js while they load. Only real time tells whose mistake an early end is.
-    if (!this.#hasSpoken && !life.isEndRequested) return this.options.onNotSimulated(this.#earlyEnd());
+    if (!this.#hasSpoken && !current.isEndRequested) return this.options.onNotSimulated(this.#earlyEnd());
     // Its last lines may show the mistake.
-    life.output.flush();
-    this.#exited(life, end.type === "exit" ? { code: end.code, signal: null } : { code: null, signal: end.signal });
+    current.output.flush();
+    this.#exited(current, end.type === "exit" ? { code: end.code, signal: null } : { code: null, signal: end.signal });
   }
 
   #earlyEnd(): string {
@@ -156,11 +156,11 @@ export class VirtualNode implements ProgramNode {
     return `it ends before its first message, by its own mistake or by a gap of the simulation${said === undefined ? "" : ` (${shortened(said)})`}`;
   }
 
-  #exited(life: Life, exit: Exit): void {
-    if (life.exit !== null) return;
-    life.exit = exit;
+  #exited(current: Incarnation, exit: Exit): void {
+    if (current.exit !== null) return;
+    current.exit = exit;
     const { node, log, emit } = this.options;
-    const expected = life.isEndRequested;
+    const expected = current.isEndRequested;
     emit({ type: "exited", node, ...exit, expected, logTail: expected ? [] : log.lines().map(({ text }) => text) });
   }
 }

@@ -1,6 +1,6 @@
 // Restarts nodes that stay down after the final heal. Some systems need their last leader to serve.
 import type { Cluster, NodeName } from "../../cluster/index.js";
-import type { Patience } from "../faults/confirm.js";
+import type { Polling } from "../faults/confirm.js";
 
 /** The wait doubles each round, so that a node that cannot start does not flood its log. */
 const firstWaitMs = 500;
@@ -9,7 +9,7 @@ const firstWaitMs = 500;
 export async function bringBack(
   cluster: Cluster,
   nodes: readonly NodeName[],
-  delay: Patience["delay"],
+  delay: Polling["delay"],
   signal: AbortSignal,
 ): Promise<void> {
   for (let waitMs = firstWaitMs; !signal.aborted; waitMs *= 2) {

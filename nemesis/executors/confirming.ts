@@ -6,7 +6,7 @@ import { fieldOf, type FaultStage, type JsonValue } from "../../history/index.js
 import { bringBack } from "./bring-back.js";
 import type { FaultAction, Baseline } from "../faults/actions.js";
 import { Planner } from "./planner.js";
-import { confirm, type Patience } from "../faults/confirm.js";
+import { confirm, type Polling } from "../faults/confirm.js";
 import { withClaims, type PlannedFault } from "../faults/planning.js";
 import {
   defaultExecutorLimits,
@@ -58,7 +58,7 @@ class ConfirmingExecutor implements Executor {
   readonly #limits: ExecutorLimits;
   readonly #nowMs: () => number;
   readonly #delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  readonly #patience: Patience;
+  readonly #polling: Polling;
   readonly #observer: Observer;
   readonly #open = new Map<number, OpenFault>();
   /** The action of each fault, from its plan to its end. */
@@ -81,8 +81,8 @@ class ConfirmingExecutor implements Executor {
     this.#delay = options.delay ?? delayWithTimer;
     const clients = options.clients ?? null;
     this.#planner = new Planner(options.kinds, options.random);
-    this.#patience = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
-    this.#control = new NodeControl({ cluster: this.#cluster, clients, ...this.#limits, ...this.#patience });
+    this.#polling = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
+    this.#control = new NodeControl({ cluster: this.#cluster, clients, ...this.#limits, ...this.#polling });
     this.#observer = this.#control.observer;
   }
 
@@ -250,7 +250,7 @@ class ConfirmingExecutor implements Executor {
 
   /** Waits for a confirmation. `timeoutMs` extends the limit for a slow system. */
   #confirm(confirmation: Confirmation, signal: AbortSignal, timeoutMs = 0): Promise<Observation> {
-    return confirm(confirmation, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, timeoutMs), signal);
+    return confirm(confirmation, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
   }
 
   #confirmLinks(action: FaultAction, healed: boolean, confirmation: Confirmation): Confirmation {

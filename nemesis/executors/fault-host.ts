@@ -51,5 +51,5 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   control?(options: NodeControlOptions): NodeControl;
 }
 
-/** Unlike the other faults, a change of members takes time, and may have to wait for the final heal. */
+/** Unlike the other faults, a membership change takes time, and may have to wait for the final heal. */
 export const isChangeOfMembers = ({ kind }: Fault): boolean => kind.startsWith("member-");

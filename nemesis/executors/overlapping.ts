@@ -6,7 +6,7 @@ import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf, type FaultStage, type JsonValue } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { Planner } from "./planner.js";
-import { confirm, type Patience } from "../faults/confirm.js";
+import { confirm, type Polling } from "../faults/confirm.js";
 import {
   defaultExecutorLimits,
   type ActiveFault,
@@ -41,7 +41,7 @@ export class OverlappingExecutor implements Executor {
   readonly #stillOn: string[] = [];
   readonly #planner: Planner;
   readonly #control: NodeControl;
-  readonly #patience: Patience;
+  readonly #polling: Polling;
   /** For each trigger with `until_next`: the node that it holds now. */
   readonly #held = new Map<Trigger, { readonly node: NodeName; release(): Promise<void> }>();
   #originNs = 0;
@@ -53,10 +53,10 @@ export class OverlappingExecutor implements Executor {
     private readonly options: ExecutorRun,
   ) {
     const { cluster, kinds, random, nowMs, delay, clients = null } = options;
-    this.#patience = { nowMs, delay, pollMs: defaultExecutorLimits.pollMs };
+    this.#polling = { nowMs, delay, pollMs: defaultExecutorLimits.pollMs };
     this.#planner = new Planner(kinds, random);
     const deadline = () => this.#deadline();
-    const control = { cluster, clients, ...defaultExecutorLimits, ...this.#patience, deadline };
+    const control = { cluster, clients, ...defaultExecutorLimits, ...this.#polling, deadline };
     this.#control = host.control?.(control) ?? new NodeControl(control);
   }
 
@@ -97,7 +97,7 @@ export class OverlappingExecutor implements Executor {
     return (this.#originNs + this.options.plan.time_limit_ms * 1e6 - this.host.nowNs()) / 1e6;
   }
 
-  /** A change of members may take until the load ends. After the heal, each half gets the bound of recovery. */
+  /** A membership change may take until the load ends. After the heal, each half gets the bound of recovery. */
   #deadline(): () => boolean {
     const [loading, giveUpMs] = [this.#loading, this.#nowMs + this.options.plan.recovery_bound_ms];
     return loading === null ? () => this.#nowMs >= giveUpMs : () => loading.aborted || this.#leftMs <= 0;
@@ -217,11 +217,11 @@ export class OverlappingExecutor implements Executor {
     }
     if (!isOwn) return this.host.see(injection, step);
     // A host does not show a user's fault.
-    const observer = createObserver(this.options.cluster, this.#patience.nowMs);
+    const observer = createObserver(this.options.cluster, this.#polling.nowMs);
     const last = await observer.poll({});
     const seen = { before: [last], last, observationMs: 0 };
     const confirmation = step === "begin" ? action.confirmOn(seen) : action.confirmOff(seen, last);
-    return confirm(confirmation, observer, this.#patience, defaultExecutorLimits.confirmMs, never);
+    return confirm(confirmation, observer, this.#polling, defaultExecutorLimits.confirmMs, never);
   }
 
   #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: JsonValue): void {

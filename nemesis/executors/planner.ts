@@ -6,14 +6,14 @@ import { castRoles, groupOfRoles, played, type Cast } from "../faults/roles.js";
 import { resolveGroup, resolveLeader } from "../faults/targets.js";
 import type { ClusterView } from "../faults/view.js";
 
-/** Aims a fault at the targets of an earlier one of its series, unless it names its own. */
-function aimedLike(fault: Fault, { action, targets, aimedAt }: Planned): Fault {
+/** Gives a fault the targets of an earlier one of its series, unless it names its own. */
+function withTargetsOf(fault: Fault, { action, targets, targetNodes }: Planned): Fault {
   if ("scope" in fault) {
     const { group: _group, scope: _scope, ...rest } = fault;
     return "links" in action ? { ...rest, shape: "custom", links: targets } : fault;
   }
-  if ("links" in fault || fault.target.by === "name" || aimedAt === undefined) return fault;
-  return { ...fault, target: { by: "name", nodes: aimedAt } };
+  if ("links" in fault || fault.target.by === "name" || targetNodes === undefined) return fault;
+  return { ...fault, target: { by: "name", nodes: targetNodes } };
 }
 
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
@@ -40,8 +40,8 @@ export class Planner {
     const { series = null } = fault;
     const first = series === null ? undefined : this.#first.get(series);
     const named = played(fault, cast);
-    const aimed = first === undefined ? named : aimedLike(named, first);
-    const planned = definitionOf(fault, this.#kinds).plan(aimed, view, this.#random.fork(label));
+    const targeted = first === undefined ? named : withTargetsOf(named, first);
+    const planned = definitionOf(fault, this.#kinds).plan(targeted, view, this.#random.fork(label));
     if (planned.type === "planned" && series !== null) this.#first.set(series, planned);
     return planned;
   }

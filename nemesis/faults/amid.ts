@@ -1,4 +1,4 @@
-// A kill or a partition in the middle of a change of members. A fixed schedule cannot place it there,
+// A kill or a partition in the middle of a membership change. A fixed schedule cannot place it there,
 // because a plan cannot know when a change begins, or which nodes stay.
 import type { Cluster, GroupLayout, NodeName } from "../../cluster/index.js";
 import { messageOf, type Random } from "../../history/index.js";

@@ -3,7 +3,7 @@ import { ReasonTally, type JsonValue } from "../../history/index.js";
 import type { Observer } from "./observe.js";
 import type { Observation, Confirmation } from "./confirmation.js";
 
-export interface Patience {
+export interface Polling {
   readonly nowMs: () => number;
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
   /** Time between two samples. */
@@ -14,7 +14,7 @@ export interface Patience {
 export async function confirm(
   confirmation: Confirmation,
   observer: Observer,
-  { nowMs, delay, pollMs }: Patience,
+  { nowMs, delay, pollMs }: Polling,
   forMs: number,
   signal: AbortSignal,
 ): Promise<Observation> {

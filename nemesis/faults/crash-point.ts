@@ -3,13 +3,13 @@ import * as v from "valibot";
 import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { PointWait, heldMs, isNamed, defaultReleaseMs, type Aim } from "./points/wait-at-point.js";
+import { PointWait, heldMs, isNamed, defaultReleaseMs, type PointSpec } from "./points/wait-at-point.js";
 import { confirmAll, confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
-import { killAll, startInformedLast, witnessesOf, type Witnesses } from "./witnesses.js";
+import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 
 const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
 export const point = v.pipe(
@@ -44,11 +44,11 @@ export const crashPointFaults = [
       "Holds or fails a call with which the target changes a file or writes a log line, and then kills it or cuts its power. Afterwards it starts again. See [crash points](deep.md#crash-points).",
     confirmedOn:
       "the old process has exited; if the fault names one point, the interceptor has reported that call before it had an effect",
-    title: (aim) => `crash-point: ${momentOf(aim)}`,
-    begins: (aim, [node, ...others]) =>
-      `${node} ${aim.power_cut === true ? "loses power" : "is killed"} (${momentOf(aim)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
-    unseenWithout: recoveryFromDisk,
-    unseenWith: {
+    title: (spec) => `crash-point: ${momentOf(spec)}`,
+    begins: (spec, [node, ...others]) =>
+      `${node} ${spec.power_cut === true ? "loses power" : "is killed"} (${momentOf(spec)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
+    notTestedWithout: recoveryFromDisk,
+    notTestedWith: {
       topic: "crashes at mmap or io_uring writes",
       sentence: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
     },
@@ -66,10 +66,10 @@ export const crashPointFaults = [
         ? ["a node that starts takes no admin action; leave one out"]
         : problemsOfAdminAction(operation, target, limits);
     },
-    plan(aim, targeted, view, random) {
-      const witnesses = witnessesOf(aim.behind_ms === undefined ? [] : targeted, view, random);
-      const nodes = [...targeted, ...witnesses.behind, ...witnesses.informed];
-      return planProcessFault(nodes, view, injectAtPoint(targeted, witnesses, aim));
+    plan(spec, targeted, view, random) {
+      const peers = peersOf(spec.behind_ms === undefined ? [] : targeted, view, random);
+      const nodes = [...targeted, ...peers.behind, ...peers.upToDate];
+      return planProcessFault(nodes, view, injectAtPoint(targeted, peers, spec));
     },
     draw: ({ target, members, random }) => ({
       target: target(oneNode.slice(0, members.length)),
@@ -79,39 +79,39 @@ export const crashPointFaults = [
   }),
 ] as const;
 
-function momentOf({ how, point: at, starting, operation }: Aim): string {
+function momentOf({ how, point: at, starting, operation }: PointSpec): string {
   const during = starting === true ? "its start" : operation;
   return `${how}${at === undefined ? "" : ` at ${at}`}${during === undefined ? "" : `, during ${during}`}`;
 }
 
-function injectAtPoint(targeted: readonly NodeName[], witnesses: Witnesses, aim: Aim): Action {
-  const { behind, informed } = witnesses;
-  const nodes = [...targeted, ...behind, ...informed];
+function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointSpec): Action {
+  const { behind, upToDate } = peers;
+  const nodes = [...targeted, ...behind, ...upToDate];
   const reached = new Map<NodeName, Point | null>();
   const markers = new Map<NodeName, Marker>();
   const interceptors = confirmNodes(targeted, {}, (node) => {
     const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
-    const isAtPoint = evidence.point !== null || !isNamed(aim.point);
-    return { confirmed: isAtPoint && (aim.power_cut !== true || evidence.marker === "lost"), evidence };
+    const isAtPoint = evidence.point !== null || !isNamed(spec.point);
+    return { confirmed: isAtPoint && (spec.power_cut !== true || evidence.marker === "lost"), evidence };
   });
   return {
     async begin(cluster, control) {
-      const [first, second] = aim.starting === true ? [targeted, behind] : [behind, []];
+      const [first, second] = spec.starting === true ? [targeted, behind] : [behind, []];
       await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
-      await control.wait(aim.behind_ms ?? 0);
+      await control.wait(spec.behind_ms ?? 0);
       await killAll(cluster, second);
       const inject = async (node: NodeName): Promise<unknown> =>
-        aim.power_cut === true
+        spec.power_cut === true
           ? markers.set(node, await partOf(cluster, "power").cut(node, { hangMs: 0, flush: false }))
           : cluster.processes.kill(node);
       await allOrFirstError(
         targeted.map(async (node) =>
-          reached.set(node, await new PointWait(cluster, control, node, aim).injectAtPoint(() => inject(node))),
+          reached.set(node, await new PointWait(cluster, control, node, spec).injectAtPoint(() => inject(node))),
         ),
       );
-      await killAll(cluster, informed);
+      await killAll(cluster, upToDate);
     },
-    end: (_, control) => startInformedLast(control, targeted, witnesses),
+    end: (_, control) => startUpToDateLast(control, targeted, peers),
     chosen() {
       const [only = null, ...others] = new Set(reached.values());
       return only === null || others.length > 0 ? {} : { point: only };

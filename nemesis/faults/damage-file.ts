@@ -36,9 +36,9 @@ const fields = {
   stop: optional(oneOf(["kill", "terminate"]), "How the target stops before the damage. Default: `kill`."),
   undo: optional(flag, "If the target refuses the file, Minos takes the damage back and starts it again."),
 };
-type Aim = v.InferOutput<v.StrictObjectSchema<typeof fields, undefined>>;
+type DamageSpec = v.InferOutput<v.StrictObjectSchema<typeof fields, undefined>>;
 
-const describeDamage = ({ how, file = "a file" }: Aim): string => `${how} in ${file}`;
+const describeDamage = ({ how, file = "a file" }: DamageSpec): string => `${how} in ${file}`;
 
 export const damageFile = defineKind("damage-file", fields, {
   ...endsWithRestart,
@@ -47,14 +47,14 @@ export const damageFile = defineKind("damage-file", fields, {
     "Stops the target, damages a piece of one of its files, and starts it again. It may refuse to serve from then on. See [damaged files](durability.md#damaged-files).",
   confirmedOn: "the process has exited, and the changed bytes were read back from the file",
   confirmedOff: "a new process is ready, has ended, or has had its time",
-  title: (aim) => `damage-file: ${describeDamage(aim)}`,
-  begins: (aim, targets) => `Stopped and damaged (${describeDamage(aim)}): ${targets.slice(0, 4).join(", ")}`,
+  title: (spec) => `damage-file: ${describeDamage(spec)}`,
+  begins: (spec, targets) => `Stopped and damaged (${describeDamage(spec)}): ${targets.slice(0, 4).join(", ")}`,
   countsAs: ({ stop = "kill" }) => ["damage-file", stop],
   needs: ["damage-file", "kill"],
-  needsOf: (aim) => [
+  needsOf: (spec) => [
     "damage-file",
-    aim.stop ?? "kill",
-    ...(aim.file === undefined && aim.point !== undefined ? (["crash-points"] as const) : []),
+    spec.stop ?? "kill",
+    ...(spec.file === undefined && spec.point !== undefined ? (["crash-points"] as const) : []),
   ],
   problems: (_, limits) => unlessThreeMembers(limits, "only a minority is damaged"),
   // Always the same member, so that the damaged nodes stay a minority.
@@ -64,21 +64,21 @@ export const damageFile = defineKind("damage-file", fields, {
     undo: true,
   }),
   onlyByName: true,
-  plan(aim, nodes, view, random) {
+  plan(spec, nodes, view, random) {
     // The action revives a node that has ended on earlier damage.
-    const revived = nodes.filter((node) => aim.undo && view.lost?.has(node) && view.processes.get(node) === "exited");
+    const revived = nodes.filter((node) => spec.undo && view.lost?.has(node) && view.processes.get(node) === "exited");
     const processes = new Map([...view.processes, ...revived.map((node) => [node, "running"] as const)]);
-    return planOnNodes(() => damage(nodes, aim, random))(aim, nodes, { ...view, processes });
+    return planOnNodes(() => damage(nodes, spec, random))(spec, nodes, { ...view, processes });
   },
 });
 
-function patternsOf(aim: Aim, cluster: Cluster, control: NodeControl): readonly string[] {
-  if (aim.file !== undefined) return [aim.file];
-  return aim.point === undefined ? (partOf(cluster, "disks").dataFiles() ?? ["*"]) : control.points.filesAt(aim.point);
+function patternsOf({ file, point: at }: DamageSpec, cluster: Cluster, control: NodeControl): readonly string[] {
+  if (file !== undefined) return [file];
+  return at === undefined ? (partOf(cluster, "disks").dataFiles() ?? ["*"]) : control.points.filesAt(at);
 }
 
 /** A damaged node may end by itself at any moment, or ignore its stop signal. */
-async function stopAnyhow(node: NodeName, how: Aim["stop"], control: NodeControl): Promise<void> {
+async function stopAnyhow(node: NodeName, how: DamageSpec["stop"], control: NodeControl): Promise<void> {
   try {
     await control.stopFully(node, how ?? "kill");
   } catch {
@@ -91,23 +91,23 @@ async function revive(node: NodeName, control: NodeControl): Promise<void> {
   await control.startIfDown(node);
 }
 
-function damage(nodes: readonly NodeName[], aim: Aim, random: Random): Action {
+function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): Action {
   const done = new Map<NodeName, Damage>();
   const [refused, broken] = [new Set<NodeName>(), new Set<NodeName>()];
   async function begin(node: NodeName, cluster: Cluster, control: NodeControl): Promise<void> {
-    if (aim.undo === true && (await control.hasExited(node))) {
+    if (spec.undo === true && (await control.hasExited(node))) {
       await revive(node, control);
       if (!(await control.untilReady(node))) broken.add(node);
     }
     partOf(cluster, "disks").keepCache?.(node);
-    await stopAnyhow(node, aim.stop, control);
-    const way = { how: aim.how, bytes: aim.bytes ?? sectorBytes };
-    done.set(node, await control.files.damage(node, patternsOf(aim, cluster, control), way, random.fork(node)));
+    await stopAnyhow(node, spec.stop, control);
+    const way = { how: spec.how, bytes: spec.bytes ?? sectorBytes };
+    done.set(node, await control.files.damage(node, patternsOf(spec, cluster, control), way, random.fork(node)));
     control.damaged.set(node, "damage-file");
   }
   async function end(node: NodeName, control: NodeControl): Promise<void> {
     await control.startIfDown(node);
-    if (aim.undo !== true || !done.has(node) || (await control.untilReady(node))) return;
+    if (spec.undo !== true || !done.has(node) || (await control.untilReady(node))) return;
     refused.add(node);
     await stopAnyhow(node, "kill", control);
     await revive(node, control);

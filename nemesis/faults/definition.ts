@@ -63,9 +63,9 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   /** Describes the end. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
   /** The blind spot of a run without this fault. Any kind that shares it removes it. */
-  readonly unseenWithout?: BlindSpot;
+  readonly notTestedWithout?: BlindSpot;
   /** What even a run with such a fault has not tested. */
-  readonly unseenWith?: BlindSpot;
+  readonly notTestedWith?: BlindSpot;
   /** The blind spot of other kinds that such a fault removes. */
   readonly reveals?: BlindSpot;
   /** The kinds whose blind spots and documented weaknesses apply to this fault. Default: its own. */
@@ -118,11 +118,11 @@ export interface Draw {
 }
 
 /** What each fault with a `target` has. */
-export type AimedFault<K extends string = string> = Timed & { readonly kind: K; readonly target: Target };
-type FaultOf<K extends string, E extends v.ObjectEntries> = AimedFault<K> &
+export type TargetedFault<K extends string = string> = Timed & { readonly kind: K; readonly target: Target };
+type FaultOf<K extends string, E extends v.ObjectEntries> = TargetedFault<K> &
   Frozen<v.InferOutput<v.StrictObjectSchema<E, undefined>>>;
 
-interface AimedDefinition<F extends AimedFault> extends Omit<FaultDefinition<F>, "kind" | "schema" | "plan"> {
+interface TargetedDefinition<F extends TargetedFault> extends Omit<FaultDefinition<F>, "kind" | "schema" | "plan"> {
   /** Gives the action against `nodes`, which the fault's target means now. */
   readonly plan: (fault: F, nodes: readonly NodeName[], view: ClusterView, random: Random) => PlannedFault;
 }
@@ -131,14 +131,14 @@ interface AimedDefinition<F extends AimedFault> extends Omit<FaultDefinition<F>,
 export function defineKind<const K extends string, E extends v.ObjectEntries>(
   kind: K,
   fields: E,
-  definition: AimedDefinition<FaultOf<K, E>>,
+  definition: TargetedDefinition<FaultOf<K, E>>,
 ): FaultDefinition<FaultOf<K, E>> {
   const schema = object({ kind: v.literal(kind), ...timed, target, ...fields });
   const plan = (fault: FaultOf<K, E>, view: ClusterView, random: Random): PlannedFault => {
     const nodes = resolveTarget(fault.target, view, random);
     if (nodes.type === "void") return nodes;
     const planned = definition.plan(fault, nodes.value, view, random);
-    return planned.type === "void" ? planned : { ...planned, aimedAt: nodes.value };
+    return planned.type === "void" ? planned : { ...planned, targetNodes: nodes.value };
   };
   // The compiler cannot infer the output of a schema with generic entries.
   return { ...definition, kind, schema, plan } as unknown as FaultDefinition<FaultOf<K, E>>;

@@ -20,14 +20,14 @@ export function describeFault(
 }
 
 /** Every blind spot that only a run with some fault has. */
-export const spotsOfFaults: readonly BlindSpot[] = definitions.flatMap(({ unseenWith }) => unseenWith ?? []);
+export const spotsOfFaults: readonly BlindSpot[] = definitions.flatMap(({ notTestedWith }) => notTestedWith ?? []);
 
 /** What a run with these kinds of faults has not tested: "valid" does not cover it. */
 export function blindSpots(kinds: readonly string[]): readonly BlindSpot[] {
   const had = definitions.filter(({ kind }) => kinds.includes(kind));
-  const seen = new Set(had.flatMap(({ unseenWithout, reveals }) => [unseenWithout, reveals]));
+  const seen = new Set(had.flatMap(({ notTestedWithout, reveals }) => [notTestedWithout, reveals]));
   const spots = definitions.flatMap((one) => {
-    const spot = had.includes(one) ? one.unseenWith : one.unseenWithout;
+    const spot = had.includes(one) ? one.notTestedWith : one.notTestedWithout;
     return spot === undefined || seen.has(spot) ? [] : spot;
   });
   return [

@@ -81,7 +81,7 @@ export const groupTargetNames = Object.keys(groupTargets) as (keyof typeof group
 
 export const group = v.union([whole(0), v.literal("random")], expected('a whole number of at least 0, or "random"'));
 
-/** The nodes that a fault is aimed at; resolved when it starts. */
+/** The nodes that a fault targets; resolved when it starts. */
 export const target = v.variant(
   "by",
   [

@@ -4,7 +4,7 @@ import { clientFaults } from "./clients.js";
 import { clockFaults } from "./clocks.js";
 import { crashPointFaults } from "./crash-point.js";
 import { damageFile } from "./damage-file.js";
-import type { AimedFault, FaultDefinition } from "./definition.js";
+import type { TargetedFault, FaultDefinition } from "./definition.js";
 import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
 import { lateAnswerFaults } from "./late-answers.js";
@@ -55,7 +55,7 @@ type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;
 /** A fault of a kind that comes with Minos, with the fields of that kind. */
 export type BuiltInFault = FaultOf<(typeof definitions)[number]>;
 /** One fault of a schedule: its kind, target, start and length. */
-export type Fault = BuiltInFault | AimedFault;
+export type Fault = BuiltInFault | TargetedFault;
 
 /** The kinds that a schedule may have, by name. */
 export type FaultKinds = ReadonlyMap<string, FaultDefinition<Fault>>;

@@ -8,7 +8,7 @@ import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
-import { killAll } from "./witnesses.js";
+import { killAll } from "./peers.js";
 
 /** The writes rest if none was acknowledged for this long. */
 const quietMs = 80;
@@ -26,7 +26,7 @@ export const killAfterFaults = [
       title: ({ operation }) => `kill after ${operation}`,
       begins: ({ operation }, targets) =>
         `Killed just after the admin action ${operation}: ${targets.slice(0, 4).join(", ")}`,
-      unseenWithout: recoveryFromDisk,
+      notTestedWithout: recoveryFromDisk,
       countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
       layer: "processes",
       needs: ["admin-actions", "kill"],

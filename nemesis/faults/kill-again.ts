@@ -28,7 +28,7 @@ export const killAgainFaults = [
         "Kills the target, starts it, and kills it again while it recovers. With all nodes as the target and `up_ms` below an election, no leader is elected in between. Afterwards it starts again.",
       confirmedOn: "each process exited before the next start, and the last one has exited",
       begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${targets.slice(0, 4).join(", ")}`,
-      unseenWithout: recoveryFromDisk,
+      notTestedWithout: recoveryFromDisk,
       countsAs: () => ["kill-again", "kill"],
       layer: "processes",
       needs: ["kill"],

@@ -8,7 +8,7 @@ const limits = { ...limitsOf(6, 3, 60_000), system: systemWith({ electsLeaders: 
 const outline = (faults: readonly Fault[]) => faults.map(({ kind, at_ms, for_ms }) => [kind, at_ms, for_ms]);
 
 // `deep` leaves out the late answers to a leader; deep.test.ts covers it.
-test.for(Object.keys(presets))("without a leader, the preset %s keeps its faults and aims them elsewhere", (preset) => {
+test.for(Object.keys(presets))("without a leader, the preset %s keeps its faults but retargets them", (preset) => {
   for (let seed = 0; seed < cases(10); seed += 1) {
     const faults = drawn({ ...limits, seed, nemesis: preset });
     expect(JSON.stringify(faults)).not.toMatch(/leader|follower|role-/);

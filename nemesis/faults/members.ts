@@ -55,7 +55,7 @@ const common = {
   layer: "processes",
   onlyByName: true,
   needsOfSystem: "`membership`",
-  unseenWithout: {
+  notTestedWithout: {
     topic: "membership changes",
     sentence: "No member was added or removed, so reconfiguration was not tested.",
   },

@@ -2,7 +2,7 @@
 import { partOf, type Cluster, type NodeName, type NodeStatus } from "../../cluster/index.js";
 import { messageOf, type JsonValue } from "../../history/index.js";
 import type { ClientControl } from "./client-control.js";
-import { confirm, type Patience } from "./confirm.js";
+import { confirm, type Polling } from "./confirm.js";
 import type { ExecutorLimits } from "../executors/contract.js";
 import { Damager } from "./damage/damager.js";
 import type { DiskDamage } from "./disk-damage.js";
@@ -18,11 +18,11 @@ const statusPollMs = 100;
 const firstWritesMs = 300;
 
 export interface NodeControlOptions
-  extends Patience, Pick<ExecutorLimits, "stopMs" | "bootMs" | "resolveMs" | "recoveryMs"> {
+  extends Polling, Pick<ExecutorLimits, "stopMs" | "bootMs" | "resolveMs" | "recoveryMs"> {
   readonly cluster: Cluster;
   /** Null: no fault of clients can be carried out. */
   readonly clients: ClientControl | null;
-  /** Starts the time that a change of members may take. Default: most of a call's time. */
+  /** Starts the time that a membership change may take. Default: most of a call's time. */
   readonly deadline?: () => IsLate;
 }
 

@@ -68,7 +68,7 @@ const partition: FaultDefinition<Partition> = {
   confirmedOn:
     "`drop` and `stall`: bytes went into each cut link for a while, and none came out; `reset`: the old connections of each cut link ended, and a new one was refused",
   confirmedOff: "each cut link delivers bytes again",
-  unseenWithout: {
+  notTestedWithout: {
     topic: "partitions",
     sentence: "No link was cut, so partitions and resets were not tested.",
   },

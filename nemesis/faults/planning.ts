@@ -10,7 +10,7 @@ export interface Planned {
   readonly targets: readonly string[];
   readonly action: FaultAction;
   /** The nodes that the fault's `target` meant. */
-  readonly aimedAt?: readonly NodeName[];
+  readonly targetNodes?: readonly NodeName[];
 }
 export type PlannedFault = Planned | NoTarget;
 

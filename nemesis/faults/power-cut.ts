@@ -6,7 +6,7 @@ import { confirmAll, confirmNodes } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { flag, optional, whole } from "./fields.js";
 import { endsWithRestart, missingFsyncs, recoveryFromDisk, confirmRestarted, confirmStopped } from "./processes.js";
-import { killAll, startInformedLast, witnessesOf, type Witnesses } from "./witnesses.js";
+import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 
 export const powerCutFaults = [
   defineKind(
@@ -30,10 +30,10 @@ export const powerCutFaults = [
         const what = flush === true ? "Power cut after a flush" : "Power cut";
         return `${what}${behind_ms === undefined ? ":" : ", and kills around it:"} ${targets.slice(0, 4).join(", ")}`;
       },
-      unseenWithout: recoveryFromDisk,
+      notTestedWithout: recoveryFromDisk,
       countsAs: ({ flush }) => [flush === true ? "kill" : "power-cut"],
       reveals: missingFsyncs,
-      unseenWith: {
+      notTestedWith: {
         topic: "torn writes",
         sentence:
           "A power cut drops only what is still in the page cache, and a control drops nothing. Torn sectors and a disk's own cache were not tested.",
@@ -45,9 +45,9 @@ export const powerCutFaults = [
         "disk-slow": "a run with power-cut has disks of another kind, which it cannot slow; use hang_ms",
       },
       plan: ({ behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false }, cut, view, random) => {
-        const { behind, informed } = witnessesOf(behindMs === 0 ? [] : cut, view, random);
-        const action = powerCut(cut, { behind, informed }, behindMs, { hangMs, flush });
-        return planProcessFault([...cut, ...behind, ...informed], view, action);
+        const { behind, upToDate } = peersOf(behindMs === 0 ? [] : cut, view, random);
+        const action = powerCut(cut, { behind, upToDate }, behindMs, { hangMs, flush });
+        return planProcessFault([...cut, ...behind, ...upToDate], view, action);
       },
       beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
     },
@@ -57,11 +57,11 @@ export const powerCutFaults = [
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
 function powerCut(
   cut: readonly NodeName[],
-  { behind, informed }: Witnesses,
+  { behind, upToDate }: Peers,
   behindMs: number,
   { hangMs, flush }: PowerCut,
 ): Action {
-  const nodes = [...cut, ...behind, ...informed];
+  const nodes = [...cut, ...behind, ...upToDate];
   /** What each disk showed after the cut. */
   const markers = new Map<NodeName, Marker>();
   return {
@@ -71,9 +71,9 @@ function powerCut(
       await allOrFirstError(
         cut.map(async (node) => markers.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
       );
-      await killAll(cluster, informed);
+      await killAll(cluster, upToDate);
     },
-    end: (_, control) => startInformedLast(control, cut, { behind, informed }),
+    end: (_, control) => startUpToDateLast(control, cut, { behind, upToDate }),
     startsNodes: true,
     hasSteps: true,
     confirmOn: ({ last }) => {
@@ -81,7 +81,7 @@ function powerCut(
         confirmed: markers.get(node) === (flush ? "kept" : "lost"),
         evidence: markers.get(node) ?? null,
       }));
-      const killed = { confirmed: true, evidence: { before: behind, after: informed } };
+      const killed = { confirmed: true, evidence: { before: behind, after: upToDate } };
       const processes = confirmStopped(nodes, last);
       return confirmAll({ markers: disks, killed: { probes: () => ({}), see: () => killed }, processes });
     },

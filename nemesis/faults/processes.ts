@@ -33,8 +33,8 @@ const stopping = {
   ...endsWithRestart,
   confirmedOn: "the old process has exited, and no child process is left",
   layer: "processes",
-  unseenWithout: recoveryFromDisk,
-  unseenWith: missingFsyncs,
+  notTestedWithout: recoveryFromDisk,
+  notTestedWith: missingFsyncs,
 } as const;
 
 /** Shared by faults that may last or flap. */
@@ -95,7 +95,7 @@ export const processFaults = [
       confirmedOn: "all processes of the node are stopped, and their CPU time does not grow",
       confirmedOff: "the process runs and has used CPU time since, and the node reports that it is ready",
       ends: (_, targets) => `Resumed: ${targets.slice(0, 4).join(", ")}`,
-      unseenWithout: {
+      notTestedWithout: {
         topic: "paused leaders",
         sentence: "No process was paused, so leaders that wake up late were not tested.",
       },

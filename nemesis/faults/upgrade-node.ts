@@ -22,7 +22,7 @@ export const upgradeNode = defineKind(
     ends: ({ to }, targets) => `Started in ${to}: ${targets.join(", ")}`,
     countsAs: () => ["upgrade-node", "terminate"],
     reveals: recoveryFromDisk,
-    unseenWith: missingFsyncs,
+    notTestedWith: missingFsyncs,
     layer: "processes",
     needs: ["upgrade"],
     needsOfSystem: "`upgradeTo` and `runningVersion`",

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { findProgram } from "../../cluster/index.js";
-import { documentOf, minos, patientPlan, temporaryFolder } from "../../test/testing/minos.js";
+import { documentOf, minos, lenientPlan, temporaryFolder } from "../../test/testing/minos.js";
 import type { SyncedCopies } from "./finding.js";
 import { trace } from "./tracer.js";
 
@@ -38,7 +38,7 @@ test.skipIf(lacksStrace)("a trace shows a new child's sync, an old O_SYNC, and a
 
 test.skipIf(lacksStrace)("the store syncs each write on a majority before it answers", async () => {
   const args = "run --synced-copies --nodes 3 --keys 1 --time-limit 1s --operation-timeout 20s --seed 1 --json";
-  const ended = await minos([...args.split(" "), ...patientPlan()], { cwd: temporaryFolder() });
+  const ended = await minos([...args.split(" "), ...lenientPlan()], { cwd: temporaryFolder() });
   const document = documentOf(ended);
   expect(document).toMatchObject({ valid: true, synced_copies: { not_found: 0 } });
   expect((document["synced_copies"] as SyncedCopies).counted[0]?.copies).toBeGreaterThanOrEqual(2);

@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { describeAtNight } from "../../docker/testing/require-docker.js";
-import { documentOf, minos, patientPlan, temporaryFolder } from "../../test/testing/minos.js";
+import { documentOf, minos, lenientPlan, temporaryFolder } from "../../test/testing/minos.js";
 import { expectValid } from "../../test/testing/verdicts.js";
 
 await describeAtNight("galera in containers", () => {
   test("a node that is cut off leaves the cluster, and catches up afterwards", async () => {
     const links = ["n1>n3", "n2>n3", "n3>n1", "n3>n2"];
-    const plan = patientPlan({
+    const plan = lenientPlan({
       settings: "innodb_snapshot_isolation=on",
       time_limit_ms: "15s",
       rate_per_s: 50,

@@ -5,7 +5,5 @@ export { bugOf, withBug } from "./bug-setting.js";
 export { buildSystem, copyCodec, hashSources, readBuild, shippedBuild, shippedSources } from "./build.js";
 export type { SystemBuild } from "./build.js";
 export { loadClient, storeSystem } from "./description.js";
-export type { ClientModule } from "./description.js";
-export { applyPatch, patchSchema, type Patch } from "./patch.js";
-export { settingsHelp as storeSettings } from "./runtime/settings.js";
+export { patchSchema, type Patch } from "./patch.js";
 export { isPatchFile, findMutant, store, storeBuiltIn, type StoreOptions } from "./store.js";

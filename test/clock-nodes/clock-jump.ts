@@ -9,7 +9,7 @@ import type { Address, Backend, ClockReading, Executable, JsonValue, System } fr
 import { schedule } from "../../nemesis/index.js";
 import { run } from "../../run/index.js";
 import { builtInWorkloads } from "../../workloads/index.js";
-import { patientFloors, temporaryFolder } from "../testing/minos.js";
+import { lenientFloors, temporaryFolder } from "../testing/minos.js";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 
@@ -118,7 +118,7 @@ export async function jumpClock(command: Command, on: Backend, { tellsTime = fal
         operationTimeoutMs: 5_000,
         options: { cas_share: 0, small_domain_share: 0 },
       },
-      floors: patientFloors,
+      floors: lenientFloors,
     },
     // LD_PRELOAD cannot name a path with a space.
     { results: join(temporaryFolder(), "my runs") },

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { strengthOf } from "../../checker/index.js";
 import { mutants } from "../../system/store/mutants/index.js";
-import { documentOf, patientPlan, type Ended } from "./minos.js";
+import { documentOf, lenientPlan, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 
 /** At night the default plan, with its requirements except for lag. By day a short one, with one group and a light load. */
@@ -24,7 +24,7 @@ export function defaultCampaign(): readonly string[] {
   ];
   const short = { nodes: 3, keys: 1, rate_per_s: 40, time_limit_ms: "6s", operation_timeout_ms: "2s", faults };
   const anyLag = { max_runner_lag_ms: 10_000, max_runner_lag_p99_ms: 10_000 };
-  return ["campaign", "--json", ...patientPlan(isNightly ? { floors: anyLag } : short)];
+  return ["campaign", "--json", ...lenientPlan(isNightly ? { floors: anyLag } : short)];
 }
 
 /** The least number of faults that `defaultCampaign` confirms. */

@@ -30,7 +30,7 @@ export interface Outcome {
 }
 
 /** Prepares a folder for `startMinos`. */
-export function furnish(folder: string, drawn: Pick<Case, "seed" | "subject">): void {
+export function prepareFolder(folder: string, drawn: Pick<Case, "seed" | "subject">): void {
   mkdirSync(join(folder, "tmp"), { recursive: true });
   writeFileSync(join(folder, "plan.yaml"), planOf(drawn));
 }
@@ -59,7 +59,7 @@ async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
   const { folder, engine } = stage;
   const { interruption, hasBug } = drawn;
   const resultsFolder = join(folder, "store");
-  furnish(folder, drawn);
+  prepareFolder(folder, drawn);
   if (drawn.subject === "serve" || interruption === "damaged file")
     cpSync(stage.example, resultsFolder, { recursive: true, verbatimSymlinks: true });
   const old = new Set(pathsIn(resultsFolder));

@@ -7,7 +7,7 @@ import { tinySystem } from "../../test/tiny-system/description.js";
 import { table } from "../table.js";
 import { composeFolder, composeArgs, interruptions, subjects, type Case, type Subject } from "./cases.js";
 import { Engine } from "./engine.js";
-import { furnish, perform, type Outcome } from "./perform.js";
+import { perform, prepareFolder, type Outcome } from "./perform.js";
 import { startMinos, until } from "./processes.js";
 
 export interface Result extends Case, Outcome {
@@ -81,7 +81,7 @@ async function warmUp(engine: Engine, root: string): Promise<void> {
 }
 
 async function undisturbed(subject: Subject, args: readonly string[], folder: string, engine?: string): Promise<void> {
-  furnish(folder, { seed: 0, subject });
+  prepareFolder(folder, { seed: 0, subject });
   const { end, output } = startMinos([...args, "--plan", "plan.yaml", "--time-limit", "2s"], folder, engine);
   await until(() => end() !== null, 600_000);
   if (end() !== 0 && end() !== 2) throw new Error(`minos ${args.join(" ")} fails without interruption:\n${output()}`);

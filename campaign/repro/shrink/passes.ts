@@ -62,7 +62,7 @@ export const worldPasses = (system: SystemWithParts): readonly SimulatedPass[] =
   cutAfterViolation,
   shorterFaults,
   shorterLoad,
-  patientReads,
+  longerReadTimeout,
 ];
 
 /** The nodes and links of a program have random numbers of their own, so a removal changes less. */
@@ -230,7 +230,7 @@ async function shorterLoad({ best: { plan }, accepts }: SimulatedSearch): Promis
 }
 
 /** Lets unanswered final reads wait once instead of repeating them. */
-async function patientReads({ best: { plan }, accepts }: SimulatedSearch): Promise<void> {
+async function longerReadTimeout({ best: { plan }, accepts }: SimulatedSearch): Promise<void> {
   const { recovery_bound_ms: boundMs, operation_timeout_ms: timeoutMs, workload } = plan;
   if (workload.options[finalReadsOption] !== false && timeoutMs < boundMs)
     await accepts({ ...plan, operation_timeout_ms: boundMs }, 4);

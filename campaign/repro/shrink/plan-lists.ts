@@ -61,7 +61,7 @@ export function withWorkload(plan: Plan, options: { readonly [name: string]: Jso
   return { ...plan, workload: { ...plan.workload, options: { ...plan.workload.options, ...options } } };
 }
 
-/** Resizes the plan to a single group, and aims all faults at that group. */
+/** Resizes the plan to a single group, and makes all faults target that group. */
 export function withNodes(plan: Plan, nodes: number): Plan {
   const operations = operationsIn.of(plan).map((operation) => {
     const { node, ...rest } = operation;
@@ -69,8 +69,8 @@ export function withNodes(plan: Plan, nodes: number): Plan {
     return node === undefined ? rest : { ...rest, node: nodeNames(nodes)[operation.thread % nodes] ?? node };
   });
   const faults = plan.nemesis.faults.map((fault) => {
-    const aimed = "group" in fault ? { ...fault, group: 0 } : fault;
-    return "target" in aimed && "group" in aimed.target ? { ...aimed, target: { ...aimed.target, group: 0 } } : aimed;
+    const moved = "group" in fault ? { ...fault, group: 0 } : fault;
+    return "target" in moved && "group" in moved.target ? { ...moved, target: { ...moved.target, group: 0 } } : moved;
   });
   const scenes = scenesIn.of(plan).map((scene) => ({ ...scene, group: 0 }));
   const sized = { ...plan, nodes, replication: nodes };

@@ -85,9 +85,9 @@ export class CommandClients implements Clients {
 
   warmUp(threads: number): void {
     const { described, site } = this;
-    // A run adds one patient reader for each server, unless the system wraps its driver.
-    const hasPatients = site.plan !== undefined && site.system.wrapDriver === undefined;
-    this.#threads = threads + (hasPatients && described.functions.includes("get") ? this.#servers().length : 0);
+    // A run adds one background reader for each server, unless the system wraps its driver.
+    const hasReaders = site.plan !== undefined && site.system.wrapDriver === undefined;
+    this.#threads = threads + (hasReaders && described.functions.includes("get") ? this.#servers().length : 0);
     const forStatus = this.options.givesStatus && described.hasStatus ? site.nodes.length : 0;
     if (described.note !== undefined) site.emit({ type: "output", line: described.note });
     this.#pool.keepWaiting(this.#places().length + forStatus + 1);

@@ -1,11 +1,11 @@
-// The modules of one life: `require`, `import` and their caches.
+// The modules of one incarnation: `require`, `import` and their caches.
 import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, resolve as resolvePath } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { compileFunction } from "node:vm";
-import { refuse } from "../life/not-simulated.js";
-import type { Realm } from "../life/realm.js";
-import { running } from "../life/turn.js";
+import { refuse } from "../incarnation/not-simulated.js";
+import type { Realm } from "../incarnation/realm.js";
+import { running } from "../incarnation/turn.js";
 import { hook } from "./es-module.js";
 import { EsModule, Required, type Linked } from "./linked.js";
 import type { GuestProgram } from "./program.js";

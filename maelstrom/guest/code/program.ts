@@ -2,12 +2,12 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { basename, extname, isAbsolute } from "node:path";
 import { headOf } from "../../../cluster/index.js";
-import { NotSimulated } from "../life/not-simulated.js";
+import { NotSimulated } from "../incarnation/not-simulated.js";
 import { resolveFile, type Request } from "./resolve.js";
 import { readSource, type Source } from "./source.js";
-import { asHost } from "../life/turn.js";
+import { asHost } from "../incarnation/turn.js";
 
-/** A program's code, which all its lives in one thread share. */
+/** A program's code, which all its incarnations in one thread share. */
 export class GuestProgram {
   readonly environment: Readonly<NodeJS.ProcessEnv> = { ...process.env };
   readonly #sources = new Map<string, Source>();

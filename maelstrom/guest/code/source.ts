@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { compileFunction } from "node:vm";
-import { guestSources } from "../life/stack.js";
+import { guestSources } from "../incarnation/stack.js";
 import { hook, rewriteModule, rewriteScript, type ModuleSource } from "./es-module.js";
 import { esbuild } from "./tools.js";
 import { nearest } from "./typescript-runner.js";

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { NodeName } from "../../../cluster/index.js";
-import { refuse } from "../life/not-simulated.js";
+import { refuse } from "../incarnation/not-simulated.js";
 import { Content } from "./content.js";
 
 export type Entry = Content | "folder";
@@ -51,7 +51,7 @@ export class GuestDisk {
     return undefined;
   }
 
-  /** No two lives of a run have the same, because programs make ids of it. */
+  /** No two incarnations of a run have the same, because programs make ids of it. */
   nextPid(): number {
     this.#starts += 1;
     return firstPid + this.#starts * this.all.length + this.all.indexOf(this);

@@ -1,9 +1,9 @@
-// The system calls of one life on its disk, with the errors of Linux.
+// The system calls of one incarnation on its disk, with the errors of Linux.
 import { constants } from "node:fs";
 import { dirname, resolve, sep } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { refuse } from "../life/not-simulated.js";
-import { running } from "../life/turn.js";
+import { refuse } from "../incarnation/not-simulated.js";
+import { running } from "../incarnation/turn.js";
 import { Content } from "./content.js";
 import type { Entry, GuestDisk } from "./disk.js";
 

@@ -1,12 +1,12 @@
 // Which modules of Node.js a guest gets as they are, and which are simulated. Each function of any
-// other module ends the life as "not simulated".
+// other module ends the incarnation as "not simulated".
 import { fileURLToPath } from "node:url";
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { deserialize } from "node:v8";
 import { callbackCalls, promiseCalls } from "./fs-async.js";
 import { syncCalls } from "./fs-sync.js";
-import { partly, refuse, refusing } from "../life/not-simulated.js";
-import { asHost, running } from "../life/turn.js";
+import { partly, refuse, refusing } from "../incarnation/not-simulated.js";
+import { asHost, running } from "../incarnation/turn.js";
 import { createPerformance, machineNs } from "./clocks.js";
 import { cryptoModule } from "./crypto.js";
 import { createConsole } from "./stdio.js";
@@ -46,7 +46,7 @@ const silentChannel = (): object => ({
   ),
 });
 
-/** A thread makes each of these once. A life gets a copy, because programs replace members. */
+/** A thread makes each of these once. An incarnation gets a copy, because programs replace members. */
 const simulated: Readonly<Record<string, () => object>> = {
   timers: () => part("timers", { ...timers, promises: timerPromises }),
   "timers/promises": () => timerPromises,
@@ -70,7 +70,7 @@ const simulated: Readonly<Record<string, () => object>> = {
 
 const originals: Record<string, object> = {};
 
-/** Makes a module for the running life. `name` has no `node:`. */
+/** Makes a module for the running incarnation. `name` has no `node:`. */
 export function createBuiltin(name: string): object {
   if (name === "process") return running().process.object;
   if (name === "console") return createConsole();

@@ -1,7 +1,7 @@
 // Each way in which a program can ask for the time.
-import { refusing, refusingObject } from "../life/not-simulated.js";
-import type { Global } from "../life/realm.js";
-import { running } from "../life/turn.js";
+import { refusing, refusingObject } from "../incarnation/not-simulated.js";
+import type { Global } from "../incarnation/realm.js";
+import { running } from "../incarnation/turn.js";
 
 /** The date at which each run begins. It lies ahead, because programs subtract recent dates from it. */
 const epochMs = Date.UTC(2030, 0, 1);

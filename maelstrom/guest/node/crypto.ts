@@ -1,7 +1,7 @@
 // Each way in which a program can ask for random numbers.
 import real from "node:crypto";
-import { partly, refusingObject } from "../life/not-simulated.js";
-import { nextTick, running, type Callback } from "../life/turn.js";
+import { partly, refusingObject } from "../incarnation/not-simulated.js";
+import { nextTick, running, type Callback } from "../incarnation/turn.js";
 
 const requestNs = 50_000;
 

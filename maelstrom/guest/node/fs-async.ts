@@ -3,8 +3,8 @@
 import real, { type PathLike } from "node:fs";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
-import { refusing } from "../life/not-simulated.js";
-import { checkCallback, nextTick, running, type Callback } from "../life/turn.js";
+import { refusing } from "../incarnation/not-simulated.js";
+import { checkCallback, nextTick, running, type Callback } from "../incarnation/turn.js";
 import { bytesOf, optionsOf, syncCalls, type File, type GivenOptions } from "./fs-sync.js";
 import { abortError } from "./timers.js";
 

@@ -6,8 +6,8 @@ import { inspect } from "node:util";
 import { isNamedLikeLog } from "../files/log-names.js";
 import type { Entry } from "../files/disk.js";
 import { fail, type OpenFiles } from "../files/open-files.js";
-import { refuse } from "../life/not-simulated.js";
-import { running } from "../life/turn.js";
+import { refuse } from "../incarnation/not-simulated.js";
+import { running } from "../incarnation/turn.js";
 import { unixMsOf } from "./clocks.js";
 
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC } = constants;
@@ -25,10 +25,10 @@ export const optionsOf = (given: GivenOptions): Options =>
   typeof given === "string" ? { encoding: given } : (given ?? {});
 
 function files(): OpenFiles {
-  const life = running();
+  const incarnation = running();
   // A `finally` runs after `process.exit` only here, so it must change no file.
-  if (life.loop.isOver) throw new Error("the process has ended");
-  return life.files;
+  if (incarnation.loop.isOver) throw new Error("the process has ended");
+  return incarnation.files;
 }
 
 function invalid(name: string, value: unknown, code = "ERR_INVALID_ARG_TYPE"): never {

@@ -1,7 +1,7 @@
 // The globals that Node.js adds to the language.
-import { refusing } from "../life/not-simulated.js";
-import { Realm, type Global } from "../life/realm.js";
-import { asHost, checkCallback, guarded, running } from "../life/turn.js";
+import { refusing } from "../incarnation/not-simulated.js";
+import { Realm, type Global } from "../incarnation/realm.js";
+import { asHost, checkCallback, guarded, running } from "../incarnation/turn.js";
 import { replaceClocks, uptimeMs } from "./clocks.js";
 import { mathRandom, webCrypto } from "./crypto.js";
 import { timers } from "./timers.js";
@@ -42,7 +42,7 @@ const withoutCollector = () => ({
   },
 });
 
-function furnish(global: Global): void {
+function installGlobals(global: Global): void {
   replaceClocks(global);
   // Each emitter calls its listeners with `apply`. With one for each realm, V8 compiles `emit` again without end.
   global.Function.prototype.apply = Function.prototype.apply;
@@ -81,4 +81,4 @@ const getters = {
   performance: () => (running().builtin("perf_hooks") as { performance: unknown }).performance,
 };
 
-export const createRealm = (): Realm => new Realm(furnish, getters);
+export const createRealm = (): Realm => new Realm(installGlobals, getters);

@@ -3,9 +3,9 @@ import { EventEmitter } from "node:events";
 import { isBuiltin } from "node:module";
 import { inspect, types } from "node:util";
 import type { GuestOptions } from "../guest.js";
-import type { EventLoop } from "../life/event-loop.js";
-import { refuse, refusing, refusingObject } from "../life/not-simulated.js";
-import { cwd, nextTick, running } from "../life/turn.js";
+import type { EventLoop } from "../incarnation/event-loop.js";
+import { refuse, refusing, refusingObject } from "../incarnation/not-simulated.js";
+import { cwd, nextTick, running } from "../incarnation/turn.js";
 import { hrtime, uptimeMs } from "./clocks.js";
 import { Input, Output } from "./stdio.js";
 
@@ -134,7 +134,7 @@ export class GuestProcess {
   }
 }
 
-/** Ends the life as "not simulated" if the error comes from what a guest lacks. */
+/** Ends the incarnation as "not simulated" if the error comes from what a guest lacks. */
 function assertNoMissingFeature({ message, code, operator }: Error & { code?: unknown; operator?: unknown }): void {
   const name = /^(\w+) is not defined$/.exec(message)?.[1] ?? "";
   if (name === "Deno" || name === "Bun" || Object.hasOwn(globalThis, name)) refuse(`it needs ${name}`);

@@ -2,7 +2,7 @@
 import { Console } from "node:console";
 import { Readable, Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
-import { running } from "../life/turn.js";
+import { running } from "../incarnation/turn.js";
 import { uptimeMs } from "./clocks.js";
 
 export class Input extends Readable {

@@ -1,7 +1,7 @@
 // The modules `timers` and `timers/promises`.
 import { promisify } from "node:util";
-import type { Task } from "../life/event-loop.js";
-import { checkCallback, running, type Callback } from "../life/turn.js";
+import type { Task } from "../incarnation/event-loop.js";
+import { checkCallback, running, type Callback } from "../incarnation/turn.js";
 
 const maxDelayMs = 2 ** 31 - 1;
 

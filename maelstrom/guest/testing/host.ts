@@ -32,7 +32,7 @@ export interface Setting {
   readonly atMs?: Readonly<Record<number, (guest: Guest) => void>>;
 }
 
-/** One life of at most a minute. `timesMs` has the whole millisecond of each piece of output. */
+/** One incarnation of at most a minute. `timesMs` has the whole millisecond of each piece of output. */
 export async function live(file: string, { seed = 1, disk = twoDisks()[0], atMs = {} }: Setting = {}) {
   const clock = new EventQueue();
   const seen = { output: "", errors: "", timesMs: [] as number[], end: null as GuestEnd | null };

@@ -10,8 +10,8 @@ function describePoints(points: readonly KnownPoint[], what: string): string {
   return `${injections} ${injections === 1 ? "fault was" : "faults were"} injected at ${injected} of ${points.length} observed ${what}`;
 }
 
-/** For a run that aims at points. Without a fault at one, the run is unknown. */
-export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "aims">): Checker => ({
+/** For a run that targets crash points. Without a fault at one, the run is unknown. */
+export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selections">): Checker => ({
   name: "crash-points",
   check(): Result {
     const points = coverage.points.toSorted((one, other) => other.injections - one.injections);
@@ -29,21 +29,21 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "aims">):
         injections,
       ]),
     };
-    const inVain = [...coverage.aims].flatMap(([label, { hasHit }]) => (hasHit ? [] : label));
+    const inVain = [...coverage.selections].flatMap(([label, { hasHit }]) => (hasHit ? [] : label));
     const warnings =
       inVain.length === 0
         ? []
         : [
             `no node reached the crash point that these faults waited for, so they became plain kills or power cuts: ${inVain.join("; ")}`,
           ];
-    const required = [...coverage.aims.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
+    const required = [...coverage.selections.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
     if (injectionsAt(required) > 0) return { valid: true, sentence, warnings, table };
     const reason = {
       code: "vacuous",
       cause: "fault-unconfirmed",
       sentence: `no fault was injected at a crash point; ${files.length} points of files were seen`,
       advice:
-        coverage.aims.size === 0
+        coverage.selections.size === 0
           ? "the load ended before the first fault: raise --time-limit"
           : files.length === 0
             ? "let the nodes keep their files in their data directory; an interceptor cannot see mmap or io_uring (docs/deep.md#crash-points)"

@@ -43,8 +43,8 @@ function add<Key>(counts: Map<Key, number>, key: Key): void {
 }
 
 export class PointCoverage {
-  /** The ways in which faults have aimed, by their labels. */
-  readonly aims = new Map<string, { readonly isAtFile: boolean; readonly hasHit: boolean }>();
+  /** The ways in which faults have selected their points, by their labels. */
+  readonly selections = new Map<string, { readonly isAtFile: boolean; readonly hasHit: boolean }>();
   readonly #points = new Map<Point, KnownPoint>();
   /** A node without an entry serves. */
   readonly #occasions = new Map<NodeName, Occasion>();
@@ -140,8 +140,8 @@ export class PointCoverage {
   /** Counts an injection. Null: it met no point. */
   injected(how: string, pattern: ChoiceOptions["pattern"], point: Point | null): void {
     const label = `"${how}" at ${typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file"}`;
-    const hasHit = point !== null || this.aims.get(label)?.hasHit === true;
-    this.aims.set(label, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
+    const hasHit = point !== null || this.selections.get(label)?.hasHit === true;
+    this.selections.set(label, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
     if (point !== null) this.#known(point).injections += 1;
   }
 }

@@ -3,7 +3,7 @@ import { partOf, type Cluster, type InterceptorOrder, type NodeName, type Point 
 import type { NodeControl } from "../node-control.js";
 import type { Occasion } from "./coverage.js";
 
-export interface Aim {
+export interface PointSpec {
   readonly point?: string;
   readonly skip?: number;
   readonly how: InterceptorOrder["act"] | "release";
@@ -35,9 +35,9 @@ export class PointWait {
     private readonly cluster: Cluster,
     private readonly control: NodeControl,
     private readonly node: NodeName,
-    private readonly aim: Aim,
+    private readonly spec: PointSpec,
   ) {
-    const { starting, operation } = aim;
+    const { starting, operation } = spec;
     this.#occasion = starting === true ? "start" : operation === undefined ? "serving" : `operation ${operation}`;
   }
 
@@ -47,9 +47,9 @@ export class PointWait {
    */
   async injectAtPoint(inject: () => Promise<unknown>): Promise<Point | null> {
     try {
-      const point = await (this.aim.how === "release" ? this.#holdAndRelease() : this.#hold());
+      const point = await (this.spec.how === "release" ? this.#holdAndRelease() : this.#hold());
       await inject();
-      this.control.points.injected(this.aim.how, this.aim.point, point);
+      this.control.points.injected(this.spec.how, this.spec.point, point);
       return point;
     } finally {
       this.#over.abort();
@@ -59,7 +59,7 @@ export class PointWait {
   }
 
   async #reach(): Promise<Point | null> {
-    const { point: pattern, how, behind_ms: behindMs, power_cut: cutsPower } = this.aim;
+    const { point: pattern, how, behind_ms: behindMs, power_cut: cutsPower } = this.spec;
     const [{ points }, occasion] = [this.control, this.#occasion];
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
@@ -78,7 +78,7 @@ export class PointWait {
 
   async #waitAt(point: Point, forMs: number): Promise<Point | null> {
     const { cluster, control, node } = this;
-    const { how, skip = 0, starting = false } = this.aim;
+    const { how, skip = 0, starting = false } = this.spec;
     const interceptors = partOf(cluster, "interceptors");
     let stopListening = (): void => undefined;
     const reached = new Promise<Point>((resolve) => {
@@ -102,7 +102,7 @@ export class PointWait {
   }
 
   async #hold(): Promise<Point | null> {
-    const { how, power_cut: cutsPower } = this.aim;
+    const { how, power_cut: cutsPower } = this.spec;
     const point = await this.#reach();
     if (point === null) return null;
     // The next sync would save what a failed one has left out.
@@ -115,14 +115,14 @@ export class PointWait {
   /** Threads queue up behind the held call, and then run in an unusual order. */
   async #holdAndRelease(triesLeft = maxReleases): Promise<Point | null> {
     const { control } = this;
-    const { operation, release_ms: releaseMs = defaultReleaseMs } = this.aim;
+    const { operation, release_ms: releaseMs = defaultReleaseMs } = this.spec;
     const point = await this.#reach();
     if (point === null) return null;
     const answered = (): Promise<unknown> => Promise.all(Array.from({ length: queued }, () => this.#operate()));
     const queue = operation === undefined ? new Promise<never>(() => undefined) : answered();
     const hasQueued = (await control.withTimeout(heldMs, () => queue)) === null;
     await partOf(this.cluster, "interceptors").release(this.node);
-    if (!hasQueued && triesLeft > 1 && !isNamed(this.aim.point)) {
+    if (!hasQueued && triesLeft > 1 && !isNamed(this.spec.point)) {
       control.points.missed(point, this.#occasion);
       return this.#holdAndRelease(triesLeft - 1);
     }
@@ -132,7 +132,7 @@ export class PointWait {
   }
 
   async #keepOperating(done: AbortSignal): Promise<void> {
-    while (this.aim.operation !== undefined && !done.aborted) {
+    while (this.spec.operation !== undefined && !done.aborted) {
       await this.#operate();
       await this.control.wait(adminActionGapMs);
     }
@@ -140,7 +140,7 @@ export class PointWait {
 
   /** The fault is meant to break the admin action off, so its error says nothing. */
   async #operate(): Promise<void> {
-    const { operation } = this.aim;
+    const { operation } = this.spec;
     if (operation === undefined) return;
     await partOf(this.cluster, "adminActions")
       .perform(operation, this.node, this.#over.signal)

@@ -32,10 +32,10 @@ test("a pause and a partition outlast the lease", () => {
   expect(new Set(long.map(({ kind }) => kind))).toEqual(new Set(["pause", "partition"]));
 });
 
-test("a fault is aimed into each admin action of the system", () => {
+test("a fault is injected during each admin action of the system", () => {
   const adminActions = ["a", "b", "c"].map((name) => ({ name, on: "any" as const }));
-  const aimed = deep({ adminActions }).flatMap((fault) => ("operation" in fault ? fault.operation : []));
-  expect(new Set(aimed)).toEqual(new Set(["a", "b", "c"]));
+  const targeted = deep({ adminActions }).flatMap((fault) => ("operation" in fault ? fault.operation : []));
+  expect(new Set(targeted)).toEqual(new Set(["a", "b", "c"]));
 });
 
 test.for([

@@ -87,12 +87,12 @@ function slowLinks(times: Times, meanMs: number, target: Target = { by: "all" })
   return { kind: "latency", ...times, target, latency_ms: latencyMs, jitter_ms: latencyMs - 1 };
 }
 
-/** A fault of this kind. Most aim at the leader. */
+/** A fault of this kind. Most target the leader. */
 export function anyFault(round: Round, kind: string, atMs: number, forMs: number): Fault {
   const { random, nodes } = round;
-  const [times, isAimed] = [during(round, atMs, forMs), random.chance(0.55)];
+  const [times, targetsLeader] = [during(round, atMs, forMs), random.chance(0.55)];
   if (kind === "partition")
-    return isAimed
+    return targetsLeader
       ? cutOffLeader(round, times)
       : partition(
           round,
@@ -105,7 +105,7 @@ export function anyFault(round: Round, kind: string, atMs: number, forMs: number
           "one-way-out",
           "majorities-ring",
         );
-  const target: Target = isAimed ? leader : { by: "random", count: random.integer(1, nodes) };
+  const target: Target = targetsLeader ? leader : { by: "random", count: random.integer(1, nodes) };
   if (kind === "packet-loss") return { kind, ...times, target, percent: random.pick([10, 30, 60]) };
   if (kind !== "latency") return { kind, ...times, target };
   return slowLinks(times, elections(round, 0.1, 0.5, 1, 3), target);

@@ -22,7 +22,7 @@ export interface Preset {
 }
 
 const always = (template: Template): Template => ({ ...template, essential: true });
-const aimedAt = (kind: string, ...roles: readonly Role[]): Template => one(kind, { roles });
+const targeting = (kind: string, ...roles: readonly Role[]): Template => one(kind, { roles });
 const cut = (shapes: readonly PartitionShape[], ...modes: readonly CutMode[]): Template =>
   one("partition", modes.length === 0 ? { shapes } : { shapes, modes });
 const several = (draw: DrawFaults, kind: string, ...others: readonly string[]): Template => ({
@@ -53,12 +53,12 @@ const cuts: readonly Template[] = [
   cut(["one-way-in", "one-way-out"]),
 ];
 const stops: readonly Template[] = [
-  always(aimedAt("kill", "leader")),
-  aimedAt("kill", "minority", "follower"),
-  always(aimedAt("pause", "leader")),
-  aimedAt("pause", "minority", "follower"),
+  always(targeting("kill", "leader")),
+  targeting("kill", "minority", "follower"),
+  always(targeting("pause", "leader")),
+  targeting("pause", "minority", "follower"),
 ];
-const crashes = [...stops, aimedAt("terminate", "leader", "minority")];
+const crashes = [...stops, targeting("terminate", "leader", "minority")];
 const mixed: readonly Template[] = [
   ...[leftBehind, twoElections, restartsAfterPromise].map(always),
   // On a slow link clients retry and both attempts arrive: the hardest test of deduplication.
@@ -74,13 +74,13 @@ const links: readonly Template[] = [
   always(cut(["one-way-in"], "drop", "stall")),
   always(several(sequence.swizzle, "partition")),
   always(one("bandwidth")),
-  aimedAt("latency", "leader"),
-  aimedAt("latency", "follower"),
+  targeting("latency", "leader"),
+  targeting("latency", "follower"),
   ...["limit-data", "slicing", "reset"].map((kind) => one(kind)),
 ];
 const gentle: readonly Template[] = [
-  ...["kill", "pause"].map((kind) => always(aimedAt(kind, "follower"))),
-  ...["terminate", "latency"].map((kind) => aimedAt(kind, "follower")),
+  ...["kill", "pause"].map((kind) => always(targeting(kind, "follower"))),
+  ...["terminate", "latency"].map((kind) => targeting(kind, "follower")),
 ];
 const elections: readonly Template[] = [
   always(several(sequence.restartsBetweenTwoLeaders, "partition", "kill")),
@@ -92,14 +92,14 @@ const elections: readonly Template[] = [
 ];
 const brutal: readonly Template[] = [
   always(again(cut(["isolate-leader"]))),
-  always(again(aimedAt("kill", "leader"))),
+  always(again(targeting("kill", "leader"))),
   always(cut(["quorum-loss", "constrained-election", "chained"])),
   always(cut(["isolate-leader"], "stall", "drop")),
   cut(["random-graph", "random-halves", "bridge", "minority-third", "majorities-ring"]),
   several(sequence.rollingRestart, "kill"),
-  aimedAt("kill", "majority"),
-  aimedAt("pause", "majority", "leader"),
-  ...["bandwidth", "limit-data", "slicing", "reset", "latency"].map((kind) => aimedAt(kind, "leader")),
+  targeting("kill", "majority"),
+  targeting("pause", "majority", "leader"),
+  ...["bandwidth", "limit-data", "slicing", "reset", "latency"].map((kind) => targeting(kind, "leader")),
   ...["client-death", "duplicate-requests", "retry-storm"].map((kind) => one(kind)),
 ];
 const powerCut = (...how: Parameters<typeof sequence.powerCut>): Template =>
@@ -206,6 +206,6 @@ export const mixOfKinds = (kinds: readonly string[], groups: readonly GroupLayou
         !hasTemplate(kind) || (groups.every(({ members }) => members.length < 3) && !hasEssentialTemplate(kind)),
     )
     .map((kind) =>
-      always(several((slot) => aimedAt(kind, ...namedRoles.slice(0, slot.members.length)).draw(slot), kind)),
+      always(several((slot) => targeting(kind, ...namedRoles.slice(0, slot.members.length)).draw(slot), kind)),
     ),
 ];

@@ -93,23 +93,23 @@ test("a node with slow links restarts twice, after clients had time to retry", (
   }
 });
 
-test("the leader dies before its informed followers, and returns with the others", () => {
+test("the leader dies before its up-to-date followers, and returns with the others", () => {
   for (const slot of slots) {
-    const [down, writes, leader, informed] = leaderDiesAmidWrites(slot);
-    if (down === undefined || writes === undefined || leader === undefined || informed === undefined)
+    const [down, writes, leader, upToDate] = leaderDiesAmidWrites(slot);
+    if (down === undefined || writes === undefined || leader === undefined || upToDate === undefined)
       throw new Error("it has four faults");
     expect(namesOf(leader)).toEqual(["role-1-of-0"]);
     expect(namesOf(writes)).toEqual(namesOf(leader));
     expect(writes.at_ms).toBeLessThan(leader.at_ms);
-    expect(endOf(writes)).toBeGreaterThan(informed.at_ms);
-    expect(informed.at_ms).toBeGreaterThan(leader.at_ms);
+    expect(endOf(writes)).toBeGreaterThan(upToDate.at_ms);
+    expect(upToDate.at_ms).toBeGreaterThan(leader.at_ms);
     expect(endOf(down)).toBeLessThanOrEqual(endOf(leader));
-    expect(endOf(informed)).toBeGreaterThan(endOf(leader) + 1_000);
+    expect(endOf(upToDate)).toBeGreaterThan(endOf(leader) + 1_000);
     // A majority with the leader, both before and after.
     const half = slot.members.length / 2;
-    expect(namesOf(informed).length + 1).toBeGreaterThan(half);
+    expect(namesOf(upToDate).length + 1).toBeGreaterThan(half);
     expect(namesOf(down).length + 1).toBeGreaterThan(half);
-    expect(new Set([leader, informed, down].flatMap(namesOf)).size).toBe(slot.members.length);
+    expect(new Set([leader, upToDate, down].flatMap(namesOf)).size).toBe(slot.members.length);
   }
 });
 

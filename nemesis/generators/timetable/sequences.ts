@@ -177,18 +177,18 @@ function castOf({ group, members }: Slot): { leader: string; few: readonly strin
 
 /**
  * Kills a leader under heavy duplicate writes, so that its disk lags behind what it sent. The
- * informed followers die next. The leader returns with the nodes that were down and know less.
+ * up-to-date followers die next. The leader returns with the nodes that were down and know less.
  */
 export function leaderDiesAmidWrites(slot: Slot): readonly Fault[] {
-  const { leader, few: informed, rest: down } = castOf(slot);
-  if (informed.length === 0) return [];
+  const { leader, few: upToDate, rest: down } = castOf(slot);
+  if (upToDate.length === 0) return [];
   const diesMs = 650;
   const repeated = { target: { by: "name", nodes: [leader] }, copies: 20, every_ms: 1 } as const;
   return [
     kill(slot, down, 0, diesMs),
     { kind: "duplicate-requests", ...repeated, ...partOf(slot, 100, 700) },
     kill(slot, [leader], diesMs),
-    kill(slot, informed, diesMs + 60, slot.forMs + tailMs - diesMs),
+    kill(slot, upToDate, diesMs + 60, slot.forMs + tailMs - diesMs),
   ];
 }
 

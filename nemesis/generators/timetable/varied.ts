@@ -50,7 +50,7 @@ const stops = ["kill", "terminate", "pause"] as const;
 /** Long enough for a cut to be seen on most links, too short for another leader. */
 const stopAfterMs = 300;
 
-/** Stops a random minority during a cut. It does not aim at the leader, which may be unknown. */
+/** Stops a random minority during a cut. It does not target the leader, which may be unknown. */
 function stopWhileCut({ group, random, atMs, forMs }: Slot, { kinds }: Enabled): readonly Fault[] {
   const on = stops.filter((stop) => kinds.some(({ kind }) => kind === stop));
   if (on.length === 0) return [];

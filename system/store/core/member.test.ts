@@ -1,4 +1,4 @@
-// Changes of a group's members, on a stage.
+// Membership changes of a group, on a stage.
 import { expect, test } from "vitest";
 import { call, change, connect, get, isolate, led, put, rejoin, wait } from "../testing/led-stage.js";
 import { LoneCore, timing } from "../testing/lone-core.js";

@@ -2,7 +2,7 @@
 // real queues of Node.js for these, so the order is that of Node.js. They also use its real streams,
 // which call the real `process`. So a few of its members belong to the guest during a turn.
 import { turns } from "../../../cluster/index.js";
-import type { Life } from "./life.js";
+import type { Incarnation } from "./incarnation.js";
 import { guestStack } from "./stack.js";
 
 export type Callback = (...values: unknown[]) => unknown;
@@ -13,10 +13,10 @@ const hostNextTick = process.nextTick;
 /** Runs all waiting ticks and promises of this thread. Inside of a promise's reaction, it runs no promises. */
 export const drain: () => void = host._tickCallback;
 
-let current: Life | null = null;
+let current: Incarnation | null = null;
 
-/** The life whose turn it is. All guests share the functions of Node.js that are simulated, and those ask this. */
-export function running(): Life {
+/** The incarnation whose turn it is. All guests share the simulated functions of Node.js, and those ask this. */
+export function running(): Incarnation {
   if (current === null) throw new Error("a simulated program runs outside of its turn");
   return current;
 }
@@ -26,14 +26,14 @@ export function checkCallback(callback: unknown): asserts callback is Callback {
   if (typeof callback !== "function") hostNextTick(callback as Callback);
 }
 
-/** Calls a guest's function, unless its life is over. What it throws is an uncaught exception. */
+/** Calls a guest's function, unless its incarnation is over. What it throws is an uncaught exception. */
 export function guarded(callback: Callback, values: readonly unknown[] = []): void {
-  const life = running();
-  if (life.loop.isOver) return;
+  const incarnation = running();
+  if (incarnation.loop.isOver) return;
   try {
     callback(...values);
   } catch (error) {
-    life.process.uncaught(error, "uncaughtException");
+    incarnation.process.uncaught(error, "uncaughtException");
   }
 }
 
@@ -52,22 +52,22 @@ export const cwd = (): string => running().files.workingFolder;
 /** The members that are not in place: the guests' between turns, and the host's during a turn. */
 let inactive = { nextTick: nextTick as unknown, emit: emit as unknown, cwd: cwd as unknown, stack: guestStack };
 
-function switchTo(life: Life | null): void {
+function switchTo(incarnation: Incarnation | null): void {
   const next = inactive;
   inactive = { nextTick: host.nextTick, emit: host.emit, cwd: host.cwd, stack: Error.prepareStackTrace };
   host.nextTick = next.nextTick;
   host.emit = next.emit;
   host.cwd = next.cwd;
   Error.prepareStackTrace = next.stack;
-  current = life;
-  if (life === null) turns.end();
+  current = incarnation;
+  if (incarnation === null) turns.end();
   else turns.begin();
 }
 
 /** No tick or promise of Minos may be waiting, or it would run as the guest's. */
-export function takeTurn(life: Life, callback: Callback): void {
+export function takeTurn(incarnation: Incarnation, callback: Callback): void {
   if (current !== null) throw new Error("the turn of a simulated program begins inside of another");
-  switchTo(life);
+  switchTo(incarnation);
   try {
     guarded(callback);
     drain();
@@ -78,11 +78,11 @@ export function takeTurn(life: Life, callback: Callback): void {
 
 /** Interrupts a turn for work of Minos, such as compiling. */
 export function asHost<Result>(work: () => Result): Result {
-  const life = running();
+  const incarnation = running();
   switchTo(null);
   try {
     return work();
   } finally {
-    switchTo(life);
+    switchTo(incarnation);
   }
 }

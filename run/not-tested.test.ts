@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { nodeName, type GroupStatus } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
-import { unseenIn, type Evidence } from "./unseen.js";
+import { notTestedIn, type Evidence } from "./not-tested.js";
 
 const [n1, n2] = [nodeName("n1"), nodeName("n2")];
 const sample = (group: Partial<GroupStatus>, node = n1) => ({
@@ -9,7 +9,7 @@ const sample = (group: Partial<GroupStatus>, node = n1) => ({
   status: { node, ready: true, groups: [{ group: 0, members: [n1, n2], ...group }] },
 });
 const about = (pattern: RegExp, evidence: Partial<Evidence>): readonly string[] =>
-  unseenIn({ system: {}, kinds: [], events: [], samples: [], ...evidence })
+  notTestedIn({ system: {}, kinds: [], events: [], samples: [], ...evidence })
     .map(({ sentence }) => sentence)
     .filter((sentence) => pattern.test(sentence));
 const one = (text: string) => [expect.stringContaining(text)];

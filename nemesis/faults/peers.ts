@@ -6,15 +6,15 @@ import type { NodeControl } from "./node-control.js";
 import { majoritySize, type ClusterView } from "./view.js";
 
 /** The other members of the target nodes' groups. */
-export interface Witnesses {
+export interface Peers {
   /** They are killed before the injection, and so miss what comes last. */
   readonly behind: readonly NodeName[];
   /** They know all of it. They are killed after the injection, and return last. */
-  readonly informed: readonly NodeName[];
+  readonly upToDate: readonly NodeName[];
 }
 
 /** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
-export function witnessesOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Witnesses {
+export function peersOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Peers {
   const groups = view.groups.filter(({ members }) => members.some((node) => targeted.includes(node)));
   const lagging = groups.flatMap(({ group, members }) =>
     random
@@ -26,22 +26,22 @@ export function witnessesOf(targeted: readonly NodeName[], view: ClusterView, ra
   );
   return {
     behind: others.filter((node) => lagging.includes(node)),
-    informed: others.filter((node) => !lagging.includes(node)),
+    upToDate: others.filter((node) => !lagging.includes(node)),
   };
 }
 
 export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
   allOrFirstError(nodes.map((node) => cluster.processes.kill(node)));
 
-/** Starts all nodes again. An informed node that took part in the election would repair the loss. */
-export async function startInformedLast(
+/** Starts all nodes again. An up-to-date node that took part in the election would repair the loss. */
+export async function startUpToDateLast(
   control: NodeControl,
   targeted: readonly NodeName[],
-  { behind, informed }: Witnesses,
+  { behind, upToDate }: Peers,
 ): Promise<void> {
   const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
   const first = [...targeted, ...behind];
   await start(first);
-  if (informed.length > 0) await control.untilOneLeads(first);
-  await start(informed);
+  if (upToDate.length > 0) await control.untilOneLeads(first);
+  await start(upToDate);
 }

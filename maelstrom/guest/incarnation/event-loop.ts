@@ -1,4 +1,4 @@
-// The event loop of one life: its time, what it waits for, its pauses and its end.
+// The event loop of one incarnation: its time, what it waits for, its pauses and its end.
 import type { Random } from "../../../history/index.js";
 import { drain } from "./turn.js";
 
@@ -40,7 +40,7 @@ const roundNs = { first: 2_000, growth: 50, max: 1_000_000 };
 
 export class EventLoop {
   readonly bornNs: number;
-  /** Timers fire this much too late. It is the same for all timers of a life, so they keep their order. */
+  /** Timers fire this much too late. It is the same for all timers of an incarnation, so they keep their order. */
   readonly lateNs: number;
   /** How many timers and requests keep the process alive. */
   references = 0;
@@ -140,7 +140,7 @@ export class EventLoop {
     this.#stop();
   }
 
-  /** Ends the life, and unwinds the guest's stack. Code that catches this has no effect any more. */
+  /** Ends the incarnation, and unwinds the guest's stack. Code that catches this has no effect any more. */
   abort(end: GuestEnd): never {
     this.end(end);
     throw new Error("the process has ended");

@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type Driver, type InvocationEvents, type Plan } from "../../cluster/index.js";
 import { operationsOf, Recorder } from "../../history/index.js";
-import { runPatientClients } from "./patient-clients.js";
+import { runBackgroundReaders } from "./background-readers.js";
 
 const answer: ClientReply = { outcome: "ok", output: 1, error: null, attempts: 1, systemIndex: null };
 const closed: ClientReply = { ...answer, outcome: "info", output: null, error: "closed" };
@@ -47,7 +47,7 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
   at(endMs * 1e6, () => over.abort());
   const run = { ended: false };
   const nodes = nodeNames(2);
-  const running = runPatientClients(
+  const running = runBackgroundReaders(
     { plan: plan as unknown as Plan, driver, recorder, nodes, run: { keys: ["a", "b"] } },
     over.signal,
   ).then(() => (run.ended = true));

@@ -1,4 +1,4 @@
-// One patient client per server reads through every fault on the same connection. Ordinary clients
+// One background reader per server reads through every fault on the same connection. Ordinary clients
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
 // pause.
 import type { ClientRequest, Driver, NodeName, Plan } from "../../cluster/index.js";
@@ -15,7 +15,7 @@ const quickEveryMs = 20;
 const quickForMs = 3_000;
 
 /** One per server, except in scripted, wrapped or simulated runs, which extra threads would alter. */
-export function patientCount(test: PreparedTest): number {
+export function backgroundReaderCount(test: PreparedTest): number {
   const { system, on, workload } = test;
   if (!(workload.reads ?? ["get"]).some((name) => workload.functions.includes(name))) return 0;
   if (on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined) return 0;
@@ -23,7 +23,7 @@ export function patientCount(test: PreparedTest): number {
 }
 
 /** Generates endless reads. An answer slower than `waitedMs` means that the node has returned. */
-function patientReads(reads: () => readonly ClientRequest[], waitedMs: number): Generator {
+function backgroundReads(reads: () => readonly ClientRequest[], waitedMs: number): Generator {
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
   let turn = 0;
   return {
@@ -48,7 +48,7 @@ function patientReads(reads: () => readonly ClientRequest[], waitedMs: number): 
   };
 }
 
-export interface PatientOptions {
+export interface BackgroundReaderOptions {
   readonly plan: Plan;
   readonly driver: Driver;
   readonly recorder: Recorder;
@@ -58,7 +58,7 @@ export interface PatientOptions {
 }
 
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
-export async function runPatientClients(options: PatientOptions, signal: AbortSignal): Promise<void> {
+export async function runBackgroundReaders(options: BackgroundReaderOptions, signal: AbortSignal): Promise<void> {
   const { plan, driver, recorder, nodes, clientsRoute = false, run } = options;
   const { declared } = run.setup ?? {};
   const own = () => declared?.finalReads.filter((request) => declared.reads.includes(request.function));
@@ -79,7 +79,7 @@ export async function runPatientClients(options: PatientOptions, signal: AbortSi
   };
   signal.addEventListener("abort", onEnd, { once: true });
   await loop.drive(
-    patientReads(() => own() ?? getsOf(run.keys), waitedMs),
+    backgroundReads(() => own() ?? getsOf(run.keys), waitedMs),
     signal,
   );
   hangUp();

@@ -7,7 +7,7 @@ import type { EventLoop } from "./event-loop.js";
 import type { Realm } from "./realm.js";
 
 /** All that a guest owns from its start to its end. */
-export interface Life {
+export interface Incarnation {
   readonly loop: EventLoop;
   readonly realm: Realm;
   readonly process: GuestProcess;
@@ -17,6 +17,6 @@ export interface Life {
   readonly random: Random;
   /** The waiting timers that the program has turned into numbers. */
   readonly numberedTimers: Map<number, Timeout>;
-  /** This life's copy of a module of Node.js, by its name without `node:`. */
+  /** This incarnation's copy of a module of Node.js, by its name without `node:`. */
   builtin(name: string): object;
 }

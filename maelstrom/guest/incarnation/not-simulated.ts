@@ -1,4 +1,4 @@
-// A program may import anything. Its life ends as "not simulated" only when it calls what is missing.
+// A program may import anything. Its incarnation ends as "not simulated" only when it calls what is missing.
 import { running } from "./turn.js";
 
 /** A command cannot run in virtual time. The message is a clause, such as "it is no JavaScript". */
@@ -6,7 +6,7 @@ export class NotSimulated extends Error {
   override readonly name = "NotSimulated";
 }
 
-/** Ends the running life. A program cannot undo this with `catch`. */
+/** Ends the running incarnation. A program cannot undo this with `catch`. */
 export const refuse = (reason: string): never => running().loop.abort({ type: "not-simulated", reason });
 
 /** Stands for a function or a class. */

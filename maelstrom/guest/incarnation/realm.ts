@@ -1,5 +1,5 @@
-// A global object with its own `Object`, `Array` and so on. Each life has one for itself. A new one is
-// costly, and V8 optimizes a program again in each. So the next life gets it, unless the program has
+// A global object with its own `Object`, `Array` and so on. Each incarnation has one for itself. A new one is
+// costly, and V8 optimizes a program again in each. So the next incarnation gets it, unless the program has
 // changed one of the language's own objects.
 import { types } from "node:util";
 import vm from "node:vm";
@@ -35,11 +35,11 @@ export class Realm {
   readonly #globalKeys: ReadonlySet<PropertyKey>;
   readonly #tests: (() => boolean)[];
 
-  /** `furnish` adds the globals that all lives share. `getters` gives those that are made on demand. */
-  constructor(furnish: (global: Global) => void, getters: Readonly<Record<string, () => unknown>>) {
+  /** `installGlobals` adds the globals that all incarnations share. `getters` gives those that are made on demand. */
+  constructor(installGlobals: (global: Global) => void, getters: Readonly<Record<string, () => unknown>>) {
     const { global } = this;
     const ownNames = Object.getOwnPropertyNames(global).filter((name) => /^[A-Z]/.test(name));
-    furnish(global);
+    installGlobals(global);
     for (const [name, get] of Object.entries(getters)) this.#defineGetter(name, get);
     for (const [name, hostClass] of hostClasses) this.#join(global[name] as ObjectConstructor, hostClass);
     // `emit("error")` and `assert` ask the other way round.
@@ -51,7 +51,7 @@ export class Realm {
     this.#tests.push(() => Object.entries(getters).every(hasGetter));
   }
 
-  /** Removes the globals that a life has made. Returns whether the realm is then as good as new. */
+  /** Removes the globals that an incarnation has made. Returns whether the realm is then as good as new. */
   reset(): boolean {
     const { global } = this;
     for (const key of Reflect.ownKeys(global)) if (!this.#globalKeys.has(key)) Reflect.deleteProperty(global, key);

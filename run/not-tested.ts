@@ -56,7 +56,7 @@ export interface Evidence {
   readonly snapshots?: SnapshotCounts | undefined;
 }
 
-export function unseenIn({ system, kinds, events, samples, snapshots }: Evidence): readonly BlindSpot[] {
+export function notTestedIn({ system, kinds, events, samples, snapshots }: Evidence): readonly BlindSpot[] {
   const first = new Map<string, number>();
   const seen = { index: false, leader: false, snapshot: false };
   for (const { node, status } of samples)
@@ -75,11 +75,11 @@ export function unseenIn({ system, kinds, events, samples, snapshots }: Evidence
     ...(samples.length > 0 && !seen.index ? [spots.replicas] : []),
     ...(system.clientsRoute === true ? [spots.routing] : []),
     ...(hasElection || system.electsLeaders === false ? [] : [seen.leader ? spots.noElection : spots.untoldElections]),
-    ...(snapshots === undefined ? [byStatus] : unseenInLogs(snapshots)),
+    ...(snapshots === undefined ? [byStatus] : notTestedInLogs(snapshots)),
   ];
 }
 
-function unseenInLogs({ taken, sent }: SnapshotCounts): readonly BlindSpot[] {
+function notTestedInLogs({ taken, sent }: SnapshotCounts): readonly BlindSpot[] {
   if (taken === 0) return [spots.noSnapshot];
   if (sent === null) return [spots.untoldTransfer];
   return sent === 0 ? [spots.noTransfer] : [];
