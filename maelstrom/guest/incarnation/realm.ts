@@ -42,6 +42,8 @@ export class Realm {
     installGlobals(global);
     for (const [name, get] of Object.entries(getters)) this.#defineGetter(name, get);
     for (const [name, hostClass] of hostClasses) this.#join(global[name] as ObjectConstructor, hostClass);
+    // The base class of typed arrays has no global name. Serializers such as msgpackr recognize a Buffer by it.
+    this.#join(Object.getPrototypeOf(global.Uint8Array), Object.getPrototypeOf(Uint8Array));
     // `emit("error")` and `assert` ask the other way round.
     Object.setPrototypeOf(global.Error.prototype, Error.prototype);
     const own = ownNames.map((name) => global[name]).filter(isObject);

@@ -72,6 +72,7 @@ const running = {
     const { isDeepStrictEqual } = require("util"), value = { a: [new Map([[{}, new Set([[]])]])], b: new Date(5), c: new Uint8Array(1) };
     log(isDeepStrictEqual(structuredClone(value), value), structuredClone([]).constructor === Array);
     log(Buffer.alloc(1) instanceof Uint8Array, require("events").once(process, "x") instanceof Promise, log instanceof Function);
+    log(Buffer.alloc(1) instanceof Object.getPrototypeOf(Uint8Array), Buffer.alloc(1) instanceof Int8Array);
     class Own extends Error {} class Day extends Date {}
     for (const fail of [() => require("assert")(false), () => new URL(""), () => require("nothing"), () => structuredClone(log)])
       try { fail(); } catch (error) { log(error instanceof Error, error instanceof Own, error.code); }
