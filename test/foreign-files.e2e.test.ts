@@ -46,7 +46,7 @@ test.each(withCode.slice(0, cases(withCode.length)))(
     const first = await minos(["run", flag, resolve(path), ...`${more} --on simulation --seed 1`.split(" ")], { cwd });
     expect(first.code, first.out + first.err).toBe(1);
     const { out } = await minos(["triage"], { cwd });
-    const again = await minos(/^ +again .* (run --plan .+)$/m.exec(out)?.[1]?.split(" ") ?? [], { cwd });
+    const again = await minos(/^ +rerun .* (run --plan .+)$/m.exec(out)?.[1]?.split(" ") ?? [], { cwd });
     expect(again.code, out + again.err).toBe(1);
   },
 );

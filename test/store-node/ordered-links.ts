@@ -46,7 +46,8 @@ interface Inward {
 }
 
 const firstPauseMs = 250;
-const longestPauseMs = 2_000;
+/** Well below the time between two faults of the test. Otherwise a link may stay silent from one to the next. */
+const longestPauseMs = 500;
 /** This many duplicate acknowledgements indicate a loss. */
 const repeatedBeforeLoss = 3;
 /** Frames repeated at a time: the peer may have been cut off for long. */
