@@ -182,10 +182,14 @@ await describeWithDocker("the Docker cluster", () => {
     // Simulate a cleanup between the image's lookup and its use.
     const create = docker.createContainer.bind(docker);
     let taken = 0;
+    let removed: Promise<unknown> | undefined;
     const spy = vi
       .spyOn(Docker.prototype, "createContainer")
       .mockImplementation(async (options: Docker.ContainerCreateOptions) => {
-        if (options.Image === own && taken++ === 0) await docker.getImage(own).remove();
+        if (options.Image !== own) return create(options);
+        taken += 1;
+        // All nodes wait for the removal, because the engine keeps an image that a container uses.
+        await (removed ??= docker.getImage(own).remove());
         return create(options);
       });
     onTestFinished(() => spy.mockRestore());
