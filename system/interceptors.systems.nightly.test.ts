@@ -28,7 +28,7 @@ function testInterceptors(name: string, expectedPoint: RegExp, ...more: readonly
       const [interceptors, events] = [partOf(cluster, "interceptors"), [] as InterceptorEvent[]];
       interceptors.listen((event) => events.push(event));
       await cluster.boot(AbortSignal.timeout(120_000));
-      await until("its usual point is seen", () => events.some(({ point }) => expectedPoint.test(point)));
+      await until("its expected crash point is seen", () => events.some(({ point }) => expectedPoint.test(point)));
 
       await cluster.processes.kill(node);
       await interceptors.arm(node, { point: "write *", skip: 0, act: "hang" });

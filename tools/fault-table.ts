@@ -77,7 +77,7 @@ ${table(["kind", "simulation", "local", "docker"], rows)}
 - Only the preset \`damage\` [damages files](durability.md#damaged-files). For wiped disks, list the faults in a plan file.
 - The preset \`varied\` may fill or slow disks for a while, where the cluster supports it.
 - A node whose disk is damaged or wiped may refuse to serve. Minos expects this, names the node in the
-  verdict, and judges the rest as usual.
+  verdict, and judges the rest normally.
 - Minos never damages the disks of more than a minority of a group. It skips a further fault.
 - For \`disk-full\`, each node's data is on a volume of 32 MB in memory. Your own disk never fills up.
 - \`fail-fsync\`, \`fill-disk\` and \`slow-disk\` exist only in the simulation. Hunts inject them, and a plan file may list them.
