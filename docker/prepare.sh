@@ -6,7 +6,7 @@
 #
 #   --browser     also Chromium, for the tests of the report
 #   --systems     also the real systems that `minos systems` lists, without starting their services,
-#                 and a JDK, Go and gcc, for the nightly tests of clock faults and of the interceptor's
+#                 and a JDK, Go, gcc and busybox, for the nightly tests of faults and of the interceptor's
 #                 binaries; MongoDB needs micromamba
 #   --system      also this one system, such as etcd; it may be repeated
 #   --kubernetes  also kubernetes-validate, for the tests of `minos jobs kubernetes`
@@ -205,10 +205,12 @@ prepare_kubernetes_validate() {
   ln -sf "$home/bin/kubernetes-validate" "$bin_dir/kubernetes-validate"
 }
 
-# The nodes in test/clock-nodes need them on PATH. cgo also needs the headers of the C library.
+# The nodes in test/clock-nodes and test/jar need them on PATH. cgo also needs the headers of the C library.
 prepare_compilers() {
   local found
   have javac || install_packages default-jdk-headless
+  # The image of test/jar has no C library.
+  dpkg -s busybox-static >/dev/null 2>&1 || install_packages busybox-static
   if ! have gcc || [ ! -e /usr/include/stdlib.h ]; then install_packages gcc libc6-dev; fi
   # cluster/real/interceptor/program/build.sh builds for both processors.
   have x86_64-linux-gnu-gcc || install_packages gcc-x86-64-linux-gnu linux-libc-dev-amd64-cross
