@@ -78,7 +78,7 @@ test.each([
   ["commit no write", [["r x, r y", "fail a x 1"], ["r x"]], 'key "x" has no completed write'],
   ["leave a key unread in the end", [conflict, ["r x 1"], ["r y"]], "the final reads are incomplete"],
 ])("a run whose transactions %s is vacuous", (_, rounds, reason) => {
-  expect(judge(runOf(rounds)).summary).toContain(`Unknown: vacuous: ${reason}`);
+  expect(judge(runOf(rounds)).summary).toMatch(new RegExp(`^Unknown[^:]*: vacuous: ${reason}`));
 });
 
 test("too few contended transactions make a run weak", () => {

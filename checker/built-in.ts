@@ -10,6 +10,7 @@ import { composed, resultsOf, type Checker } from "./common/checker.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
 import { keysIn } from "./common/keys.js";
+import { anyValue, emptyList, listOfElements, withModel, type ModelTraits } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { circumstancesOf, sequencesOf } from "./common/packed-run.js";
 import { canonical, getOrCreate } from "./common/values.js";
@@ -45,10 +46,6 @@ const failedButSeen = (judged: readonly KeyResult[]): Checker => ({
   },
 });
 
-/** A copy such as `{ ...checker, check }` has no model, or `minos check` would skip the new code and say valid. */
-export const withModel = (model: string | undefined, checker: Checker): Checker =>
-  Object.defineProperty(checker, "model", { value: model, enumerable: false });
-
 /**
  * Checks that each key behaves like one copy of the model, in an order that respects real time.
  * `model` is a built-in model's name, such as "cas-register", "counter" or "set", or comes from
@@ -65,30 +62,40 @@ export function linearizable(model: string | AnyModel): Checker {
     return { ...result, measures: measureCorruptions(input, chosen, result.keys) };
   };
   const growing = new WeakMap<object, GrowingHistory>();
-  return withModel(ofModel.has(chosen) ? chosen.name : undefined, {
-    name,
-    question: `whether the answers are linearizable for the model \`${chosen.name}\``,
-    functions,
-    checkPrefix(run) {
-      const { operations } = sequencesOf(run);
-      const history = getOrCreate(growing, operations, () => new GrowingHistory(chosen, run.initial));
-      return history.check(operations, run.budget);
+  const traits: ModelTraits = {
+    initial: models.initialValuesOf(chosen),
+    options: functions?.includes("cas") === true ? ["failedCas", "writeAnswer"] : ["writeAnswer"],
+    // The search has asked the model itself.
+    provesWrite: () => true,
+  };
+  return withModel(
+    ofModel.has(chosen) ? chosen.name : undefined,
+    {
+      name,
+      question: `whether the answers are linearizable for the model \`${chosen.name}\``,
+      functions,
+      checkPrefix(run) {
+        const { operations } = sequencesOf(run);
+        const history = getOrCreate(growing, operations, () => new GrowingHistory(chosen, run.initial));
+        return history.check(operations, run.budget);
+      },
+      check(run) {
+        const searched = resultsOf({ name, check: measured }, run);
+        // The further checker would misread operations that the model rejects.
+        const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
+        const further =
+          isRejected || !withFailedButSeen.includes(chosen)
+            ? []
+            : [failedButSeen(searched.flatMap(({ keys = [] }) => keys))];
+        const proved = searched.flatMap(({ violations }) => violations);
+        return composed([
+          ...searched,
+          ...further.flatMap((one) => resultsOf(one, run).map((result) => withoutRepeats(result, proved))),
+        ]);
+      },
     },
-    check(run) {
-      const searched = resultsOf({ name, check: measured }, run);
-      // The further checker would misread operations that the model rejects.
-      const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
-      const further =
-        isRejected || !withFailedButSeen.includes(chosen)
-          ? []
-          : [failedButSeen(searched.flatMap(({ keys = [] }) => keys))];
-      const proved = searched.flatMap(({ violations }) => violations);
-      return composed([
-        ...searched,
-        ...further.flatMap((one) => resultsOf(one, run).map((result) => withoutRepeats(result, proved))),
-      ]);
-    },
-  });
+    traits,
+  );
 }
 
 const rejections: readonly string[] = ["malformed", "checker-threw"];
@@ -130,36 +137,49 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
   const name = "isolation";
   const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : { ...run, isolation: level });
   const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
-  return withModel(model, {
-    name,
-    question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
-    functions: [transactionFunction],
-    ...(level === "planned" ? {} : { level }),
-    checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
-    check(run) {
-      const results = resultsOf({ name, check }, run);
-      // Only the final reads of a settled run must show every append.
-      const mustHoldAll = model === "list-append" && run.isUnsettled !== true;
-      const holds = results.every(({ valid }) => valid === true);
-      return composed([...results, ...(mustHoldAll && holds ? resultsOf(durability, run) : [])]);
+  const traits: ModelTraits = { initial: model === "list-append" ? emptyList : anyValue, options: ["isolation"] };
+  return withModel(
+    model,
+    {
+      name,
+      question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
+      functions: [transactionFunction],
+      ...(level === "planned" ? {} : { level }),
+      checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
+      check(run) {
+        const results = resultsOf({ name, check }, run);
+        // Only the final reads of a settled run must show every append.
+        const mustHoldAll = model === "list-append" && run.isUnsettled !== true;
+        const holds = results.every(({ valid }) => valid === true);
+        return composed([...results, ...(mustHoldAll && holds ? resultsOf(durability, run) : [])]);
+      },
     },
-  });
+    traits,
+  );
 }
 
 /**
  * Checks queues with `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
  * at least once, and no other may. The run must end with a drain.
  */
-export const atLeastOnceQueue = withModel("at-least-once-queue", {
-  name: "delivery",
-  question: "whether each acknowledged message is delivered at least once",
-  functions: ["enqueue", "dequeue", "is-empty"],
-  check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
-});
+export const atLeastOnceQueue = withModel(
+  "at-least-once-queue",
+  {
+    name: "delivery",
+    question: "whether each acknowledged message is delivered at least once",
+    functions: ["enqueue", "dequeue", "is-empty"],
+    check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
+  },
+  { initial: listOfElements, options: ["writeAnswer"], provesWrite: ({ function: name }) => name === "enqueue" },
+);
 
 /** Checks that no process sees less of a growing counter or set than it saw before. */
-export const monotonicReads = withModel("monotonic", {
-  name: "monotonic",
-  question: "whether no process sees less than it saw before",
-  check: ({ operations }) => checkMonotonicReads(operations),
-});
+export const monotonicReads = withModel(
+  "monotonic",
+  {
+    name: "monotonic",
+    question: "whether no process sees less than it saw before",
+    check: ({ operations }) => checkMonotonicReads(operations),
+  },
+  { options: ["writeAnswer"] },
+);

@@ -4,6 +4,7 @@ import { readHistory, type HistoryEvent } from "../history/index.js";
 import { check, type CheckProgress, type RecordedOperation } from "./check.js";
 import { defineModel } from "./models/define-model.js";
 import { type AccountFunctions, account, deposit, withdrawn, balanceOf } from "./testing/account.js";
+import { hasOrder } from "./testing/has-order.js";
 
 describe("check", () => {
   test("judges operations by a user's typed model", async () => {
@@ -37,7 +38,7 @@ describe("check", () => {
     const unknown = { process: 0, function: "deposit", input: 10, callNs: 0, returnNs: null } as const;
     const failed = { process: 1, function: "deposit", input: 5, outcome: "fail", callNs: 0, returnNs: 1 } as const;
     expect((await check([unknown, failed, balanceOf(10, 2)], account)).valid).toBe(true);
-    expect((await check([unknown, failed, balanceOf(0, 2)], account)).valid).toBe(true);
+    expect(hasOrder(await check([unknown, failed, balanceOf(0, 2)], account))).toBe(true);
     expect((await check([unknown, failed, balanceOf(5, 2)], account)).valid).toBe(false);
   });
 
@@ -46,9 +47,9 @@ describe("check", () => {
       initial: 4,
     });
     if (document instanceof Error) throw document;
-    expect((await check(document, document.model)).valid).toBe(true);
+    expect(hasOrder(await check(document, document.model))).toBe(true);
     expect((await check(document, document.model, { initial: 5 })).valid).toBe(false);
-    expect((await check(document.events, "cas-register", { initial: 4 })).valid).toBe(true);
+    expect(hasOrder(await check(document.events, "cas-register", { initial: 4 }))).toBe(true);
     expect((await check(document.events, "cas-register")).valid).toBe(false);
   });
 
@@ -85,6 +86,8 @@ describe("check", () => {
       ...header,
       { type: "invoke", time: 0, process: 0, thread: 0, node: null, function: "get", key: null, input: null },
       { type: "ok", time: 1, process: 0, function: "get", key: null, output: 4 },
+      { type: "invoke", time: 2, process: 0, thread: 0, node: null, function: "put", key: null, input: 6 },
+      { type: "ok", time: 3, process: 0, function: "put", key: null, output: null },
     ];
     const header: HistoryEvent = {
       type: "header",
@@ -117,7 +120,7 @@ describe("check", () => {
   test("an info operation never returns, whatever its record says", async () => {
     const returned = { ...deposit, outcome: "info", returnNs: 1 } as const;
     const history = [returned, balanceOf(0, 2)] as readonly object[] as readonly RecordedOperation[];
-    expect((await check(history, account)).valid).toBe(true);
+    expect(hasOrder(await check(history, account))).toBe(true);
     // Its answer is not believed either, nor is a failure's.
     const odd = [{ ...balanceOf(99, 0), outcome: "info" }] as readonly object[] as readonly RecordedOperation[];
     expect(await check(odd, account)).toMatchObject({ violations: [], unknown: [{ code: "nothing-to-judge" }] });

@@ -21,7 +21,8 @@ import {
 } from "./given-history.js";
 import { byClock } from "./explain/describe-violation.js";
 import { judgeKeyByKey, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
-import { resolveModel } from "./models/index.js";
+import { initialValuesOf, resolveModel } from "./models/index.js";
+import { problemOfInitial } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 
 export type { RecordedOperation };
@@ -107,6 +108,8 @@ async function checkReading(
   try {
     operations = operationsIn(history, chosen);
     requireJson(options.initial ?? initialOf(history), "the initial value");
+    const problem = problemOfInitial(chosen.name, initialValuesOf(chosen), options.initial ?? null);
+    if (problem !== null) throw new MalformedHistory(problem);
   } catch (error) {
     if (!(error instanceof MalformedHistory)) throw error;
     return malformedResult(error);

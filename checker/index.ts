@@ -2,7 +2,8 @@
 // work. `judge` combines all checkers. `check` judges linearizability for any history and model,
 // and `checkLinearizability` is its synchronous form. The verifier checks their answers.
 export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
-export { atLeastOnceQueue, isolation, linearizable, monotonicReads, withModel } from "./built-in.js";
+export { atLeastOnceQueue, isolation, linearizable, monotonicReads } from "./built-in.js";
+export { addsOrShowsElement, problemOfInitial, withModel, type ModelOption } from "./common/model-traits.js";
 export { quantile } from "./common/quantile.js";
 export { completed } from "./common/complete-result.js";
 export { all, composed, assertChecker, resultsOf, type Checker } from "./common/checker.js";
@@ -28,7 +29,7 @@ export { Agreement } from "./checkers/agreement.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";
 export { checkMonotonic, validateMonotonicOperation } from "./checkers/monotonic.js";
-export { endNs } from "./objects/common.js";
+export { endNs, lastWriteNs } from "./objects/common.js";
 export { objectModels } from "./objects/index.js";
 export { answers, isSome, validating, takes } from "./common/shapes.js";
 export { checkSet } from "./checkers/set.js";
@@ -36,7 +37,7 @@ export { check, type CheckOptions, type CheckProgress, type RecordedOperation } 
 export { initialOf, operationsIn, type GivenHistory } from "./given-history.js";
 export { defineModel, replay, type ModelDefinition, type OperationOf } from "./models/define-model.js";
 export type { AnyModel } from "./common/model.js";
-export { modelNamed, modelNames } from "./models/index.js";
+export { initialValuesOf, modelNamed, modelNames, resolveModel } from "./models/index.js";
 export { canonical, getOrCreate, grouped, listOf, numberIn, show } from "./common/values.js";
 export { transactionVerdict } from "./transaction-verdict.js";
 export * from "./common/verdict.js";

@@ -60,7 +60,7 @@ test("a history without a read is unknown, unless version numbers order its writ
 
 test("a value from nowhere comes with the option that makes it the initial value", async () => {
   const { minos } = folderWith({
-    h: "{:type :invoke :process 0 :value [[:r 1 nil]]} {:type :ok :process 0 :value [[:r 1 0]]}",
+    h: "{:type :invoke :process 0 :value [[:r 1 nil] [:w 1 5] [:r 1 nil]]} {:type :ok :process 0 :value [[:r 1 0] [:w 1 5] [:r 1 5]]}",
   });
   expect(await minos("check", "h")).toMatchObject({
     code: 1,

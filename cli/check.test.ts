@@ -226,13 +226,13 @@ test("a violation is never hidden by a file that is broken, missing or unknown",
 });
 
 test("the command line overrides a file's model and initial value", async () => {
-  const { minos } = folderWith({
-    "read.edn": "{:type :invoke :process 0 :f :read}\n{:type :ok :process 0 :f :read :value 5}\n",
-  });
+  const readAnd = (write: string): string =>
+    `{:type :invoke :process 0 :f :read}\n{:type :ok :process 0 :f :read :value 5}\n{:type :invoke :process 0 :f :${write} :value 1}\n{:type :ok :process 0 :f :${write} :value 1}\n`;
+  const { minos } = folderWith({ "read.edn": readAnd("write"), "add.edn": readAnd("add") });
   const assumed = await minos("check", "read.edn");
   expect([assumed.code, assumed.out]).toEqual([2, expect.stringContaining("    minos check read.edn --initial 5\n")]);
   expect((await minos("check", "read.edn", "--initial", "5")).code).toBe(0);
-  expect((await minos("check", "read.edn", "--initial", "5", "--model", "counter")).code).toBe(0);
+  expect((await minos("check", "add.edn", "--initial", "5", "--model", "counter")).code).toBe(0);
   const jepsenSet =
     "{:type :invoke :process 0 :f :add :value 1}\n{:type :ok :process 0 :f :add :value 1}\n{:type :invoke :process 0 :f :read}\n{:type :ok :process 0 :f :read :value #{}}\n";
   const lost = folderWith({ "set.edn": jepsenSet });

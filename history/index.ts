@@ -36,6 +36,7 @@ export * from "./transactions/micro-operation.js";
 export * from "./transactions/operations.js";
 export { stepFormatter } from "./transactions/step-formatter.js";
 export * from "./transactions/transaction-history.js";
+export { flagOfOption } from "./unused-options.js";
 export { startWorker } from "./worker-file.js";
 export { draftOf, syncToDisk, writerOfDraft, writeAtomically } from "./write-atomically.js";
 export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";

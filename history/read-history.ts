@@ -8,6 +8,7 @@ import { MalformedHistory, orMalformed, ownHistoryHint } from "./malformed.js";
 import { unpacked } from "./packed.js";
 import { isPorcupine, readPorcupine } from "./porcupine/read-porcupine.js";
 import { maxBytesOf } from "./read-file.js";
+import { assertOptionsUsed } from "./unused-options.js";
 
 /**
  * Reads a recorded history in any known format, from text or from bytes, which gzip may have packed.
@@ -25,6 +26,7 @@ export function readHistory(
     const { format = "auto" } = options;
     const known = format === "auto" ? detectFormat(plain) : historyFormats.find((name) => name === format);
     if (known === undefined) throw new MalformedHistory(`only readTransactions reads the format ${format}`);
+    assertOptionsUsed(known, options);
     if (known === "jsonl") return readJsonLines(plain, options);
     return known === "porcupine" ? readPorcupine(plain, options) : readJepsen(plain, known, options);
   });

@@ -16,6 +16,7 @@ import { Sessions } from "./transaction-files/sessions.js";
 import { bytesOf, fileSource, memorySource, type Source } from "./transaction-files/source.js";
 import { readAwdit, readPlume } from "./transaction-files/text.js";
 import { isVersion, transactionModels, type Version } from "./transactions/micro-operation.js";
+import { assertOptionsUsed } from "./unused-options.js";
 
 const headBytes = 1 << 16;
 const fieldWithSteps = /[":/]([\w-]{1,40})"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/g;
@@ -91,14 +92,15 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
     return { format, ...readSessions(options, initial, (sessions) => read(bytesOf(source), sessions)) };
   }
   if (format !== "edn" && format !== "json") return null;
-  // Only the general reader sorts events.
-  if (options.order === "times") return null;
+  // Only the general reader sorts events, and looks at the names of functions.
+  if (options.order === "times" || Object.keys(options.functions ?? {}).length > 0) return null;
   const meanings = meaningsByName(options.fields);
   const model = transactionModels.find((name) => name === options.model);
   const hasSteps = [...text.replaceAll(/^;.*/gm, "").matchAll(fieldWithSteps)].some(
     ([, name = ""]) => name.endsWith("value") || meanings.get(plainName(name)) === "value",
   );
   if (model === undefined && (options.model !== undefined || !hasSteps)) return null;
+  assertOptionsUsed("transactions", options);
   const ranks = options.transactionOrder === undefined ? null : ranksIn(options.transactionOrder);
   return {
     format,
@@ -127,8 +129,7 @@ function readSessions(
   const { model = "rw-register", initial = defaultInitial } = options;
   if (model !== "rw-register")
     throw new MalformedHistory(`this format holds transactions of rw-register, not ${model}`);
-  if (options.transactionOrder !== undefined)
-    throw new MalformedHistory("this format has no :index for an order of transactions");
+  assertOptionsUsed("sessions", options);
   const sessions = new Sessions(initial);
   read(sessions);
   return sessions.finish();

@@ -53,6 +53,10 @@ export function checkerOfModel(model: string): Checker | null {
   return checker === undefined ? null : withEvents(checker);
 }
 
+/** What a model declares. Nothing, if Minos does not know it. */
+export const traitsOf = (model: string): NonNullable<Checker["traits"]> =>
+  checkers.find((one) => one.model === model)?.traits ?? {};
+
 /** Null for a model of linearizability or of transactions. */
 export const fileModelNamed = (model: string): FileModel | null =>
   fileModels.find(({ checker }) => checker.model === model) ?? null;
@@ -68,10 +72,11 @@ const aliases: ReadonlyMap<string, string> = new Map(
   extensions.flatMap((one) => Object.entries(one.modelsOfWorkloads)),
 );
 
+/** The name of each model. The conformance suite applies its rules to all of them. */
+export const allModels: readonly string[] = [...new Set(checkers.flatMap(({ model }) => model ?? []))];
+
 /** What `--model` takes: each model, and each workload. */
-export const modelChoices: readonly string[] = [
-  ...new Set([...checkers.flatMap(({ model }) => model ?? []), ...aliases.keys(), ...workloads.keys()]),
-];
+export const modelChoices: readonly string[] = [...new Set([...allModels, ...aliases.keys(), ...workloads.keys()])];
 
 /** Translates the name of a workload whose checker is only a model. Any other name stays. */
 export function modelOfChoice(name: string): string {

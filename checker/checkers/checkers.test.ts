@@ -72,7 +72,7 @@ describe("set", () => {
     expect(reported(judge(get([9], 0, 1)))).toEqual(["value from nowhere: phantom 0"]);
     expect(reported(judge(failed(add(9, 0, 1)), get([9], 2, 3)))).toEqual(["read of a failed write: phantom 0+1"]);
     expect(reported(judge(get([9], 0, 1), add(9, 2, 3)))).toEqual(["value from nowhere: phantom 1+0"]);
-    expect(checkSet(operations(get([9], 0, 1)), [9]).valid).toBe(true);
+    expect(checkSet(operations(get([9], 0, 1), add(1, 2, 3)), [9]).valid).toBe(true);
   });
 
   test("an element shown twice by one read is duplicated", () => {

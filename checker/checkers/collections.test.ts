@@ -122,7 +122,7 @@ test("set: initial, twice added and concurrently shown elements are legal", () =
       [7, "contains", "a", true, 8, 9],
       [8, "get", null, null, 0, null],
     ),
-    ["b", "c"],
+    ["b"],
   );
   expect(withoutClaims(result)).toEqual({
     checker: "set",
@@ -282,4 +282,11 @@ test("counter: what is missing", () => {
     unknown: [],
     details: { answers: 3, wrong: 2 },
   });
+});
+
+test("set: an initial element that no read shows is lost", () => {
+  const { violations } = checkSet(history([1, "add", "a", null, 0, 1], [2, "get", null, ["a"], 2, 3]), ["b"]);
+  expect(violations).toMatchObject([
+    { class: "lost write", sentence: 'The set began with "b", and no read shows it.' },
+  ]);
 });

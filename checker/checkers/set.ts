@@ -1,8 +1,10 @@
 // Reports every element of a set that is lost, stale, duplicated or from nowhere.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
-import { trackElements } from "../engines/direct/set-elements.js";
+import { addsOrShowsElement, unknownUnlessWritten } from "../common/model-traits.js";
+import { show } from "../common/values.js";
+import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
+import { trackElements, type Element } from "../engines/direct/set-elements.js";
 import { violationsOf } from "../explain/describe-violation.js";
 
 /**
@@ -23,7 +25,18 @@ export function checkSet(operations: readonly Operation[], initial: JsonValue): 
     }
     for (const name of ["lost", "stale", "phantom", "duplicated"] as const)
       counts[name] += found.filter(({ kind }) => kind === name).length;
-    violations = violations.concat(violationsOf("set", found, own));
+    violations = violations.concat(violationsOf("set", found, own), lostFromStart("set", elements, own));
   }
-  return resultOf("set", violations, counts);
+  return unknownUnlessWritten(resultOf("set", violations, counts), operations, initial, addsOrShowsElement);
+}
+
+/** The first initial element that no read shows. `trackElements` follows only those that some answer proves. */
+export function lostFromStart(checker: string, elements: readonly Element[], own: readonly Operation[]): Violation[] {
+  const read = own.findLast(({ function: name, outcome }) => name === "get" && outcome === "ok");
+  const lost = elements.find(
+    ({ isInitial, known, removedNs }) => isInitial && known === null && removedNs === Infinity,
+  );
+  if (read === undefined || lost === undefined) return [];
+  const sentence = `The set began with ${show(lost.value)}, and no read shows it.`;
+  return [violationAt("lost write", [checker, "initial"], [read], sentence)];
 }

@@ -4,6 +4,7 @@ import { CertificateMismatch } from "./certificate.js";
 import { completed } from "./complete-result.js";
 import type { IsolationLevel } from "./isolation.js";
 import type { Recorded } from "./judge-input.js";
+import type { ModelTraits } from "./model-traits.js";
 import { copyOf, sequencesOf } from "./packed-run.js";
 import { composeValidity, resultOf, type CheckerResult, type Result } from "./verdict.js";
 
@@ -29,6 +30,8 @@ export interface Checker {
   readonly functions?: readonly string[] | undefined;
   /** Only on checkers of Minos: the model by which `minos check` judges the stored history again. */
   readonly model?: string | undefined;
+  /** Only beside `model`: the options that the model takes, and what counts as a write. */
+  readonly traits?: ModelTraits;
   /** Only on `isolation`, and on `all` of it: the level, unless the plan chooses it. */
   readonly level?: IsolationLevel;
 }

@@ -48,6 +48,9 @@ describe.each(models)("%s", (_, model, write, before, after) => {
   test.each<readonly [string, readonly Step[]]>([
     ["no operation", []],
     ["only a write", [write]],
+    ["only a read", [before]],
+    ["a failed write", [[write[0], write[1] ?? null, null, failed], before]],
+    ["a write that timed out, and that no read shows", [[write[0], write[1] ?? null, null, timedOut], before]],
     ["a failed read", [write, ended(failed)]],
     ["a read that timed out", [write, ended(timedOut)]],
     ["a read before the write, and a failed one after it", [before, write, ended(failed)]],
@@ -56,8 +59,11 @@ describe.each(models)("%s", (_, model, write, before, after) => {
     expect(judged(model, ...steps)).toMatchObject({ valid: "unknown", unknown: [{ code: "nothing-to-judge" }] });
   });
 
-  test("is valid with a read after the write, and with reads alone", () => {
-    expect([judged(model, write, after).valid, judged(model, before).valid]).toEqual([true, true]);
+  test("is valid with a read after the write, also if the read is all that proves the write", () => {
+    expect([
+      judged(model, write, after).valid,
+      judged(model, [write[0], write[1] ?? null, null, { ...timedOut, process: 9 }], after).valid,
+    ]).toEqual([true, true]);
     expect(judged(model, write, after).warnings).toBeUndefined();
   });
 
@@ -71,12 +77,16 @@ describe.each(models)("%s", (_, model, write, before, after) => {
 test.each<readonly [string, string, Step]>([
   ["a cas", "cas-register", ["cas", { expected: null, new: 1 }, { status: "ok" }]],
   ["a put that answers the previous value", "register", ["put", 1, { previous: null }]],
-  ["a delete that finds nothing", "kv", ["delete", null, { status: "not-found" }]],
   ["an add that answers the total", "counter", ["add", 2, 2]],
   ["an add that answers whether it changed the set", "set", ["add", 2, true]],
   ["an acquire", "mutex", ["acquire"]],
 ])("%s is an observation", (_, model, step) => {
   expect(judged(model, step).valid).toBe(true);
+});
+
+test("a delete that finds nothing is an observation, but no write", () => {
+  const missing: Step = ["delete", null, { status: "not-found" }];
+  expect([judged("kv", missing).valid, judged("kv", ["put", 1], ["delete"], missing).valid]).toEqual(["unknown", true]);
 });
 
 test("a read of an initial value is an observation, unless that value is empty", () => {

@@ -1,9 +1,10 @@
 // "Valid" needs an observation. Writes alone always have a linearization, and so do writes that
-// follow all reads. A history that could not have shown a lost write is unknown.
+// follow all reads, or that nobody acknowledged. A history that could not have shown a lost write is unknown.
 import { hasOne, listed, those, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { KeySequence } from "../common/keys.js";
+import { unacknowledged } from "../common/model-traits.js";
 import type { AnyModel, Model } from "../common/model.js";
-import { canonical, show } from "../common/values.js";
+import { show } from "../common/values.js";
 import type { CheckerResult, UnknownReason } from "../common/verdict.js";
 import { probedRoles, type Role } from "./probe.js";
 
@@ -12,7 +13,9 @@ interface Evidence {
   readonly key: JsonValue;
   readonly isWritten: boolean;
   readonly isRead: boolean;
-  /** An observation ended after a write had begun. */
+  /** A write was acknowledged, or an answer showed an indeterminate one. */
+  readonly isProved: boolean;
+  /** An observation ended after that operation had begun. */
   readonly isWriteRead: boolean;
 }
 
@@ -29,24 +32,20 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   keys: readonly KeySequence[],
 ): Judged {
   if (result.valid !== true) return result;
-  const changes = ({ function: name, input, outcome }: Operation): boolean =>
-    outcome !== "fail" && name !== "get" && (name !== "put" || canonical(input) !== canonical(initial));
-  if (
-    !hasOne(operations, changes) &&
-    hasOne(operations, ({ function: name, outcome }) => name === "put" && outcome === "ok")
-  )
-    return unobserved(result, {
-      sentence: `every write wrote the initial value ${show(initial)}, so no read could show a lost write`,
-      advice: "give each write a value of its own",
-    });
   const evidence = keys.map(({ key, operations: own }, place) =>
-    model.open((opened) => evidenceOf(key, rolesOf(opened, own, initial, result.keys?.[place]?.linearization))),
+    model.open((opened) => {
+      const roles = rolesOf(opened, own, initial, result.keys?.[place]?.linearization);
+      return evidenceOf(key, roles, provesWriteIn(opened, initial));
+    }),
   );
   const written = evidence.filter(({ isWritten }) => isWritten);
   const unread = written.filter(({ isWriteRead }) => !isWriteRead);
   const isRead = evidence.some((one) => one.isRead);
   const isBlind = written.length > 0 && unread.length === written.length;
-  if (!isRead || (isBlind && model.open((opened) => beginsEmpty(opened, initial))))
+  if (!isRead) return unobserved(result, lackOf(operations, isRead, model));
+  if (!evidence.some(({ isProved }) => isProved))
+    return unobserved(result, hasOne(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
+  if (isBlind && model.open((opened) => beginsEmpty(opened, initial)))
     return unobserved(result, lackOf(operations, isRead, model));
   if (unread.length === 0) return result;
   const named = `${unread
@@ -56,6 +55,33 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const were = unread.length === 1 ? "was" : "were";
   const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a loss there cannot show: ${named}`;
   return { ...result, warnings: [...(result.warnings ?? []), warning] };
+}
+
+const isAcknowledgedPut = ({ function: name, outcome }: Operation): boolean => name === "put" && outcome === "ok";
+
+const onlyInitial = (initial: JsonValue) => ({
+  sentence: `every acknowledged write wrote the initial value ${show(initial)}, so no read could show a lost write`,
+  advice: "give each write a value of its own",
+});
+
+/**
+ * An answered operation proves a write if it changes the initial state, or cannot happen in it. Without
+ * one, a system that drops every write gives the same answers.
+ */
+function provesWriteIn<State>(model: Model<State>, initial: JsonValue): (operation: Operation) => boolean {
+  const first = model.initial(initial);
+  const name = model.identify(first);
+  return (operation) => {
+    try {
+      const after = model.step(first, operation);
+      // The end of a drain changes only the model's note of its progress.
+      const tookNothing = operation.function === "dequeue" && operation.output === null;
+      return after === "illegal" || (!tookNothing && model.identify(after.state) !== name);
+    } catch {
+      // A user's model does not expect this operation in this state.
+      return true;
+    }
+  };
 }
 
 const unobserved = <Judged>(result: Judged, lack: Omit<UnknownReason, "code">): Judged => ({
@@ -91,16 +117,20 @@ function* rolesOf<State>(
       };
 }
 
-function evidenceOf(key: JsonValue, roles: Iterable<Role>): Evidence {
+function evidenceOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operation: Operation) => boolean): Evidence {
+  let isWritten = false;
   let [firstWriteNs, lastReadNs] = [Infinity, -Infinity];
   for (const { operation, writes, observes } of roles) {
-    if (writes) firstWriteNs = Math.min(firstWriteNs, operation.callNs);
+    isWritten ||= writes;
+    if (operation.outcome === "ok" && operation.callNs < firstWriteNs && provesWrite(operation))
+      firstWriteNs = operation.callNs;
     if (observes) lastReadNs = Math.max(lastReadNs, operation.returnNs ?? -Infinity);
     if (lastReadNs >= firstWriteNs) break;
   }
   return {
     key,
-    isWritten: firstWriteNs < Infinity,
+    isWritten: isWritten || firstWriteNs < Infinity,
+    isProved: firstWriteNs < Infinity,
     isRead: lastReadNs > -Infinity,
     isWriteRead: lastReadNs >= firstWriteNs,
   };

@@ -1,4 +1,5 @@
 // The built-in models by name.
+import { anyValue, listOfElements, type InitialValues } from "../common/model-traits.js";
 import type { AnyModel } from "../common/model.js";
 import { counter } from "./counter.js";
 import { kvAppend } from "./kv-append.js";
@@ -8,7 +9,23 @@ import { queue, unorderedQueue } from "./queue.js";
 import { casRegister, register } from "./register.js";
 import { set } from "./set.js";
 
-const builtIn: readonly AnyModel[] = [register, casRegister, kv, kvAppend, set, counter, mutex, queue, unorderedQueue];
+/** Each model, and the values with which it can begin. */
+const initialValues = new Map<AnyModel, InitialValues>([
+  [register, anyValue],
+  [casRegister, anyValue],
+  [kv, anyValue],
+  [kvAppend, { fits: (value) => typeof value === "string", what: "a text" }],
+  [set, listOfElements],
+  [counter, { fits: Number.isSafeInteger, what: "an integer" }],
+  [mutex, anyValue],
+  [queue, listOfElements],
+  [unorderedQueue, listOfElements],
+]);
+
+const builtIn = [...initialValues.keys()];
+
+/** A user's model gets any value, and decides itself. */
+export const initialValuesOf = (model: AnyModel): InitialValues => initialValues.get(model) ?? anyValue;
 
 export const modelNames: readonly string[] = builtIn.map(({ name }) => name);
 

@@ -82,12 +82,7 @@ function judgeBank(operations: readonly Operation[], { initial, clock }: Recorde
 const askFor = (sentence: string): UnknownReason[] => [{ code: "not-applicable", sentence }];
 
 function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
-  const { operations, initial } = run;
-  if (answered(operations, "get").length > 0 && !Number.isSafeInteger(initial) && !isBalances(initial)) {
-    const problem = `--initial is a bank's total or its first balances, not ${canonical(initial)}`;
-    return resultOf("bank", [], undefined, askFor(problem));
-  }
-  const keys = splitByKey(operations);
+  const keys = splitByKey(run.operations);
   const banks = keys.flatMap((one) => judgeBank(one.operations, run, mayOverdraw));
   const count = (field: "reads" | "wrong"): number => banks.reduce((sum, one) => sum + one[field], 0);
   const [reads, wrong] = [count("reads"), count("wrong")];
@@ -124,10 +119,18 @@ const rules = {
   ),
 };
 
+const traits = {
+  initial: {
+    fits: (value: JsonValue) => Number.isSafeInteger(value) || isBalances(value),
+    what: "the bank's total or its first balances",
+  },
+};
+
 const question = "whether each read shows the bank's total, and no negative balance";
 
-export const bank = shapedModel({ name: "bank", question, check: (run) => checkBanks(run, false) }, rules);
+export const bank = shapedModel({ name: "bank", question, check: (run) => checkBanks(run, false) }, rules, traits);
 export const bankWithOverdraft = shapedModel(
   { name: "bank-with-overdraft", check: (run) => checkBanks(run, true) },
   rules,
+  traits,
 );

@@ -10,6 +10,14 @@ export const answered = (operations: readonly Operation[], ...names: readonly st
 
 export const endNs = ({ returnNs }: Operation): number => returnNs ?? Infinity;
 
+/** A read that begins earlier may miss a write. An indeterminate write counts with its call. */
+export const lastWriteNs = (operations: readonly Operation[]): number =>
+  operations.reduce(
+    (last, one) =>
+      one.function === "get" || one.outcome === "fail" ? last : Math.max(last, one.returnNs ?? one.callNs),
+    -Infinity,
+  );
+
 /** `process 3 (n2)`. */
 export const who = ({ process, node }: Operation): string => `process ${process}${node === null ? "" : ` (${node})`}`;
 

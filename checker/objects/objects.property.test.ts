@@ -172,23 +172,35 @@ test("set-full reports a violation exactly if the last read lacks an element tha
     const known = answered(all, "add", "get").flatMap((one) =>
       endNs(one) < (last?.callNs ?? 0) ? listOf(one.output ?? [one.input]) : [],
     );
+    const mayBeLate = (element: JsonValue): boolean =>
+      all.findLast((one) => one.function === "get") !== last &&
+      all.every(({ output }) => !listOf(output).includes(element));
     return known.every(
-      (element) => listOf(last?.output).includes(element) || all.every(({ input }) => input !== element),
+      (element) =>
+        listOf(last?.output).includes(element) || mayBeLate(element) || all.every(({ input }) => input !== element),
     );
   });
 });
 
-test("total-queue reports a violation exactly if a message is foreign, or no dequeues match the acknowledged enqueues", () => {
+test("total-queue reports a violation exactly if a message is foreign, or missing when the queue is empty in the end", () => {
   const draw: Draw = (random) =>
-    random.chance(0.5) ? ["enqueue", random.integer(1, 2), null] : ["dequeue", null, random.integer(1, 2)];
+    random.chance(0.5) ? ["enqueue", random.integer(1, 2), null] : ["dequeue", null, random.pick([1, 2, null])];
   const matches = ([put, ...puts]: readonly Operation[], takes: readonly Operation[]): boolean =>
     put === undefined ||
     takes.some(({ output }, at) => (output ?? put.input) === put.input && matches(puts, takes.toSpliced(at, 1)));
   compare(objectModels.totalQueue.checker, draw, (all) => {
-    const takes = all.filter((one) => one.function === "dequeue" && one.outcome !== "fail");
+    const dequeues = all.filter((one) => one.function === "dequeue");
+    const takes = dequeues.filter(({ outcome, output }) => outcome === "info" || output !== null);
     const areSent = answered(all, "dequeue").every(({ output }) => all.some(({ input }) => input === output));
-    const isUnread = all.every((one) => one.function === "enqueue");
-    return isUnread || (areSent && matches(answered(all, "enqueue"), takes));
+    const last = dequeues.at(-1);
+    const emptyNs = last?.outcome === "ok" && last.output === null ? last.callNs : -Infinity;
+    return (
+      areSent &&
+      matches(
+        answered(all, "enqueue").filter((one) => endNs(one) < emptyNs),
+        takes,
+      )
+    );
   });
 });
 

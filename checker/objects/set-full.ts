@@ -1,8 +1,11 @@
 // A set that only grows. A read may be stale, but the last one must show each element that was known before.
 // The definition is that of Jepsen's set-full: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set-full
-import type { Operation } from "../../history/index.js";
+import { plural, type Operation } from "../../history/index.js";
+import { lostFromStart } from "../checkers/set.js";
+import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
+import { addsOrShowsElement, listOfElements } from "../common/model-traits.js";
 import { answers, isSome, shapedModel, takes } from "../common/shapes.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import { missed, trackElements } from "../engines/direct/set-elements.js";
@@ -21,20 +24,27 @@ const byPlace = (one: Operation): Operation => ({
 function check({ operations, initial }: Recorded): CheckerResult {
   const counts = { attempted: 0, stable: 0, lost: 0, never_read: 0, stale: 0, duplicated: 0, phantom: 0 };
   const violations: Violation[] = [];
+  let late = 0;
   for (const { operations: own } of splitByKey(operations)) {
     const placed = own.map(byPlace);
     const reads = answered(placed, "get");
     const { elements, found } = trackElements(placed, initial);
+    // An element that no read has shown yet may only be late, so the read that counts must have an answer.
+    const isCutShort = own.findLast((one) => one.function === "get")?.outcome !== "ok";
     const wrong = found.filter(({ kind }) => kind === "duplicated");
     counts.duplicated += wrong.length;
     counts.phantom += found.filter(({ kind }) => kind === "phantom").length;
     for (const element of elements) {
       const add = element.begun ?? element.denied;
-      if (add === null) continue;
-      const mistake = missed(element, reads);
+      if (add === null && !element.isInitial) continue;
       const shown = element.shownBy.at(-1);
-      const isStable = shown !== undefined && shown === reads.findLast((read) => endNs(read) > add.callNs);
-      counts.attempted += 1;
+      const absence = missed(element, reads);
+      const mayBeLate = isCutShort && shown === undefined && (absence !== null || element.isInitial);
+      const mistake = mayBeLate ? null : absence;
+      late += Number(mayBeLate);
+      const isStable =
+        shown !== undefined && shown === reads.findLast((read) => endNs(read) > (add?.callNs ?? -Infinity));
+      counts.attempted += Number(add !== null);
       counts[mistake?.kind === "lost" ? "lost" : isStable ? "stable" : "never_read"] += 1;
       if (mistake?.kind === "lost") wrong.push(mistake);
       if (mistake?.kind === "stale") counts.stale += 1;
@@ -42,11 +52,18 @@ function check({ operations, initial }: Recorded): CheckerResult {
     const withTimes = wrong
       .slice(0, maxShown)
       .map((one) => ({ ...one, operations: one.operations.flatMap(({ index }) => operations[index] ?? []) }));
-    violations.push(...violationsOf(name, withTimes, own));
+    violations.push(...violationsOf(name, withTimes, own), ...(isCutShort ? [] : lostFromStart(name, elements, own)));
   }
   const allowed = (count: number, what: string): string[] =>
     count === 0 ? [] : [`elements that ${what}: ${count}; set-full allows that, and --model set does not`];
   const unknown = unless(counts.stable + violations.length > 0, "the last read shows no element that was added");
+  if (late > 0)
+    unknown.unshift(
+      unknownReason(
+        "final-reads-missing",
+        `the last read got no answer, and no earlier one shows ${plural(late, "element")}`,
+      ),
+    );
   return {
     ...resultOf(name, violations, counts, unknown),
     sentence: `Elements: ${counts.stable} stable, ${counts.stale} of them after a stale read; ${counts.lost} lost; ${counts.never_read} never read.`,
@@ -60,4 +77,5 @@ function check({ operations, initial }: Recorded): CheckerResult {
 export const setFull = shapedModel(
   { name, check },
   { add: takes(isSome, "an element"), get: answers(Array.isArray, "the list of elements") },
+  { initial: listOfElements, options: ["writeAnswer"], provesWrite: addsOrShowsElement },
 );

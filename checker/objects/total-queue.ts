@@ -4,12 +4,13 @@ import type { Operation } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
+import { emptyList } from "../common/model-traits.js";
 import { anyShape, isSome, shapedModel, takes } from "../common/shapes.js";
 import { canonical, grouped, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
 import { subject } from "../explain/describe-claims.js";
-import { answered, maxShown, unless, describeWith } from "./common.js";
+import { answered, endNs, maxShown, describeWith } from "./common.js";
 
 const name = "total-queue";
 
@@ -25,6 +26,12 @@ function messagesIn(operations: readonly Operation[]) {
 }
 
 type Message = ReturnType<typeof messagesIn>[number];
+
+const countOf = (missing: readonly Message[]): number =>
+  missing.reduce((sum, { acknowledged, taken }) => sum + acknowledged.length - taken.length, 0);
+
+const notDrained = "no client found the queue empty in the end, so it may still hold the missing messages";
+const drainAdvice = "end the test with a drain that is repeated until it succeeds";
 
 const lossOf = ({ acknowledged, taken }: Message, clock?: Clock): Violation[] =>
   acknowledged.slice(taken.length, taken.length + 1).map((one) => {
@@ -44,11 +51,17 @@ function surpriseOf(one: Operation, clock?: Clock): Violation {
   return violationAt("value from nowhere", [name, "unexpected"], [one], sentence);
 }
 
-function check({ operations, initial, clock }: Recorded): CheckerResult {
-  if (canonical(initial ?? []) !== "[]") {
-    const sentence = "a total-queue begins empty: leave out --initial, or say --model at-least-once-queue";
-    return resultOf(name, [], undefined, [{ code: "not-applicable", sentence }]);
-  }
+/**
+ * The call of the last operation that found the queue empty for good: the end of a drain, or a last dequeue.
+ * A message that was acknowledged later may still be in the queue.
+ */
+function emptiedNs(own: readonly Operation[]): number {
+  const last = own.findLast((one) => one.function !== "enqueue");
+  const ends = answered(own, "dequeue").filter((one) => one.output === null && (one.input !== null || one === last));
+  return ends.at(-1)?.callNs ?? -Infinity;
+}
+
+function check({ operations, clock }: Recorded): CheckerResult {
   const counts = { attempted: 0, acknowledged: 0, ok: 0, lost: 0, unexpected: 0, duplicated: 0, recovered: 0 };
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
@@ -62,23 +75,26 @@ function check({ operations, initial, clock }: Recorded): CheckerResult {
       counts.recovered += Math.max(0, Math.min(attempts, taken.length) - acknowledged.length);
     }
     const missing = messages.filter(({ acknowledged, taken }) => acknowledged.length > taken.length);
-    const lost = missing.reduce((sum, { acknowledged, taken }) => sum + acknowledged.length - taken.length, 0);
+    const lost = countOf(missing);
     counts.lost += lost;
     const open = own.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
     const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to indeterminate dequeues (${open})`;
-    const isUnread = lost > 0 && own.every((one) => one.function !== "dequeue");
-    if (isUnread)
-      unknown.push(
-        unknownReason("no-observation", "no client dequeued from a queue with messages; end the test with a drain"),
-      );
-    else if (lost > open) violations.push(...missing.slice(0, maxShown).flatMap((one) => lossOf(one, clock)));
+    const emptyNs = emptiedNs(own);
+    const gone = missing
+      .map((one) => ({ ...one, acknowledged: one.acknowledged.filter((add) => endNs(add) < emptyNs) }))
+      .filter(({ acknowledged, taken }) => acknowledged.length > taken.length);
+    if (countOf(gone) > open) violations.push(...gone.slice(0, maxShown).flatMap((one) => lossOf(one, clock)));
+    else if (lost > open) unknown.push({ ...unknownReason("final-reads-missing", notDrained), advice: drainAdvice });
     else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
     const unexpected = messages.flatMap(({ attempts, taken }) => (attempts === 0 ? taken : []));
     violations.push(...unexpected.slice(0, maxShown).map((one) => surpriseOf(one, clock)));
   }
-  unknown.push(...unless(counts.acknowledged > 0, "no enqueue was acknowledged, so no message could be lost"));
   const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.lost} lost, ${counts.duplicated} duplicated, ${counts.recovered} delivered without an acknowledgement.`;
   return { ...resultOf(name, violations, counts, unknown), sentence };
 }
 
-export const totalQueue = shapedModel({ name, check }, { enqueue: takes(isSome, "a message"), dequeue: anyShape });
+export const totalQueue = shapedModel(
+  { name, check },
+  { enqueue: takes(isSome, "a message"), dequeue: anyShape },
+  { initial: emptyList, options: ["writeAnswer"], provesWrite: ({ function: called }) => called === "enqueue" },
+);

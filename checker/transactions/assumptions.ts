@@ -38,6 +38,10 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   };
 }
 
+/** An indeterminate transaction counts if a read shows one of its writes. */
+export const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolean =>
+  history.isWrite.some((writes, step) => writes === 1 && committed[transactionOf[step] ?? 0] === 1);
+
 /** Whether some write may have happened, and no read could have shown any. */
 function missesAllWrites({ history, transactionOf }: Facts): boolean {
   const { isWrite, key, outcome, callNs, returnNs, time } = history;

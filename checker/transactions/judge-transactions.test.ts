@@ -16,7 +16,7 @@ const snapshots = ["snapshot-isolation", "parallel-snapshot-isolation"] as const
 const realTime = ["strong-snapshot-isolation"] as const;
 
 const cases: readonly (readonly [string, string, TransactionResult["class"], readonly IsolationLevel[]])[] = [
-  ["an unseen info", "0-1 info: a x 1 | 2-3: r x", "none", []],
+  ["an unseen info", "0-1 info: a x 1 | 2-3: r x, a y 1", "none", []],
   ["an update among unseen appends", "a x 1 | r x, a x 2 | a x 3 | r x", "none", []],
   ["an element from nowhere", "a x 1 | r x 1 9", "garbage", all],
   ["an element twice", "a x 1 | r x 1 1", "duplicate", all],
@@ -168,6 +168,9 @@ test.each([
   ["a x 1 | fail: r x 1 | info: r x 1", "no committed transaction has a read"],
   ["0-1: r x | 2-3: a x 1", "no committed transaction reads a key after a write to it has begun"],
   ["0-1: r x, w x 1 | 2-3: w x 2 | 4-5: r y", "no committed transaction reads a key after a write to it has begun"],
+  ["fail: a x 1 | r x", "no write that changes anything was acknowledged"],
+  ["info: a x 1 | r x", "no write that changes anything was acknowledged"],
+  ["r x", "no write that changes anything was acknowledged"],
   ["fail: a x 1 | a x 1", "appended 1 to x twice: in transaction 0 of client 0 and in transaction 1 of client 1"],
   ["0-1: w x 1 | 2-3: w x | 4-5: r x", "transaction 1 of client 1 wrote the initial value null to x"],
 ])("%s is unusable", async (text, sentence) => {
@@ -176,7 +179,7 @@ test.each([
   expect(result.unknown[0]?.sentence).toContain(sentence);
 });
 
-test.each(["0-2: r x | 1-3: a x 1", "0-2: r x, w x 1 | 1-3: w x 2", "fail: a x 1 | r x", "r x"])(
+test.each(["0-2: r x | 1-3: a x 1", "0-2: r x, w x 1 | 1-3: w x 2", "info: a x 1 | r x 1"])(
   "%s has an observation",
   async (text) => expect((await checkTransactions(written(text))).valid).toBe(true),
 );

@@ -4,7 +4,10 @@ import {
   completed,
   formatExplanation,
   initialOf,
+  initialValuesOf,
   operationsIn,
+  problemOfInitial,
+  resolveModel,
   type AnyModel,
   type BudgetLimits,
   type CheckerResult,
@@ -58,6 +61,8 @@ export function matchLinearizable(
 ): Matched {
   const name = typeof model === "string" ? model : model.name;
   const result = judged(received, (operations, given) => {
+    const problem = problemOfInitial(name, initialValuesOf(resolveModel(model)), options.initial ?? null);
+    if (problem !== null) return unknown({ code: "malformed", sentence: problem });
     const found = checkLinearizability(operations, model, {
       initial: options.initial ?? initialOf(given),
       ...(options.budget === undefined ? {} : { budget: options.budget }),

@@ -1,9 +1,11 @@
 // The checkers of Maelstrom's workloads and of its protocol, as values.
 import {
+  addsOrShowsElement,
   all,
   composed,
   objectModels,
   resultsOf,
+  withModel,
   type Checker,
   type Recorded,
   type Violation,
@@ -16,10 +18,18 @@ import { whyStricter, type Judged } from "./stricter.js";
 import { checkWriteCycles } from "./write-cycles.js";
 
 export const programCheckers = {
-  echo: { name: "echo", model: "echo", check: checkEcho },
+  echo: withModel("echo", { name: "echo", check: checkEcho }),
   uniqueIds: objectModels.uniqueIds.checker,
-  eventualSet: { name: "convergence", model: "eventual-set", check: checkEventualSet },
-  eventualCounter: { name: "convergence", model: "eventual-counter", check: checkEventualCounter },
+  eventualSet: withModel(
+    "eventual-set",
+    { name: "convergence", check: checkEventualSet },
+    { options: ["writeAnswer"], provesWrite: addsOrShowsElement },
+  ),
+  eventualCounter: withModel(
+    "eventual-counter",
+    { name: "convergence", check: checkEventualCounter },
+    { options: ["writeAnswer"] },
+  ),
 } satisfies Record<string, Checker>;
 
 /** Ends the sentence of a violation with its typical cause, and says if Maelstrom would be more lenient. */

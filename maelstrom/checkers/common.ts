@@ -4,6 +4,7 @@ import {
   unknownReason,
   grouped,
   isCalledIn,
+  lastWriteNs,
   endOf,
   nodeOf,
   startOfPhase,
@@ -61,7 +62,10 @@ export const firstOfEachNode = (operations: readonly Operation[]): readonly Oper
 /** The answered reads at the end of a run, and an unknown reason if some node has none. */
 export function finalReadsOf(run: ProgramRun) {
   const { events, operations, nodes } = run;
-  const reads = answered(operations, "get").filter((read) => isCalledIn(events, read, "final-read"));
+  const writtenNs = lastWriteNs(operations);
+  const reads = answered(operations, "get").filter(
+    (read) => read.callNs >= writtenNs && isCalledIn(events, read, "final-read"),
+  );
   const all = nodes ?? [...new Set(operations.map(nodeOf))];
   const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
   const unknownReasons: readonly UnknownReason[] =

@@ -61,7 +61,7 @@ describe("an eventual counter", () => {
     ["must not count a part of an addition", [...adds, open(4), ...last(9, 9)], "in part"],
     ["nor of a subtraction", [...adds, open(-5), open(1), ...last(5, 5)], "in part"],
     ["may count any choice of them", [...adds, open(4), open(-3), open(4), ...last(12, 8)], true],
-    ["may be read while an addition is open", [...adds, ...last(7, 7), [0, "add", 1]], true],
+    ["is unknown if an addition follows the final reads", [...adds, ...last(7, 7), [0, "add", 1]], "unknown"],
     ["is unknown without final reads", adds, "unknown"],
   ])("%s", (_, rows, expected) => expect(shapeOf(checkEventualCounter(runOf(rows)))).toBe(expected));
 });

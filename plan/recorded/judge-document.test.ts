@@ -136,7 +136,7 @@ describe("without a model, only registers are judged as registers", () => {
     expect(answer.assumed).toMatchObject({ model: null, operations: { judged: 0 } });
   });
 
-  const registers: readonly (readonly [string, readonly string[], boolean, string])[] = [
+  const registers: readonly (readonly [string, readonly string[], boolean | "unknown", string])[] = [
     ["numbers", ["0 write 1 -> 1", "1 read nil -> 1", "0 cas [1 2] -> [1 2]"], true, "cas-register"],
     ["a lost write", ["0 write 1 -> 1", "0 write 2 -> 2", "1 read nil -> 1"], false, "cas-register"],
     ["lists as values", ["0 write [1] -> [1]", "1 read nil -> [1]"], true, "cas-register"],
@@ -148,7 +148,7 @@ describe("without a model, only registers are judged as registers", () => {
     ],
     ["maps as values", ["0 write {:a 1} -> {:a 1}", "1 read nil -> {:a 1}"], true, "cas-register"],
     ["reads whose calls already hold the answer", ["0 write 1 -> 1", "1 read 1 -> 1"], true, "cas-register"],
-    ["only reads of nothing", ["0 read nil -> nil"], true, "cas-register"],
+    ["only reads of nothing", ["0 read nil -> nil"], "unknown", "cas-register"],
     ["a register with delete", ["0 write 1 -> 1", "0 delete nil ->", "1 read nil -> 1"], false, "kv"],
     ["texts that grow", ['0 append "a" -> "a"', '0 append "b" -> "b"', '1 read nil -> "ab"'], true, "kv-append"],
   ];
@@ -197,7 +197,12 @@ describe("a named model judges only what fits it", () => {
     ],
     ["a register as a set", ["0 write 1 -> 1", "0 read nil -> 1"], { model: "set" }, /say --model cas-register/],
     ["a set as a counter", ["0 add 1 -> 1", "0 read nil -> #{1}"], { model: "counter" }, /an integer.*say --model set/],
-    ["a register of maps from a map", ["0 read nil -> {0 8}"], { model: "register", initial: { edn: "{0 8}" } }, true],
+    [
+      "a register of maps from a map",
+      ["0 read nil -> {0 8}", "0 write {0 9} -> {0 9}"],
+      { model: "register", initial: { edn: "{0 8}" } },
+      true,
+    ],
   ];
   test.each(named)("%s", (_, steps, asked, expected) => {
     const { verdict } = judged(edn(...steps), asked);
@@ -218,7 +223,12 @@ describe("the initial value", () => {
       ["--initial 0"],
     ],
     ["what a cas found", ["0 cas [0 1] -> [0 1]", "0 read nil -> 1"], {}, ["--initial 0"]],
-    ["the same on every key", ["0 read [1 nil] -> [1 0]", "0 read [2 nil] -> [2 0]"], { keyed: true }, ["--initial 0"]],
+    [
+      "the same on every key",
+      ["0 read [1 nil] -> [1 0]", "0 read [2 nil] -> [2 0]", "0 write [1 3] -> [1 3]"],
+      { keyed: true },
+      ["--initial 0"],
+    ],
     ["a counter's", ["0 read nil -> 5", "0 add 1 -> 1", "0 read nil -> 6"], { model: "counter" }, ["--initial 5"]],
     ["a set's", ["0 read nil -> #{5}", "0 add 1 -> 1"], { model: "set" }, ["--initial '[5]'"]],
   ];

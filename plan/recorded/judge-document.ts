@@ -1,18 +1,20 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
-import { checkerOfModel, checkerOfWorkload, fileModelNamed } from "../checkers.js";
+import { checkerOfModel, checkerOfWorkload, fileModelNamed, traitsOf } from "../checkers.js";
 import {
   judge,
   modelNamed,
   modelNames,
   notJudged,
+  problemOfInitial,
   refusedOperation,
+  type ModelOption,
   type Checker,
   type WatchedLimits,
   type Verdict,
 } from "../../checker/index.js";
 import {
-  isTransactionModel,
+  flagOfOption,
   jsonToEdn,
   type HistoryDocument,
   type JsonValue,
@@ -84,7 +86,8 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
   const kind = objectKind(given.operations, given.initial);
   const isSet = given.model === "set" && kind.choices.some((choice) => choice.model === "set");
   const document = isSet ? withAdds(given) : given;
-  const chosen = unusedOption(document, settings.asked) ?? chooseModel(document, kind, settings.asked);
+  const fitting = chooseModel(document, kind, settings.asked);
+  const chosen = "why" in fitting ? fitting : (unusedOption(document, settings.asked, fitting) ?? fitting);
   if ("why" in chosen) {
     const { why, advice } = chosen;
     return {
@@ -118,8 +121,8 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
 function asWorkload(document: HistoryDocument, settings: DocumentSettings): JudgedDocument | null {
   const { header, operations, initial } = document;
   const { model: name, ...asked } = settings.asked;
-  if (header === null || name === undefined || name === header.model || unusedOption(document, asked) !== null)
-    return null;
+  if (header === null || name === undefined || name === header.model) return null;
+  if (unusedOption(document, asked, { model: header.model, initial }) !== null) return null;
   const [checker, model] = [checkerOfWorkload(name, header.model), modelNamed(name)];
   if (checker === null || (model !== null && refusedOperation(operations, model) === null)) return null;
   const verdict = judgeBy(document, { ...settings, asked }, { model: header.model, initial, checker });
@@ -147,12 +150,23 @@ function judgeBy(given: HistoryDocument, { asked, budget }: DocumentSettings, by
   });
 }
 
+/** The models that use each option. */
+const modelOptions: Readonly<Record<ModelOption, string>> = {
+  isolation: "transactions of list-append or rw-register",
+  failedCas: "models with a cas",
+  writeAnswer: "models whose writes need no answer",
+};
+
 /** An answer to another question than the user's would mislead. */
-function unusedOption({ model }: HistoryDocument, { isolation, transactionOrder }: Asked): NotJudged | null {
-  if (transactionOrder !== undefined)
-    return { why: "--transaction-order applies only to Jepsen's transactions in EDN or JSON", advice: [] };
-  if (isolation === undefined || isTransactionModel(model)) return null;
-  return { why: "--isolation applies only to transactions of list-append or rw-register", advice: [] };
+function unusedOption({ events }: HistoryDocument, asked: Asked, { model, initial }: JudgedBy): NotJudged | null {
+  const { options = [], initial: values } = traitsOf(model);
+  for (const [option, users] of Object.entries(modelOptions) as [ModelOption, string][])
+    if (asked[option] !== undefined && !options.includes(option))
+      return { why: `${flagOfOption(option)} applies only to ${users}, not to ${model}: leave it out`, advice: [] };
+  // A run records the initial value of its system's registers, whatever its workload.
+  const isOfRun = asked.initial === undefined && events.some(({ type }) => type === "phase");
+  const why = isOfRun ? null : problemOfInitial(model, values, initial);
+  return why === null ? null : { why, advice: [] };
 }
 
 /** The model that judges, or why none does. */
