@@ -20,6 +20,7 @@ import {
 } from "../history/index.js";
 import { initialOf, operationsIn, requireJson, requireKnownOptions, type GivenHistory } from "./given-history.js";
 import type { BudgetLimits } from "./common/budget.js";
+import { Deadline } from "./common/deadline.js";
 import { isolationLevels } from "./common/isolation.js";
 import { judgeLevelByLevel, unusableResult } from "./transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./transactions/result.js";
@@ -100,8 +101,10 @@ export async function checkTransactions(
   let configurations = 0;
   const onVisited = (more: number): void => void (configurations += more);
   const judging = judgeLevelByLevel(history, { ...options, budget: { ...options.budget, onVisited } });
+  const deadline = new Deadline(options.budget?.timeMs);
   for (;;) {
-    const step = judging.next();
+    const step = deadline.enforced(() => judging.next());
+    if (step === null) return unusableResult(options, deadline.missedBy("the check"));
     if (step.done === true) return step.value;
     const levelsDecided = isolationLevels.filter((level) => step.value[level] !== "unknown").length;
     onProgress?.({ transactions: history.count, levels: isolationLevels.length, levelsDecided, configurations });

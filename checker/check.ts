@@ -7,6 +7,7 @@ import {
   type Operation,
 } from "../history/index.js";
 import type { BudgetLimits } from "./common/budget.js";
+import { Deadline } from "./common/deadline.js";
 import type { DefinedModel, FunctionTable } from "./models/define-model.js";
 import type { EngineName } from "./engines/engine.js";
 import {
@@ -20,7 +21,13 @@ import {
   type RecordedOperation,
 } from "./given-history.js";
 import { byClock } from "./explain/describe-violation.js";
-import { judgeKeyByKey, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
+import {
+  joined,
+  judgeKeyByKey,
+  malformedResult,
+  unknownResult,
+  type LinearizabilityResult,
+} from "./linearizability/linearizability.js";
 import { initialValuesOf, resolveModel } from "./models/index.js";
 import { problemOfInitial } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
@@ -88,11 +95,13 @@ export async function check(
 ): Promise<LinearizabilityResult> {
   requireKnownOptions(options, ["initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
   const history = given as GivenHistory;
-  const result = await checkReading(history, model, options);
+  const deadline = new Deadline(options.budget?.timeMs);
+  const result = await checkReading(history, model, options, deadline);
   const ambiguity = isDocument(history) ? history.ambiguity : undefined;
   if (ambiguity === undefined) return result;
   const other = ambiguity.other();
-  const agrees = !(other instanceof Error) && (await checkReading(other, model, options)).valid === result.valid;
+  const agrees =
+    !(other instanceof Error) && (await checkReading(other, model, options, deadline)).valid === result.valid;
   return agrees ? result : malformedResult(new MalformedHistory(ambiguity.problem));
 }
 
@@ -100,6 +109,7 @@ async function checkReading(
   history: GivenHistory,
   model: string | AnyModel,
   options: CheckOptions,
+  deadline: Deadline,
 ): Promise<LinearizabilityResult> {
   const { signal } = options;
   signal?.throwIfAborted();
@@ -125,20 +135,25 @@ async function checkReading(
   const initial = asJson(options.initial ?? initialOf(history));
   const budget = { ...options.budget, onVisited, isChosen: options.budget?.timeMs !== undefined };
   const judging = judgeKeyByKey(operations, chosen, { ...options, initial, budget });
-  for (let sliceBeganMs = performance.now(); ;) {
-    const step = judging.next();
-    if (step.done === true)
-      return byClock(step.value, operations, isDocument(history) ? history.reading.clock : "times");
-    const [result, keys] = step.value;
-    totals.keysJudged += 1;
-    totals.operationsJudged += result.keys[0]?.operations ?? 0;
-    totals.violations += result.violations.length;
-    options.onProgress?.({ keys, ...totals });
-    if (totals.keysJudged === keys) continue;
-    if (performance.now() - sliceBeganMs > sliceMs) {
-      await new Promise((resolve) => setImmediate(resolve));
-      sliceBeganMs = performance.now();
+  const judged: LinearizabilityResult[] = [];
+  const judgeSlice = (): LinearizabilityResult | "more" => {
+    for (const beganMs = performance.now(); ;) {
+      const step = judging.next();
+      if (step.done === true) return step.value;
+      const [result, keys] = step.value;
+      totals.keysJudged = judged.push(result);
+      totals.operationsJudged += result.keys[0]?.operations ?? 0;
+      totals.violations += result.violations.length;
+      options.onProgress?.({ keys, ...totals });
+      if (totals.keysJudged === keys) continue;
+      if (performance.now() - beganMs > sliceMs) return "more";
+      signal?.throwIfAborted();
     }
+  };
+  for (;;) {
+    const result = deadline.enforced(judgeSlice) ?? joined([...judged, unknownResult(deadline.missedBy("the check"))]);
+    if (result !== "more") return byClock(result, operations, isDocument(history) ? history.reading.clock : "times");
+    await new Promise((resolve) => setImmediate(resolve));
     signal?.throwIfAborted();
   }
 }

@@ -2,6 +2,7 @@
 // work. `judge` combines all checkers. `check` judges linearizability for any history and model,
 // and `checkLinearizability` is its synchronous form. The verifier checks their answers.
 export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
+export { stoppable } from "./common/deadline.js";
 export { atLeastOnceQueue, isolation, linearizable, monotonicReads } from "./built-in.js";
 export { addsOrShowsElement, problemOfInitial, withModel, type ModelOption } from "./common/model-traits.js";
 export { quantile } from "./common/quantile.js";

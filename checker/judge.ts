@@ -8,7 +8,8 @@ import { checkCatchUp } from "./checkers/catch-up.js";
 import { checkCrashes } from "./checkers/crash.js";
 import { touchedKeys } from "./common/access.js";
 import { causesFirst, unknownReason, type Cause } from "./common/causes.js";
-import { all, resultsOf, type Checker } from "./common/checker.js";
+import { all, endingBy, resultsOf, type Checker } from "./common/checker.js";
+import { Deadline } from "./common/deadline.js";
 import { checkStats } from "./checkers/stats.js";
 import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
 import { byClock } from "./explain/describe-violation.js";
@@ -65,6 +66,7 @@ export function judge({
   events: told,
   ...given
 }: JudgeInput): Verdict {
+  const deadline = new Deadline(given.budget?.timeMs);
   let history: History;
   try {
     history = told instanceof History ? told : History.of(told);
@@ -81,10 +83,10 @@ export function judge({
   if (mode === "run") freezeDeeply({ ...run, logs: null });
   const resultsOn = (one: Checker): readonly CheckerResult[] => resultsOf(one, finishedRun(run));
   const whole = all(
-    checker,
+    endingBy(deadline, checker),
     { name: "crash", check: () => checkCrashes(events) },
     ...(mode === "run" ? checkersOfReplicas(run, logs) : []),
-    ...others.filter((one) => one !== undefined),
+    ...others.flatMap((one) => (one === undefined ? [] : endingBy(deadline, one))),
     { name: "stats", check: () => checkStats(history) },
   );
   const found = withoutContradiction(resultsOn(whole), seenLive);
@@ -299,10 +301,10 @@ function missedFaults({ faults }: PackedRun): string[] {
 }
 
 function unverified(violations: readonly Violation[]): string[] {
-  return violations.flatMap(({ certificate, key }) =>
-    certificate === undefined || certificate.verified
-      ? []
-      : [`the core of the violation on key ${JSON.stringify(key)} is too large for the verifier to re-check`],
+  return violations.flatMap(({ certificate, counterexample, key }) =>
+    (certificate ?? counterexample)?.verified === false
+      ? [`the verifier did not finish its second check of the violation on key ${JSON.stringify(key)}`]
+      : [],
   );
 }
 

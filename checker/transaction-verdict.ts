@@ -2,7 +2,8 @@
 // much for a large file.
 import { outcomeCodes, type Outcome, type TransactionHistory } from "../history/index.js";
 import { isolationResult } from "./checkers/isolation.js";
-import { verdictVersion, type Verdict } from "./common/verdict.js";
+import { Deadline } from "./common/deadline.js";
+import { resultOf, verdictVersion, type Verdict } from "./common/verdict.js";
 import { headlineOf } from "./common/worst-first.js";
 import { notTestedInHistories } from "./judge.js";
 import type { TransactionOptions } from "./transactions/result.js";
@@ -15,7 +16,10 @@ export function transactionVerdict(
   options: TransactionOptions,
   warnings: readonly string[],
 ): Verdict {
-  const result = isolationResult(history, options);
+  const deadline = new Deadline(options.budget?.timeMs);
+  const result =
+    deadline.enforced(() => isolationResult(history, options)) ??
+    resultOf("isolation", [], undefined, [deadline.missedBy("the isolation checker")]);
   const { valid, violations, unknown, level = "" } = result;
   const count = (outcome: Outcome): number => {
     const wanted = outcomeCodes[outcome];

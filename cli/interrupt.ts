@@ -1,5 +1,8 @@
 // Ctrl-C: the first asks for a clean end (heal, stop, save, judge), a second one leaves at once.
 import { setMaxListeners } from "node:events";
+import { setImmediate } from "node:timers/promises";
+import { stoppable } from "../checker/index.js";
+import { removeFoldersIfKilled } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -51,7 +54,33 @@ export async function interruptible<T>(
   }
 }
 
-/** Makes an unhandled signal throw Interrupted. A synchronous command sees it only at its end. */
+/**
+ * Calls synchronous work that may take long and has no nodes to stop, such as a check. No handler of a signal could
+ * run before its end. So Ctrl-C stops it, and it rejects with Interrupted; SIGTERM and SIGHUP end the process.
+ */
+export async function endedBySignals<T>(work: () => T): Promise<T> {
+  // An outer command has more to clean up, and a process without handlers ends anyway.
+  if (underWay.size > 1 || process.listenerCount("SIGTERM") === 0) return work();
+  const [current] = underWay;
+  const wasAborted = current?.signal.aborted;
+  const keepFolders = removeFoldersIfKilled();
+  // A signal that has already come would be lost with its handler. The second turn follows a poll for signals.
+  await setImmediate().then(() => setImmediate());
+  const handlers = (["SIGTERM", "SIGHUP"] as const).map((name) => ({ name, listeners: process.listeners(name) }));
+  for (const { name } of handlers) process.removeAllListeners(name);
+  try {
+    const isLate = current?.signal.aborted !== wasAborted;
+    const done = isLate ? null : stoppable(() => ({ result: work() }), { breakOnSigint: true });
+    if (done !== null) return done.result;
+    interruptAll();
+    throw new Interrupted();
+  } finally {
+    for (const { name, listeners } of handlers) for (const listener of listeners) process.on(name, listener);
+    keepFolders();
+  }
+}
+
+/** Makes an unhandled signal throw Interrupted. Synchronous work needs `endedBySignals` to see it in time. */
 export function endOnSignals(): void {
   const listener = (): void => {
     if (underWay.size === 0) throw new Interrupted();

@@ -26,7 +26,7 @@ export function counterexampleLines({ transactions, edges, verified }: Counterex
       "transactions",
     ),
     ...firstOf(edgeLines, "edges"),
-    ...(verified ? [] : ["This counterexample is too large for the verifier to check."]),
+    ...(verified ? [] : ["The verifier did not finish its second check of this counterexample."]),
   ];
 }
 

@@ -12,6 +12,7 @@ import {
   quoted,
   readStoredHistory,
   run,
+  runWith,
   type ExitCode,
   type Plan,
   type Run,
@@ -24,7 +25,7 @@ import type { System } from "../cluster/index.js";
 import { plural, type HistoryEvent, type Operation } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
-import { interruptible } from "./interrupt.js";
+import { endedBySignals, interruptible } from "./interrupt.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
@@ -69,7 +70,14 @@ export async function performRun(
     const { plan, provenance, freezeForMs = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
-    const result = await run(prepared, { results: resultsFolder, signal, observer, freezeForMs, provenance, rerun });
+    const result = await runWith(endedBySignals, prepared, {
+      results: resultsFolder,
+      signal,
+      observer,
+      freezeForMs,
+      provenance,
+      rerun,
+    });
     return { ...result, interrupted: signal.aborted };
   });
 }

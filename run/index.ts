@@ -59,7 +59,7 @@ export {
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { frozenNote } from "./real/freeze.js";
 export type { RunAddresses } from "./real/runtime.js";
-export { run, runIdOf, type Run, type RunOptions } from "./run.js";
+export { run, runIdOf, runWith, type Run, type RunOptions } from "./run.js";
 export { simulate, type SimulatedRun } from "./simulated/simulate.js";
 export { codeOfDamage, DamagedFile, orDamage, readStored, readStoredText } from "./stored-runs/damage.js";
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";

@@ -75,7 +75,15 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
  * cannot run, and with ClusterError if the machine fails. It always stops its nodes.
  */
 export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
-  if (options.signal === undefined) return untilInterrupted((signal) => run(test, { ...options, signal }));
+  return runWith(async (work) => work(), test, options);
+}
+
+/** Calls the synchronous work that follows the end of all nodes: the check and the report. */
+type AroundJudging = <Result>(work: () => Result) => Promise<Result>;
+
+/** `run` for a caller that owns the process, and so can let a signal end a long check. */
+export async function runWith(around: AroundJudging, test: Test | PreparedTest, options: RunOptions): Promise<Run> {
+  if (options.signal === undefined) return untilInterrupted((signal) => runWith(around, test, { ...options, signal }));
   const chosen: Required<RunOptions> = {
     results: options.results ?? "store",
     signal: options.signal,
@@ -89,10 +97,10 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   if (unknown !== undefined) throw unknownName("option of a run", unknown, Object.keys(chosen));
   const input: RunInput = { ...(isPrepared(test) ? withKindsLoaded(test) : await prepare(test)), ...chosen };
   const restore = input.on.isVirtual === true ? null : limitInlining(input.plan);
-  return perform(input).finally(restore);
+  return perform(input, around).finally(restore);
 }
 
-async function perform(input: RunInput): Promise<Run> {
+async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
   const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;
@@ -123,7 +131,7 @@ async function perform(input: RunInput): Promise<Run> {
     keepInside(inside, cluster.nodes, directory, executed);
   }
   const { bootMs, teardownMs, leftBehind, frozen } = executed;
-  const { verdict, coverage } = judgeRun(input, folder, executed);
+  const { verdict, coverage } = await around(() => judgeRun(input, folder, executed));
   const machine = loadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
   try {

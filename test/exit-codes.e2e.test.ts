@@ -1,7 +1,7 @@
 // Tests that only a violation exits with 1. A crash exits with 255, even if Minos cannot load or
 // write its output. A failing module exits with 2 and is named. A closed pipe changes nothing.
 import { execFileSync, spawnSync } from "node:child_process";
-import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, constants, openSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { isNightly } from "./testing/cases.js";
@@ -73,14 +73,13 @@ test("Ctrl-C during many histories: the document keeps the finished results, inc
   contradiction(cwd);
   const slow = join(cwd, "slow.edn");
   execFileSync("mkfifo", [slow]);
-  const started = startMinos(["check", slow, "history.edn", "--json"], { cwd });
+  const started = startMinos(["check", "history.edn", slow, "--json"], { cwd });
   let writer = -1;
   const open = (): number => openSync(slow, constants.O_WRONLY | constants.O_NONBLOCK);
   await expect.poll(() => (writer = open()), { timeout: 30_000 }).toBeGreaterThan(0);
   started.child.kill("SIGINT");
-  writeSync(writer, readFileSync(join(cwd, "history.edn")));
-  closeSync(writer);
   const ended = await started.ended;
+  closeSync(writer);
   expect(documentOf(ended)).toMatchObject({ results: [{ valid: false }, { error: "not judged: interrupted" }] });
   expect(ended.code).toBe(1);
 });

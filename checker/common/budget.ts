@@ -1,8 +1,9 @@
 // Limits every search. Each loop checks its budget, and stops with "unknown" when it runs out.
 import { getHeapStatistics } from "node:v8";
+import { defaultTimeMs, timeLeftMs } from "./deadline.js";
 
 export interface BudgetLimits {
-  /** Wall-clock time for the whole check. Default 60,000. */
+  /** Wall-clock time for the whole check, which may take a moment longer to explain a violation. Default 60,000. */
   readonly timeMs?: number;
   /** Growth of the heap that is allowed, in MiB. Default 1024. */
   readonly memoryMb?: number;
@@ -86,13 +87,13 @@ export class Budget {
     private readonly heapLimit: number = Infinity,
   ) {
     this.#limits = {
-      timeMs: given.timeMs ?? 60_000,
+      timeMs: given.timeMs ?? defaultTimeMs,
       memoryMb: given.memoryMb ?? 1024,
       configurations: given.configurations ?? 20_000_000,
     };
     this.#startedMs = nowMs();
     this.#polledMs = this.#startedMs;
-    this.#deadlineMs = this.#startedMs + this.#limits.timeMs;
+    this.#deadlineMs = this.#startedMs + Math.min(this.#limits.timeMs, timeLeftMs());
   }
 
   /** Creates a budget within this one's time and memory, with its own count of configurations. */

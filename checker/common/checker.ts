@@ -2,6 +2,7 @@
 import { messageOf } from "../../history/index.js";
 import { CertificateMismatch } from "./certificate.js";
 import { completed } from "./complete-result.js";
+import type { Deadline } from "./deadline.js";
 import type { IsolationLevel } from "./isolation.js";
 import type { Recorded } from "./judge-input.js";
 import type { ModelTraits } from "./model-traits.js";
@@ -47,7 +48,7 @@ export function all(...checkers: readonly Checker[]): Checker {
   const [first, ...others] = checkers.filter(({ functions }) => functions !== undefined);
   const level = others.every((one) => one.level === first?.level) ? first?.level : undefined;
   const checkPrefix = (run: Recorded): Result => composed(early.flatMap((one) => resultsOf(one, run, "checkPrefix")));
-  return {
+  const whole: Checker = {
     name: checkers.map(({ name }) => name).join(", "),
     question: checkers.flatMap(({ question }) => question ?? []).join(", and "),
     functions: first?.functions?.filter((name) => others.every(({ functions }) => functions?.includes(name))),
@@ -55,6 +56,19 @@ export function all(...checkers: readonly Checker[]): Checker {
     check: (run) => composed(checkers.flatMap((one) => resultsOf(one, run))),
     ...(early.length === 0 ? {} : { checkPrefix }),
   };
+  partsOf.set(whole, checkers);
+  return whole;
+}
+
+const partsOf = new WeakMap<Checker, readonly Checker[]>();
+
+/** Stops each part of a checker that does not end by the deadline. The results of the other parts stand. */
+export function endingBy(deadline: Deadline, checker: Checker): Checker {
+  const { name } = checker;
+  const parts = partsOf.get(checker);
+  if (parts !== undefined) return all(...parts.map((part) => endingBy(deadline, part)));
+  const stopped = () => [resultOf(name, [], undefined, [deadline.missedBy(`the ${name} checker`)])];
+  return { name, check: (run) => composed(deadline.enforced(() => resultsOf(checker, run)) ?? stopped()) };
 }
 
 /** Throws an Error that begins with `what`, unless the value is a checker. */

@@ -75,6 +75,6 @@ export interface Counterexample {
   readonly transactions: readonly ShownTransaction[];
   /** The cycle. An anomaly without a cycle has at most the edge from a writer to its reader. */
   readonly edges: readonly Dependency[];
-  /** Whether the verifier confirmed it. False if it was too large for the verifier. */
+  /** Whether the verifier confirmed it. False if the verifier did not finish. */
   readonly verified: boolean;
 }

@@ -60,7 +60,7 @@ interface Part {
   readonly known: Trouble;
 }
 
-/** Null where the time is too short to find the first contradiction again. */
+/** Null where the time is too short to find the contradiction again. */
 function explainPart(
   input: ExplainInput,
   allFacts: RegisterFacts,
@@ -69,9 +69,12 @@ function explainPart(
 ): UndescribedViolation | null {
   const { operations, log } = input;
   const first = firstContradiction(focus, known, () => oneSearch(time));
-  if (first === null) return null;
-  const { operation: last, trouble } = first;
-  const few = coreOfRegister(focus, last.return, Math.max(200, time.leftMs), trouble.conflict);
+  // A search of a long history may not end again. The operations around the place where it got stuck may still do.
+  const last =
+    first?.operation ?? focus.operations.find(({ position, required }) => required && position === known.stuck);
+  if (last === undefined) return null;
+  const few = coreOfRegister(focus, last.return, Math.max(200, time.leftMs), (first?.trouble ?? known).conflict);
+  if (first === null && few?.positions.includes(last.position) !== true) return null;
   const core = few ?? allOf(operations);
   const witness = witnessOf(last, core, focus.operations);
   const evidence: Evidence = {

@@ -1,6 +1,7 @@
 // Reduces an inconsistent key to the few operations that show the violation.
 import { observedValue, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
 import type { ViolationCertificate } from "../common/verdict.js";
+import { timeLeftMs } from "../common/deadline.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
 
 export interface Core {
@@ -50,7 +51,7 @@ export function coreOfRegister(
   timeMs: number,
   hint: readonly number[],
 ): Core | null {
-  const deadlineMs = performance.now() + timeMs;
+  const deadlineMs = performance.now() + Math.min(timeMs, timeLeftMs());
   const all = new Surroundings(operations);
   const inWindows = (items: readonly RegisterOperation[]): boolean =>
     isInconsistentCore(items, all, "own-window", 5 * configurationsPerTest);

@@ -2,6 +2,7 @@
 import { listed, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
+import { Deadline, timeLeftMs } from "../common/deadline.js";
 import {
   EngineDoesNotApply,
   firstEngine,
@@ -66,7 +67,9 @@ export function checkLinearizability(
   model: string | AnyModel,
   options: LinearizabilityOptions,
 ): LinearizabilityResult {
-  return finished(judgeKeyByKey(operations, resolveModel(model), options));
+  return new Deadline(options.budget?.timeMs).during(() =>
+    finished(judgeKeyByKey(operations, resolveModel(model), options)),
+  );
 }
 
 /** Yields the result of each key, with the number of all keys. */
@@ -94,8 +97,14 @@ export function* judgeKeyByKey(
     judged.set(key, result);
     yield [result, keys.length];
   }
-  const results = keys.flatMap((key) => judged.get(key) ?? []);
-  const judgedAll: LinearizabilityResult = {
+  const judgedAll = joined(keys.flatMap((key) => judged.get(key) ?? []));
+  const whole = judgedAll.valid === true ? withProved(judgedAll) : judgedAll;
+  return unknownUnlessObserved(whole, operations, model, options.initial, keys);
+}
+
+/** The result of several keys. */
+export function joined(results: readonly LinearizabilityResult[]): LinearizabilityResult {
+  return {
     checker: "linearizability",
     valid: composeValidity(results.map(({ valid }) => valid)),
     violations: results
@@ -104,8 +113,6 @@ export function* judgeKeyByKey(
     unknown: results.flatMap(({ unknown }) => unknown),
     keys: results.flatMap(({ keys }) => keys),
   };
-  const whole = judgedAll.valid === true ? withProved(judgedAll) : judgedAll;
-  return unknownUnlessObserved(whole, operations, model, options.initial, keys);
 }
 
 /** Says so if less than linearizability is proved for some keys. */
@@ -138,10 +145,11 @@ function resultOfKey(
   return { checker: "linearizability", valid, violations, unknown, keys: [result] };
 }
 
-export function malformedResult({ message: sentence }: Error): LinearizabilityResult {
-  const unknown = [{ code: "malformed" as const, sentence }];
-  return { checker: "linearizability", valid: "unknown", violations: [], unknown, keys: [] };
+export function unknownResult(reason: UnknownReason): LinearizabilityResult {
+  return { checker: "linearizability", valid: "unknown", violations: [], unknown: [reason], keys: [] };
 }
+
+export const malformedResult = ({ message }: Error) => unknownResult({ code: "malformed", sentence: message });
 
 /** So many operations take a few megabytes as objects. */
 const listedUpTo = 30_000;
@@ -176,7 +184,7 @@ function judgeKey(
       if (history !== given) linearizationCheck(givenModel, options.initial)(given, order);
       return result(order, null);
     }
-    const timeMs = explain ? (options.explainMs ?? 5_000) : 300;
+    const timeMs = Math.min(timeLeftMs(), explain ? (options.explainMs ?? 5_000) : 300);
     const loosely = explainLoosely(given, model, options, timeMs);
     return result(
       null,
@@ -299,21 +307,29 @@ function explainKey(
     found.found === undefined
       ? [explainViolation(model, input, found, original ?? operations)]
       : explainFound(model, input, found.found);
-  return violations.map((violation) => verified(violation, operations, model, initial));
+  return violations.map((violation) => verified(violation, operations, model, initial, timeMs));
 }
+
+/** The verifier gets as long as the explanation, but at least this long, unless the deadline comes first. */
+const minVerifyMs = 1_000;
 
 function verified(
   violation: Violation,
   operations: readonly Operation[],
   model: AnyModel,
   initial: JsonValue,
+  timeMs: number,
 ): Violation {
   const { certificate } = violation;
   if (certificate === undefined) return violation;
   const claim = { operations: violation.operations, context: certificate.context };
-  const checked = model.register
-    ? verifyCore(registerSpecification(initial), operations, claim)
-    : model.open((opened) => verifyCore(specificationOf(opened, initial), operations, claim, 300_000));
+  const budget = new Budget({ timeMs: Math.max(minVerifyMs, timeMs) });
+  const onStep = (): void => budget.spend(1);
+  const checked = withinBudget(() =>
+    model.register
+      ? verifyCore(registerSpecification(initial), operations, claim, 1_000_000, onStep)
+      : model.open((opened) => verifyCore(specificationOf(opened, initial), operations, claim, 300_000, onStep)),
+  );
   // If the verifier finds the core consistent, Minos is broken and must not give a verdict.
   if (checked === "consistent")
     throw new CertificateMismatch(`the core of a violation does not stand up to the verifier: ${violation.sentence}`);

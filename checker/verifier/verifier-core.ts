@@ -29,47 +29,62 @@ function useful(others: readonly Operation[], core: readonly Operation[]): reado
     for (const value of [...told, output, part(input, "expected")]) observed.add(text(value));
   }
   const written = writes.map(({ function: name, input }) => text(name === "put" ? input : part(input, "new")));
-  for (let size = 0; size !== observed.size;) {
-    size = observed.size;
-    for (const [at, { input, output }] of writes.entries())
-      if (observed.has(written[at] ?? "")) observed.add(text(part(input, "expected") ?? part(output, "previous")));
-  }
+  const needs = new Map(written.map((value): [string, string[]] => [value, []]));
+  for (const [at, { input, output }] of writes.entries())
+    needs.get(written[at] ?? "")?.push(text(part(input, "expected") ?? part(output, "previous")));
+  // The loop also visits what it adds.
+  for (const value of observed) for (const needed of needs.get(value) ?? []) observed.add(needed);
   return writes.filter((_, at) => observed.has(written[at] ?? ""));
 }
 
-/** Is the core inconsistent in its context? `undecided` after that many steps. */
+/**
+ * Is the core inconsistent in its context? `undecided` after that many steps.
+ * It calls `onStep` for each step and each branch, which may throw to end the search.
+ */
 export function verifyCore<State>(
   { initial, step, text: identify }: Specification<State>,
   operations: readonly Operation[],
   { operations: indices, context }: CoreClaim,
   maxSteps = 1_000_000,
+  onStep: () => void = () => undefined,
 ): "inconsistent" | "consistent" | "undecided" {
   const inside = new Set(indices);
   const core = operations.filter(({ index, outcome }) => inside.has(index) && outcome !== "fail");
   const others = operations.filter((one) => !inside.has(one.index) && one.outcome !== "fail" && one.function !== "get");
   const helpers = context === "open-ended" ? others : useful(others, core);
-  const moves = [...core, ...helpers.map((one) => shadowOf(one, context))];
+  const moves = [...core, ...helpers.map((one) => shadowOf(one, context))].map((move, at) => {
+    const isOnce = at < core.length || context === "open-ended";
+    // Among unanswered writes of a register that do the same, the earliest is as good as any other.
+    const isAlike = context !== "open-ended" && move.outcome === "info";
+    return { move, at, isOnce, kind: isAlike ? `${isOnce} ${move.function} ${text(move.input)}` : at };
+  });
+  moves.sort((one, other) => one.move.callNs - other.move.callNs || 0);
   const best = new Map<string, number>();
-  const waiting: { readonly state: State; readonly used: readonly number[]; readonly latestCall: number }[] = [];
+  const waiting: { key: string; state: State; used: readonly number[]; latestCall: number }[] = [];
   const meet = (state: State, used: readonly number[], latestCall: number) => {
     const key = `${used.join()} ${identify(state)}`;
     if ((best.get(key) ?? Infinity) <= latestCall) return;
     best.set(key, latestCall);
-    waiting.push({ state, used, latestCall });
+    waiting.push({ key, state, used, latestCall });
   };
   meet(initial, [], -Infinity);
   let steps = 0;
   for (let branch = waiting.pop(); branch !== undefined; branch = waiting.pop()) {
-    const { state, used, latestCall } = branch;
-    const ends = core.map(({ returnNs }, at) => (used.includes(at) ? Infinity : (returnNs ?? Infinity)));
+    const { key, state, used, latestCall } = branch;
+    if (best.get(key) !== latestCall) continue;
+    onStep();
+    const [isUsed, tried] = [new Set(used), new Set<string | number>()];
+    const ends = core.map(({ returnNs }, at) => (isUsed.has(at) ? Infinity : (returnNs ?? Infinity)));
     const deadline = ends.reduce((min, end) => Math.min(min, end), Infinity);
     if (deadline === Infinity) return "consistent";
-    for (const [at, move] of moves.entries()) {
+    for (const { move, at, isOnce, kind } of moves) {
       const time = Math.max(move.callNs, latestCall);
-      if (time > Math.min(deadline, move.returnNs ?? Infinity) || used.includes(at)) continue;
+      if (time > deadline) break;
+      if (time > (move.returnNs ?? Infinity) || isUsed.has(at) || tried.has(kind)) continue;
+      tried.add(kind);
       if (++steps > maxSteps) return "undecided";
+      onStep();
       const after = step(state, move);
-      const isOnce = at < core.length || context === "open-ended";
       if (after !== undefined) meet(after, isOnce ? [...used, at].sort((a, b) => a - b) : used, time);
     }
   }

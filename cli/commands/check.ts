@@ -9,7 +9,7 @@ import { checkFile, type Checked } from "../check-file.js";
 import type { Session } from "../cli.js";
 import { printExplanation } from "../explanation-text.js";
 import { historyFiles } from "../history-files.js";
-import { interruptible } from "../interrupt.js";
+import { endedBySignals, Interrupted, interruptible } from "../interrupt.js";
 import { judgeSettings, withJudgeOptions, type JudgeOptions } from "../judge-options.js";
 import { labelled } from "../labelled.js";
 import type { Terminal } from "../terminal.js";
@@ -56,10 +56,14 @@ async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: A
   for (const [place, file] of files.entries()) {
     await setImmediate();
     const of = files.length > 1 ? `[${place + 1}/${files.length}] ` : "";
-    const checked: Checked =
+    const skipped: Checked = { file, judged: null, error: "not judged: interrupted", exitCode: exitCodes.unknown };
+    const checked =
       signal?.aborted === true
-        ? { file, judged: null, error: "not judged: interrupted", exitCode: exitCodes.unknown }
-        : checkFile(file, settings, progressTo(terminal, of));
+        ? skipped
+        : await endedBySignals(() => checkFile(file, settings, progressTo(terminal, of))).catch((error: unknown) => {
+            if (error instanceof Interrupted) return skipped;
+            throw error;
+          });
     terminal.status("");
     if (checked.judged !== null) {
       if (files.length > 1) terminal.out(`\n${file}`);

@@ -17,6 +17,7 @@ import { formatEdn, holdsCobraLogs } from "../../history/index.js";
 import { drawPicture, findChromium, writePng, writeReport, type ReportInput } from "../../reports/index.js";
 import { checkFile } from "../check-file.js";
 import type { Session } from "../cli.js";
+import { endedBySignals } from "../interrupt.js";
 import { judgeSettings, withJudgeOptions, type JudgeOptions } from "../judge-options.js";
 import { outputOption } from "../options.js";
 
@@ -68,7 +69,9 @@ export function registerReport(program: Command, session: Session): void {
           "--svg needs no browser",
         );
       const run = runAt(path);
-      const built = run === null ? reportFile(path, options) : { input: rebuildReport(run), page: run.reportFile };
+      const built = await endedBySignals(() =>
+        run === null ? reportFile(path, options) : { input: rebuildReport(run), page: run.reportFile },
+      );
       if ("error" in built) {
         terminal.err(`${path}: ${built.error}`);
         terminal.document({ file: path, error: built.error });
@@ -81,7 +84,7 @@ export function registerReport(program: Command, session: Session): void {
       terminal.out(page);
       const pictures = [options.svg, options.png].filter((file) => file !== undefined).map((file) => resolve(file));
       if (pictures.length > 0) {
-        const picture = drawPicture(input);
+        const picture = await endedBySignals(() => drawPicture(input));
         for (const file of pictures) makeFolder(dirname(file));
         if (options.svg !== undefined) writeText(resolve(options.svg), picture.svg);
         if (options.png !== undefined) await writePng(resolve(options.png), picture, processFolder());

@@ -2,6 +2,7 @@
 // - `<tmp>/minos-<uid>`, or `<tmp>/minos-<uid>-<random>` if somebody else took that name
 // - in it, `tmp/<pid>-<hash of the owner>`: all temporary files and builds of one process
 // - `<cache>/minos/tmp/<host>/<pid>-<hash of the owner>`: those of its files that look for packages
+import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { homedir, hostname, tmpdir } from "node:os";
@@ -82,6 +83,16 @@ function processFolderIn(parent: string): string {
     removeDeadFolders();
   }
   return folder;
+}
+
+/** Until the result is called, a shell removes the folders of this process if a signal ends it without an exit handler. */
+export function removeFoldersIfKilled(): () => void {
+  if (removedAtExit.size === 0) return () => undefined;
+  const args = ["-c", 'read -r line; rm -rf -- "$@"', "sh", ...removedAtExit];
+  const shell = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });
+  // Without the shell, the next process of Minos removes them.
+  shell.on("error", () => undefined);
+  return () => void shell.kill("SIGKILL");
 }
 
 /** Creates an empty folder in `processFolder()`. The caller may remove it earlier. */

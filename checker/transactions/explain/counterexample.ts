@@ -1,6 +1,7 @@
 // Makes a finding a small history of its own, and lets the verifier judge that history alone.
 import { outcomes, stepsOf, type TransactionHistory } from "../../../history/index.js";
 import { CertificateMismatch } from "../../common/certificate.js";
+import { timeLeftMs } from "../../common/deadline.js";
 import type { Dependency, ShownTransaction } from "../../common/isolation.js";
 import { grouped } from "../../common/values.js";
 import { verifyCounterexample } from "../../verifier/transactions/verify-counterexample.js";
@@ -20,7 +21,8 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   );
   const operations = [...new Set([...edges.map(({ from }) => from), ...finding.named, ...steps.keys()])];
   const kept = new Map(operations.map((transaction) => [transaction, steps.get(transaction) ?? []]));
-  const verdict = verifyCounterexample(history, finding.level, kept);
+  // Its work has a bound, so it needs the clock only before it begins.
+  const verdict = timeLeftMs() > 0 ? verifyCounterexample(history, finding.level, kept) : "not checked";
   if (verdict === "refuted")
     throw new CertificateMismatch(`transactions ${operations.join(", ")} do not break ${finding.level}: ${sentence}`);
 
