@@ -163,6 +163,15 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /skipped: n1: not running/,
     /aim the fault/,
   ],
+  "answered-while-down": [
+    {
+      events: run.events.map((event) =>
+        event.type === "fault" && event.kind === "kill" ? { ...event, evidence: { n1: { state: "exited" } } } : event,
+      ),
+    },
+    /succeeded while their node was down/,
+    /"routes": true.*clientsRoute/,
+  ],
   "function-fails": [
     {
       ...failing(

@@ -22,6 +22,8 @@ import { withRecorded } from "./findings.js";
 import { nothingAnswered } from "./linearizability/observation.js";
 import { endsUnsettled, notSettled } from "./checkers/not-settled.js";
 import { brokenClient, diagnosed, hasAnswer, runnerAsLimit, starvedBefore } from "./strength/diagnosis.js";
+import { answersOfDownNodes } from "./strength/down-nodes.js";
+import { functionsWithoutEffect } from "./strength/effects.js";
 import { isStarved, measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
 import { fieldOf, freezeDeeply } from "./common/values.js";
@@ -98,7 +100,13 @@ export function judge({
     return onlyUnknown(early ? [] : weaknesses(strength, run));
   };
   const client = mode === "run" ? brokenClient(history) : null;
-  const checkVacuity = (): Result => onlyUnknown([client ?? [], unknownReasonsOf(run), unsettled ?? []].flat());
+  const checkVacuity = (): Result => {
+    const elsewhere = mode === "run" ? answersOfDownNodes(history, run) : null;
+    const { unknown: idle = [], warnings = [] } =
+      mode === "run" && !early && hasAnswer(history) ? functionsWithoutEffect(run) : {};
+    const result = onlyUnknown([client ?? [], elsewhere ?? [], idle, unknownReasonsOf(run), unsettled ?? []].flat());
+    return warnings.length === 0 ? result : { ...result, warnings };
+  };
   const fresh = [
     ...found.map(withoutMeasures),
     ...resultsOn({ name: "strength", check: checkStrength }),

@@ -317,6 +317,10 @@ export interface System extends Upgradable {
   readonly servers?: readonly NodeName[];
   /** Its clients choose a node by themselves, so the history names none. Default: false. */
   readonly clientsRoute?: boolean;
+  /** All that a client which routes may reach. While they are all down, it must get no answer. Default: the servers. */
+  readonly routesTo?: readonly NodeName[];
+  /** Functions that its clients may answer from a cache, also while their node is down. Polls and events need no entry. */
+  readonly buffered?: readonly string[];
   /** It promises that all replicas serve and catch up within the recovery bound after its faults. Default: true. */
   readonly guaranteesRecovery?: boolean;
   /**

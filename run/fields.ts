@@ -27,7 +27,7 @@ const systemSchema = {
   ...optional(text, "settings", "confined", "clientCommand"),
   ...optional(flag, "rejectsWipedNodes", "claimsDurability", "needsSurvivor", "repeatsRequests"),
   ...optional(flag, "reportsClock", "electsLeaders", "onlyLeaderServes", "clientsRoute", "guaranteesRecovery"),
-  ...optional(list, "faults", "documentedWeaknesses", "libraryFlaws", "dataFiles", "servers"),
+  ...optional(list, "faults", "documentedWeaknesses", "libraryFlaws", "dataFiles", "servers", "routesTo", "buffered"),
   ...optional(object, "defaults", "damagePromise", "adminActions", "thresholds", "watchThresholds", "snapshotLines"),
   ...optional(object, "membership", "unsupportedFaults"),
   ...optional(method, "setUp", "decisions", "clientsAt", "wrapDriver", "deterministic"),

@@ -20,7 +20,7 @@ import type { FrozenReport } from "./real/freeze.js";
 import { keepInside, speedOf } from "./simulated/keep-inside.js";
 import { isPrepared, type PreparedTest, type Test } from "./test.js";
 import { trimData } from "./trim-data.js";
-import { builtInSignatures } from "../workloads/index.js";
+import { signaturesOf } from "../workloads/index.js";
 
 /** The second argument of `run`. */
 export interface RunOptions {
@@ -117,7 +117,7 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
     prepare: plan.nemesis.faults.flatMap((fault) => needsOf(fault, kindsWith(system.faults))),
     plan,
     functions: input.workload.functions,
-    signatures: new Map([...builtInSignatures, ...(input.workload.signatures ?? [])]),
+    signatures: signaturesOf(input.workload),
   };
   const cluster = await on.create(clusterOptions);
   const cpuBefore = process.cpuUsage();

@@ -1,7 +1,8 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
-import { judge, type JudgeInput, type Verdict } from "../checker/index.js";
+import { answersOfDownNodes, judge, type JudgeInput, type Verdict } from "../checker/index.js";
 import type { History } from "../history/index.js";
 import { damageChecker } from "../nemesis/index.js";
+import { signaturesOf } from "../workloads/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
@@ -17,7 +18,10 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
   const { samples, snapshots } = run;
   const events = history.others;
   const faults = effectiveFaults(events);
-  const notTested = notTestedIn({ system, kinds: faults.map(({ kind }) => kind), events, samples, snapshots });
+  const reach = reachOf(test);
+  // Faults of nodes that the clients do not talk to have tested nothing.
+  const kinds = answersOfDownNodes(history, reach) === null ? faults.map(({ kind }) => kind) : [];
+  const notTested = notTestedIn({ system, kinds, events, samples, snapshots });
   const verdict = judge({
     mode: "run",
     events: history,
@@ -30,6 +34,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     expectedFaults: run.faults,
     ...circumstancesOf(run, test),
     clientsRoute: system.clientsRoute ?? false,
+    ...reach,
     keys: run.workload?.keys ?? [],
     setup: run.workload?.setup,
     groups: run.groups,
@@ -48,6 +53,14 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
       ? withLibraryFlaws(verdict, system.libraryFlaws ?? [], history)
       : withClientCauses(verdict, history);
   return withDocumentation(advised, system.documentedWeaknesses ?? [], faults);
+}
+
+/** What tells whether the operations have reached the nodes, and have had an effect there. */
+function reachOf(test: PreparedTest) {
+  const { system, workload } = test;
+  const signatures = Object.fromEntries(signaturesOf(workload));
+  for (const name of system.buffered ?? []) signatures[name] = { ...signatures[name], buffered: true };
+  return { signatures, routesTo: system.routesTo ?? servingIn(test).servers };
 }
 
 /** What the checkers of the answers know of a run. Its stored history keeps this too. */

@@ -1,8 +1,8 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
-import { createRandom, type JsonValue, type Random } from "../history/index.js";
+import { createRandom, type JsonValue, type Operation, type Random } from "../history/index.js";
 import { assertChecker, linearizable, type Checker } from "../checker/index.js";
-import type { NodeName } from "../cluster/index.js";
+import type { NodeName, Signature } from "../cluster/index.js";
 import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
@@ -48,6 +48,13 @@ export interface WorkloadDefinition {
   readonly functions: readonly string[];
   /** Those of them that change nothing. Without `get` among the functions, it is required and may be empty. */
   readonly reads?: readonly string[];
+  /**
+   * By function: whether an `ok` has had an effect, such as `({ output }) => output === true`. A run is unknown if 20
+   * calls have none. Default: as for the built-in function of that name, or else each `ok` has one.
+   */
+  readonly effects?: Readonly<Record<string, (operation: Operation) => boolean>>;
+  /** The functions that a client may answer from what it has received earlier, also while its node is down. */
+  readonly buffered?: readonly string[];
   /** Called once per run. Keep all state inside, so that the same seed gives the same load. */
   readonly begin: () => DefinedLoad;
   /** What each node must answer after the faults. Default: the first of `reads`, for each key. */
@@ -56,7 +63,7 @@ export interface WorkloadDefinition {
   readonly checker?: Checker;
 }
 
-const fields = ["name", "description", "functions", "reads", "begin", "finalReads", "checker"];
+const fields = ["name", "description", "functions", "reads", "effects", "buffered", "begin", "finalReads", "checker"];
 const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 /**
@@ -83,16 +90,25 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   const floorsBeyond = ["get,put", "get,put,cas"].includes(String(checker.functions))
     ? {}
     : { exposing_read_share: onlyRegisters, exposing_reads_near_faults: onlyRegisters };
-  const about = { name, description, functions, reads, checker, readsOf, floorsBeyond };
+  const signatures = new Map(functions.map((one) => [one, signatureOf(one, definition)]));
+  const about = { name, description, functions, reads, signatures, checker, readsOf, floorsBeyond };
   return generatedWorkload(about, [...shapeOptions, burstOption], (beginning) => ({
     load: loadOf(definition, beginning),
     declared: { functions, reads, finalReads: readsOf(beginning.keys) },
   }));
 }
 
+function signatureOf(name: string, { effects = {}, buffered = [] }: WorkloadDefinition): Signature {
+  const isIn = Object.hasOwn(effects, name) ? effects[name] : undefined;
+  return {
+    ...(isIn === undefined ? {} : { effect: { did: "had an effect", isIn: (operation) => isIn(operation) } }),
+    ...(buffered.includes(name) ? { buffered: true } : {}),
+  };
+}
+
 /** Checks what the types promise, because a caller in JavaScript has none. */
 function problemOf(definition: WorkloadDefinition, reads: readonly string[], checker: Checker): string | null {
-  const { name, functions, begin, finalReads = begin } = definition;
+  const { name, functions, begin, finalReads = begin, effects = {}, buffered = [] } = definition;
   const stranger = Object.keys(definition).find((field) => !fields.includes(field));
   if (stranger !== undefined) return `has the field "${stranger}"; known are ${fields.join(", ")}`;
   if (typeof name !== "string" || !/^[a-z][a-z0-9-]*$/.test(name))
@@ -104,6 +120,10 @@ function problemOf(definition: WorkloadDefinition, reads: readonly string[], che
     return 'needs a list of "functions", with names of letters, digits, - and _';
   if (!Array.isArray(reads) || !reads.every((read) => functions.includes(read)))
     return `needs "reads": the list of those among ${functions.join(", ")} that change nothing`;
+  if (!Object.entries(effects).every(([one, isIn]) => functions.includes(one) && typeof isIn === "function"))
+    return `needs "effects" to give some of ${functions.join(", ")} a function that takes an operation`;
+  if (!Array.isArray(buffered) || !buffered.every((one) => functions.includes(one)))
+    return `needs "buffered" to be a list of some of ${functions.join(", ")}`;
   if (reads.length === 0 && functions.includes("get")) return 'calls "get", so "reads" must not be empty';
   assertChecker(checker, `the "checker" of the workload ${name}`);
   const foreign = functions.find((one) => checker.functions?.includes(one) === false);

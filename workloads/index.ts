@@ -3,6 +3,7 @@
 export type { WorkloadDefinition } from "./define-workload.js";
 export { defineWorkload } from "./define-workload.js";
 export { table, workloadsDocument } from "./document.js";
+export { nearest, precedes } from "./effects.js";
 export { finalReads, getsOf } from "./final-reads.js";
 export * from "./generator.js";
 export { generatedWorkload, type Beginning } from "./generated-workload.js";

@@ -1,7 +1,8 @@
 // Unique messages go through a queue, which is drained in the end.
-import { atLeastOnceQueue, validateDeliveryOperation } from "../checker/index.js";
+import { anyAnswer, atLeastOnceQueue, validateDeliveryOperation } from "../checker/index.js";
 import type { Random } from "../history/index.js";
 import { Drain } from "./drain.js";
+import { returns } from "./effects.js";
 import { generatedWorkload } from "./generated-workload.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";
 import { share } from "./options.js";
@@ -12,9 +13,10 @@ import type { Workload } from "./workload.js";
 // The workload has no `reads`, because only the drain calls `is-empty`. During a run, a dequeue is its probe.
 const { functions, signatures } = declareFunctions({
   enqueue: plainWrite("enqueue"),
-  dequeue: { stores: () => [], answer: answersValue },
+  dequeue: { effect: returns("a message"), buffered: true, stores: () => [], answer: answersValue },
   "is-empty": {
     reads: true,
+    effect: anyAnswer,
     answer: (output) => (typeof output === "boolean" ? null : "but is-empty answers a boolean"),
   },
 });

@@ -10,7 +10,7 @@ import { queue } from "./queue.js";
 import { casContention, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { set } from "./set.js";
-import { registerSignatures } from "./signatures.js";
+import { sharedSignatures } from "./signatures.js";
 import { listAppend, rwRegister } from "./transactions.js";
 import { uniqueIds } from "./unique-ids.js";
 import { watch } from "./watch/index.js";
@@ -47,9 +47,15 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
 
 /** The functions that the built-in workloads declare. A user's workload that calls one of them gets its checks too. */
 export const builtInSignatures: Signatures = new Map([
-  ...registerSignatures,
+  ...sharedSignatures,
   ...[...workloads.values()].flatMap((workload) => [...((workload.native ?? workload).signatures ?? [])]),
 ]);
+
+/** The signatures of a run. What a workload declares of a function adds to what Minos knows of that name. */
+export function signaturesOf({ signatures = new Map() }: Pick<Workload, "signatures">): Signatures {
+  const own = [...signatures].map(([name, one]) => [name, { ...builtInSignatures.get(name), ...one }] as const);
+  return new Map([...builtInSignatures, ...own]);
+}
 
 /** The most general ones first. */
 const preferred = [register, readWrite, listAppend, queue, log, bank];

@@ -1,9 +1,14 @@
-// Declares the functions of workloads, and those of a register, which most of them share.
+// Declares the functions of workloads, and those of registers and transactions, which most of them share.
+import { anyAnswer } from "../checker/index.js";
 import type { Signature } from "../cluster/index.js";
-import { fieldOf, type JsonValue } from "../history/index.js";
+import { fieldOf, transactionFunction, type JsonValue } from "../history/index.js";
+import { commitsWrite, returns, swaps } from "./effects.js";
+
+/** A built-in function must say what counts as its effect. */
+export type DeclaredFunctions = Readonly<Record<string, Signature & Required<Pick<Signature, "effect">>>>;
 
 /** The fields of a workload that follow from one row for each of its functions. */
-export function declareFunctions(rows: Readonly<Record<string, Signature>>) {
+export function declareFunctions(rows: DeclaredFunctions) {
   const functions = Object.keys(rows);
   const reads = functions.filter((name) => rows[name]?.reads !== undefined);
   return { functions, reads, signatures: new Map(Object.entries(rows)) };
@@ -13,7 +18,8 @@ export function declareFunctions(rows: Readonly<Record<string, Signature>>) {
 export const answersValue: NonNullable<Signature["answer"]> = (output, written) => written.problemOfValue(output);
 
 /** A function that stores its input, and answers nothing. */
-export const plainWrite = (name: string): Signature => ({
+export const plainWrite = (name: string): DeclaredFunctions[string] => ({
+  effect: anyAnswer,
   stores: (input) => [input],
   answer: (output) => (typeof output === "object" && !Array.isArray(output) ? null : `but ${name} answers "ok":null`),
 });
@@ -24,10 +30,12 @@ export const rowsIn = (value: JsonValue | undefined): readonly (readonly JsonVal
 
 const casStatuses: readonly JsonValue[] = ["ok", "mismatch", "not-found"];
 
-export const registerSignatures = declareFunctions({
-  get: { reads: true, answer: answersValue },
+export const sharedSignatures = declareFunctions({
+  [transactionFunction]: { effect: commitsWrite },
+  get: { reads: true, effect: returns("a value"), answer: answersValue },
   put: plainWrite("put"),
   cas: {
+    effect: swaps,
     stores: (input) => [fieldOf(input, "new") ?? null],
     answer: (output, written) =>
       casStatuses.includes(fieldOf(output, "status") ?? null)

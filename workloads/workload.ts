@@ -47,7 +47,7 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that change nothing. Default: `get`. */
   readonly reads?: readonly string[];
-  /** What its own functions store and answer. `declareFunctions` gives this, `functions` and `reads`. */
+  /** What its own functions store and answer, and what counts as their effect. `declareFunctions` gives this, `functions` and `reads`. */
   readonly signatures?: Signatures;
   /**
    * What is wrong with the form of an operation in a file, or null. With this and a checker that has a `model`,

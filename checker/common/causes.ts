@@ -29,6 +29,13 @@ export const causes = {
     "correct the client: it must answer each operation with an outcome, within its time-out (a command: " +
       "docs/clients.md; a module: docs/system-module.md); minos check-system tests that",
   ],
+  "answered-while-down": [
+    "not-applicable",
+    "the clients got answers from a node that was down, so they talk to something else",
+    "let the client dial the address that Minos gives it for its node, and not localhost, another node or a store of " +
+      'its own; if its library fails over by itself, declare that with `"routes": true` in its answer to describe, or ' +
+      "`clientsRoute` in a module; list the functions that it answers from a cache under `buffered`",
+  ],
   "checker-failed": [
     "checker-threw",
     "a checker threw, or returned no result",
@@ -116,7 +123,7 @@ export const causes = {
   ],
   "function-fails": [
     "vacuous",
-    "one function of the workload never succeeded",
+    "one function of the workload never succeeded, or never had an effect",
     "correct that function in the client or in the system, or choose a workload without it",
   ],
   "node-serves-little": [

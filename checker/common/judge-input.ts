@@ -2,6 +2,7 @@
 import type { HistoryDocument, HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
 import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
+import type { JudgedSignature } from "../strength/effects.js";
 import type { Floors } from "../strength/floors.js";
 import type { FaultSpan } from "./faults.js";
 import type { IsolationLevel } from "./isolation.js";
@@ -86,6 +87,10 @@ export interface Observed {
   readonly nodes?: readonly string[];
   /** mode run: the clients choose their nodes, so operations name none. One final read of each key is enough. */
   readonly clientsRoute?: boolean;
+  /** mode run: all nodes that clients which route may reach. */
+  readonly routesTo?: readonly string[];
+  /** mode run: what the workload and the client declare about each function. */
+  readonly signatures?: { readonly [name: string]: JudgedSignature };
   /** mode run: all keys. Each needs a completed write, a completed read and its final reads. */
   readonly keys?: readonly JsonValue[];
   /** mode run: what the workload began with. */

@@ -1,5 +1,5 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
-import { hasOne, those, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
+import { those, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import { unknownReason, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { dispensable, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
@@ -23,7 +23,7 @@ export type VacuityInput = Pick<
 >;
 
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
-  const gaps = [...functionGaps(input), ...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
+  const gaps = [...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
   if (input.history.hasFunction(transactionFunction) && contendedTransactions(input.history) === 0)
     gaps.push(
       vacuous("no-contention", "no committed transaction of several steps read a key while another tried to write it"),
@@ -63,22 +63,6 @@ const causeOfSkip = ({ lackedLeader }: FaultSpan): Cause => (lackedLeader ? "no-
 
 function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): UnknownReason {
   return trouble === null ? vacuous(cause, sentence) : reasonWith(cause, sentence, trouble.why);
-}
-
-/** Fewer may all meet a fault. */
-const enoughCas = 20;
-
-/** Nothing else would notice that cas, or a function of a user's workload, always fails. */
-function functionGaps({ setup, history }: VacuityInput): UnknownReason[] {
-  const hasCas = history.count((index) => history.function(index) === "cas") >= enoughCas;
-  return (setup?.declared?.functions ?? (hasCas ? ["cas"] : [])).flatMap((name) => {
-    const own = () => history.where((index) => history.function(index) === name);
-    if (hasOne(own(), ({ outcome }) => outcome === "ok")) return [];
-    return vacuous(
-      history.hasFunction(name) ? "function-fails" : "too-short",
-      `no ${name} succeeded${withCommonestError(own())}`,
-    );
-  });
 }
 
 function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {

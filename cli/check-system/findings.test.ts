@@ -44,7 +44,7 @@ function fault(number: number, kind: string, target: string, atS: number, bootS 
     kind,
     spec: {},
     targets: [target],
-    evidence: null,
+    evidence: stage === "confirmed-on" ? { [target]: { state: "exited" } } : null,
   });
   const healS = atS + 2.1;
   return [
@@ -150,8 +150,8 @@ test("finds a ballot, a length and a hash that never change", () => {
 });
 
 test("a client that goes to another node, that calls a timed-out write failed, or never answers", () => {
-  const passedBy: Asked = { atS: 6, node: n1, name: "get", outcome: "ok" };
-  expect(tried({}, [passedBy])).toEqual(["wrong: 1 answer came through n1 while it was stopped"]);
+  const passedBy = { code: "not-applicable", cause: "answered-while-down", sentence: "n1 answered" } as const;
+  expect(tried({ verdict: { violations: [], unknown: [passedBy] } })).toEqual(["wrong: n1 answered"]);
   const late: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "request timed out", tookS: 0.5 };
   expect(tried({}, [late])).toEqual(["wrong: 1 write ended in `fail` with an error such as `request timed out`"]);
   const reason = "the client gave no answer within its time-out of 500 ms";
@@ -229,9 +229,9 @@ test("a write that timed out before it was sent may fail", () => {
 });
 
 test("advice for a compose file and a client command names their settings, and no field of a module", () => {
-  const answered: Asked = { atS: 6, node: n1, name: "get", outcome: "ok" };
+  const passedBy = { code: "not-applicable", cause: "answered-while-down", sentence: "n1 answered" } as const;
   const timedOut: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "timed out", tookS: 0.5 };
-  const events = [...[...calls, answered, timedOut].flatMap(operation), ...faults];
+  const events = [...[...calls, timedOut].flatMap(operation), ...faults];
   const text = JSON.stringify(
     findingsOf({
       advice: { ...moduleAdvice, ...sourceOf({ compose: "compose.yaml", client: "python3 client.py" }).advice },
@@ -241,7 +241,7 @@ test("advice for a compose file and a client command names their settings, and n
       bootMs: 800,
       events: events.toSorted((one, other) => ("time" in one ? one.time : 0) - ("time" in other ? other.time : 0)),
       samples: [],
-      verdict: { violations: [], unknown: [] },
+      verdict: { violations: [], unknown: [passedBy] },
     }),
   );
   for (const fragment of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"])

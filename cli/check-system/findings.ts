@@ -1,5 +1,6 @@
 // Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
 import {
+  downTimes,
   faultSpans,
   isRefusedCas,
   isTransaction,
@@ -66,14 +67,6 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 /** Maximum time between an answer and the timestamp of its sample. */
 const answerNs = 1.1e9;
 
-/** Whether the fault was confirmed to keep the node down or paused at this time. */
-const isStopped = ({ kind, targets, confirmedOn, healRequested }: FaultSpan, node: string, fromNs: number): boolean =>
-  ["kill", "terminate", "pause"].includes(kind) &&
-  targets.includes(node) &&
-  confirmedOn !== null &&
-  fromNs > confirmedOn &&
-  fromNs < (healRequested ?? Infinity);
-
 /** Whether no fault affects the node, and it has had time to answer. */
 const isWell = ({ faults, advice }: Observed, node: string, timeNs: number): boolean =>
   faults.every(
@@ -84,7 +77,8 @@ const isWell = ({ faults, advice }: Observed, node: string, timeNs: number): boo
   );
 
 function* ofStatus(seen: Observed): Generator<Finding> {
-  const { nodes, samples, faults, advice } = seen;
+  const { nodes, samples, events, advice } = seen;
+  const down = downTimes(events);
   for (const node of nodes) {
     const own = samples.filter((sample) => sample.node === node);
     const well = own.filter(({ time_ns }) => isWell(seen, node, time_ns));
@@ -94,7 +88,7 @@ function* ofStatus(seen: Observed): Generator<Finding> {
     const ghost = own.find(
       ({ status, time_ns }) =>
         status !== null &&
-        faults.some((fault) => isStopped(fault, node, time_ns - answerNs) && isStopped(fault, node, time_ns)),
+        (down.get(node) ?? []).some(([fromNs, untilNs]) => fromNs < time_ns - answerNs && time_ns < untilNs),
     );
     const starts = own.flatMap(({ status, process }) =>
       status?.incarnation === undefined || process == null ? [] : [{ process, incarnation: status.incarnation }],
@@ -166,7 +160,7 @@ function* ofGroups(seen: Observed): Generator<Finding> {
 }
 
 function* ofClients(seen: Observed): Generator<Finding> {
-  const { operations, faults, verdict, system, advice } = seen;
+  const { operations, verdict, system, advice } = seen;
   // Null: a client that routes.
   for (const node of new Set(operations.map((operation) => operation.node))) {
     const own = operations.filter((operation) => operation.node === node);
@@ -177,16 +171,9 @@ function* ofClients(seen: Observed): Generator<Finding> {
         `no operation${node === null ? "" : ` through ${node}`} was ever answered: ${reasons.text()}`,
         node === null ? "correct the client" : advice.neverAnswered,
       );
-    if (node === null) continue;
-    const passedBy = own.filter(
-      ({ outcome, callNs, returnNs }) =>
-        outcome === "ok" &&
-        returnNs !== null &&
-        faults.some((fault) => isStopped(fault, node, callNs) && isStopped(fault, node, returnNs)),
-    ).length;
-    if (passedBy > 0)
-      yield wrong(`${plural(passedBy, "answer")} came through ${node} while it was stopped`, advice.passedBy);
   }
+  for (const { cause, sentence } of verdict.unknown)
+    if (cause === "answered-while-down") yield wrong(sentence, advice.passedBy);
   for (const { outcome, reason, count } of verdict.errors ?? []) {
     const broken = brokenContractIn(reason);
     if (broken !== null)

@@ -15,6 +15,13 @@ test.each([
   expect((await planOf(flags)).nemesis.faults.at(-1)).toMatchObject({ kind: "partition", links });
 });
 
+test("only a client that routes gets a time in which all nodes are paused", async () => {
+  const store = await systemNamed("store");
+  const lastFault = (clientsRoute: boolean) => trialRunOf({ ...store, clientsRoute }, {}).file?.faults?.at(-1);
+  expect(lastFault(true)).toMatchObject({ kind: "pause", target: { by: "all" } });
+  expect(lastFault(false)).toMatchObject({ kind: "partition" });
+});
+
 test("a violation does not end the trial run before its faults are tried", async () => {
   expect(await planOf({})).toMatchObject({ on_violation: "continue" });
 });

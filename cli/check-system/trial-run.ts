@@ -28,6 +28,10 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
     { kind: "terminate", target: named(others[0]) },
     { kind: "pause", target: named() },
     ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
+    // Only this shows whether a client that routes, or one of a proxy, talks to these nodes. A kill of all might lose data.
+    ...(others.length > 0 && (system.clientsRoute === true || behind !== undefined)
+      ? [{ kind: "pause", target: { by: "all" } }]
+      : []),
   ].map((fault, index) => ({ ...fault, at_ms: quietMs + index * (for_ms + gapMs), for_ms }));
   const workload = system.defaults?.workload ?? workloadFor(system);
   const hasTransactions = isTransactionModel(flags.workload ?? workload);

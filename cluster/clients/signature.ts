@@ -1,4 +1,5 @@
 // What a workload declares about each function that it calls.
+import type { JudgedSignature } from "../../checker/index.js";
 import type { JsonValue } from "../../history/index.js";
 
 /** Returns what is wrong with the form of a value, as a clause that begins with "but", or null. */
@@ -14,7 +15,7 @@ export interface WrittenKey {
   readonly problemOfList: FormCheck;
 }
 
-export interface Signature {
+export interface Signature extends JudgedSignature {
   /** It changes nothing, so it has failed if its outcome is not known. A function decides that by the input. */
   readonly reads?: true | ((input: JsonValue) => boolean);
   /** The values that it may write to its key. Without this and `reads`, it may leave any value. */

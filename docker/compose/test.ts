@@ -1,5 +1,13 @@
 // Joins a compose file and a client into the system and the backend of a test.
-import { either, UsageError, type Backend, type System, settingsText } from "../../cluster/index.js";
+import {
+  either,
+  nodeName,
+  UsageError,
+  type Backend,
+  type NodeName,
+  type System,
+  settingsText,
+} from "../../cluster/index.js";
 import {
   describeClient,
   systemOfClient,
@@ -82,6 +90,19 @@ function describe(project: Project, command: string, environment: Settings): Pro
 export const defaultTimeLimitMs = (electionTimeoutMs: number): number =>
   Math.max(30_000, 5_000 * Math.ceil((14 * electionTimeoutMs) / 5_000 + 1));
 
+/** A library that routes may discover each service that runs the program of a server, also one that gets no faults. */
+function withReplicas(servers: readonly NodeName[], { model: { services }, roles }: Project): readonly NodeName[] {
+  const programOf = (name: string): string => {
+    const { image, entrypoint, command } = services[name] ?? {};
+    const [first] = [entrypoint ?? [], command ?? []].flat();
+    return JSON.stringify([image, String(first).startsWith("-") ? null : first]);
+  };
+  const programs = new Set(servers.map(programOf));
+  return Object.keys(services).flatMap((name) =>
+    name !== roles.client && programs.has(programOf(name)) ? [nodeName(name)] : [],
+  );
+}
+
 /** The file decides the nodes, and `x-minos` the times. */
 function onServices(system: System, project: Project, settings: Settings): System {
   const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor, ...times } = project.roles;
@@ -92,6 +113,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     buildHash: project.hash,
     ...(text === undefined ? {} : { settings: text }),
     servers,
+    routesTo: withReplicas(servers, project),
     // The file decides the settings, so only it can say that they are durable.
     claimsDurability: claimsDurability ?? false,
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),

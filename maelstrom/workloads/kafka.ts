@@ -1,8 +1,8 @@
 // Logs with offsets: clients send messages, poll them, and commit how far they have come.
-import { getOrCreate } from "../../checker/index.js";
+import { anyAnswer, getOrCreate, type Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
-import type { JsonValue, Random } from "../../history/index.js";
-import { offsetLog, type Generator, type Task, type TaskSource } from "../../workloads/index.js";
+import type { JsonValue, Operation, Random } from "../../history/index.js";
+import { nearest, offsetLog, precedes, type Generator, type Task, type TaskSource } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { programWorkload, retireAfter } from "./load.js";
 
@@ -118,12 +118,32 @@ function finalPolls(acknowledged: ReadonlyMap<string, number>, nodes: number, bo
   };
 }
 
+/** A program that stores no commit may list 0 for each key. */
+const keysBeyondStart = (offsets: JsonValue): readonly string[] =>
+  Object.entries(offsets ?? {}).flatMap(([key, offset]) => (Number(offset) > 0 ? [key] : []));
+
+/** A commit answers nothing, so only a list shows its effect. Maelstrom lets each node keep its own commits. */
+const showsCommit: Effect = {
+  did: "showed the offset of a commit",
+  isIn: ({ output }) => keysBeyondStart(output).length > 0,
+  wasDue(list, all) {
+    const commitsItsKey = (one: Operation): boolean =>
+      one.function === "commit" &&
+      one.node === list.node &&
+      precedes(one, list) &&
+      keysBeyondStart(one.input).some((key) => (list.input as readonly string[]).includes(key));
+    return list.outcome === "ok" && nearest(list, all, -1, commitsItsKey) !== undefined;
+  },
+  enoughCalls: 10,
+};
+
 export const kafka = programWorkload(
   {
     name: "kafka",
     description: "Clients append to logs, poll them from an offset, and commit offsets.",
     checker: offsetLog,
     calls: calls.kafka,
+    effects: { commit: anyAnswer, "list-committed": showsCommit },
     options: [retireAfter],
     dependsOnAnswers: true,
     converges: true,

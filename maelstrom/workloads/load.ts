@@ -1,4 +1,5 @@
 // What Maelstrom's workloads share. Their keys and values are those that its programs expect.
+import type { Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import {
@@ -45,6 +46,8 @@ interface About
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
     Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">> {
   readonly options?: readonly OwnOption[];
+  /** What counts as the effect of each function that no other workload has. */
+  readonly effects?: Readonly<Record<string, Effect>>;
   /** Requests start in pairs, because a fast program would never see two at once. */
   readonly overlaps?: boolean;
 }
@@ -56,6 +59,7 @@ export const minCompleted = ({ ratePerS, timeLimitMs }: Pick<WorkloadOptions, "r
 export function programWorkload(
   {
     options = [],
+    effects = {},
     overlaps = false,
     calls,
     timeoutMs = 5_000,
@@ -67,7 +71,8 @@ export function programWorkload(
 ): ProgramWorkload {
   const floors = (asked: WorkloadOptions) => ({ completedOperations: minCompleted(asked), operationsPerNode: 0 });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
-  const head = { ...about, functions: Object.keys(calls), checker: explained(about.checker), floors };
+  const signatures = new Map(Object.entries(effects).map(([name, effect]) => [name, { effect }]));
+  const head = { ...about, functions: Object.keys(calls), signatures, checker: explained(about.checker), floors };
   const workload = generatedWorkload(head, table, (beginning) => {
     const { source, readShare, endsWith, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
     const allWrite = { ...beginning, options: { ...beginning.options, allThreadsWrite: true } };

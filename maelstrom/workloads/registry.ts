@@ -1,5 +1,6 @@
 // Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
 // https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
+import { anyAnswer } from "../../checker/index.js";
 import type { Random } from "../../history/index.js";
 import { once, type Task } from "../../workloads/index.js";
 import { programCheckers } from "../checkers/checkers.js";
@@ -22,6 +23,7 @@ const echo = programWorkload(
     description: "Clients send a text, and expect it back.",
     checker: programCheckers.echo,
     calls: calls.echo,
+    effects: { echo: anyAnswer },
   },
   // The texts repeat, as in Maelstrom.
   only((count) => once("echo", `Please echo ${count % 128}`)),
@@ -50,6 +52,7 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
       description,
       checker: programCheckers.eventualSet,
       converges: true,
+      effects: { [add]: anyAnswer },
       ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
     },
     ({ options }) => {
@@ -69,7 +72,14 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
 
 const counterFrom = (min: number, name: string, description: string) =>
   programWorkload(
-    { name, description, checker: programCheckers.eventualCounter, calls: calls.counter, converges: true },
+    {
+      name,
+      description,
+      checker: programCheckers.eventualCounter,
+      calls: calls.counter,
+      effects: { add: anyAnswer },
+      converges: true,
+    },
     ({ options }) => ({
       source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(min, 4)) }),
       readShare: 0.5,

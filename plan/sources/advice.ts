@@ -6,7 +6,8 @@ export const moduleAdvice = {
   subject: "the description",
   unknown: "info",
   neverAnswered: "correct the client, or set `onlyLeaderServes`",
-  passedBy: "let the client speak to the address that `connect` is given, and to no other node",
+  passedBy:
+    "let the client speak to the address that `connect` is given; if its library fails over by itself, set `clientsRoute`",
   late: "end each operation after its `timeoutMs`, with `info` if it was sent",
   broken: "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
   answers: "docs/system-module.md says what each function answers",
@@ -38,7 +39,8 @@ export const commandAdvice: Partial<SetupAdvice> = {
   subject: "the setup",
   unknown: "unknown",
   neverAnswered: 'correct the client; if only a leader serves, let the client find it, and declare `"routes": true`',
-  passedBy: 'if the client\'s library chooses nodes by itself, answer `describe` with `"routes": true`',
+  passedBy:
+    'let the client dial the addresses of `open`, and not localhost; if its library chooses nodes by itself, answer `describe` with `"routes": true`',
   late: "give the client's library the `timeout_ms` of `open` as its time-out",
   broken: "answer each request with one line of JSON, catch each error, and print logs to standard error",
   answers: "docs/clients.md says what each function answers",

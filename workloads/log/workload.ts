@@ -1,5 +1,7 @@
 // Clients send unique values to logs, and poll them by offset.
+import { anyAnswer } from "../../checker/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
+import { returns } from "../effects.js";
 import { generatedWorkload, type Beginning } from "../generated-workload.js";
 import { pickerOf, shapeOptions } from "../load-shape.js";
 import { share } from "../options.js";
@@ -67,8 +69,10 @@ function sourceOf(logs: readonly Known[], { options }: Beginning, random: Random
 }
 
 const { functions, reads, signatures } = declareFunctions({
-  send: { stores: (input) => [input] },
+  send: { effect: anyAnswer, stores: (input) => [input] },
   poll: {
+    effect: returns("a message"),
+    buffered: true,
     // A user's own poll, without an offset, may take a message out. It may also have another answer.
     reads: (input) => typeof input === "number",
     answer: (output, written) => firstProblem(rowsIn(output), ([, value = null]) => written.problemOfValue(value)),

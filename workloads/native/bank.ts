@@ -1,5 +1,6 @@
 // Transfers between the accounts of a bank. A key is a whole bank, so a transfer stays in one group.
-import { objectModels } from "../../checker/index.js";
+import { anyAnswer, objectModels } from "../../checker/index.js";
+import { unlessAnswer } from "../effects.js";
 import { wholeNumber } from "../options.js";
 import { once } from "../task-load.js";
 import { nativeWorkload } from "./native-workload.js";
@@ -9,7 +10,7 @@ export const bank = nativeWorkload({
   description:
     "Each key is a bank. Clients [transfer money and read all balances](clients.md#native-objects), each in one transaction. A lost update, a read skew or half a transfer changes the total, so the system needs at least snapshot isolation. A stale read or the loss of a whole transfer keeps the total: `list-append` finds those.",
   checker: objectModels.bank.checker,
-  functions: { transfer: {}, balances: { reads: true } },
+  functions: { transfer: { effect: unlessAnswer(false, "moved money") }, balances: { reads: true, effect: anyAnswer } },
   probe: { function: "balances", input: (own) => ({ accounts: own("accounts"), opening: own("opening") }) },
   readShare: 0.4,
   prefers: { keys: 2 },

@@ -1,6 +1,7 @@
 // A system's own sets, counters and ids.
-import { objectModels } from "../../checker/index.js";
+import { anyAnswer, objectModels } from "../../checker/index.js";
 import type { FormCheck } from "../../cluster/index.js";
+import { returns } from "../effects.js";
 import { keySuccessors } from "../keys.js";
 import { share, wholeNumber } from "../options.js";
 import { plainWrite } from "../signatures.js";
@@ -13,7 +14,11 @@ export const nativeSet = nativeForm({
   checker: objectModels.nativeSet.checker,
   functions: {
     "set-add": plainWrite("set-add"),
-    "set-get": { reads: true, answer: (output, written) => written.problemOfList(output ?? []) },
+    "set-get": {
+      reads: true,
+      effect: returns("an element"),
+      answer: (output, written) => written.problemOfList(output ?? []),
+    },
   },
   probe: { function: "set-get" },
   readShare: 0.4,
@@ -43,7 +48,7 @@ export const nativeCounter = nativeForm({
   description:
     "Clients add to the system's counters, and read them. By default they add 1, because the check of equal amounts is exact.",
   checker: objectModels.nativeCounter.checker,
-  functions: { "counter-add": {}, "counter-get": { reads: true } },
+  functions: { "counter-add": { effect: anyAnswer }, "counter-get": { reads: true, effect: anyAnswer } },
   probe: { function: "counter-get" },
   readShare: 0.35,
   options: [
@@ -66,7 +71,7 @@ export const nativeIds = nativeForm({
   name: "unique-ids",
   description: "Clients ask the system for new ids. These need no order.",
   checker: objectModels.uniqueIds.checker,
-  functions: { generate: { answer: problemOfId } },
+  functions: { generate: { effect: anyAnswer, answer: problemOfId } },
   probe: { function: "generate" },
   prefers: { keys: 4 },
   options: [],

@@ -1,15 +1,45 @@
 // Locks on a system's own leases. Some holders stall, and act again after the next holder has written.
-import { objectModels } from "../../checker/index.js";
+import { objectModels, type Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
+import { fieldOf, type Operation, type Sequence } from "../../history/index.js";
+import { nearest, precedes, unlessAnswer } from "../effects.js";
 import { wholeNumber } from "../options.js";
 import { nativeForm } from "./native-workload.js";
+
+const isAcquire = ({ function: name, outcome }: Operation): boolean => name === "lease-acquire" && outcome === "ok";
+const isGrant = (one: Operation): boolean => isAcquire(one) && one.output !== null;
+
+/** Whether an acquire was answered while the lease that the release gave up could not yet have expired. */
+function isWithinLease(acquire: Operation | undefined, release: Operation, all: Sequence<Operation>): boolean {
+  const grant = nearest(release, all, -1, isGrant);
+  if (acquire === undefined || grant?.output !== release.input) return false;
+  // A server's clock may run a little faster than that of Minos.
+  return (acquire.returnNs ?? Infinity) < grant.callNs + 0.9 * Number(fieldOf(grant.input, "ttl_ms")) * 1e6;
+}
+
+/** A release answers nothing, so only the next grant shows its effect. */
+const frees: Effect = {
+  did: "freed a lock before its lease expired",
+  isIn: (release, all) => isWithinLease(nearest(release, all, 1, isGrant), release, all),
+  wasDue: (release, all) =>
+    isWithinLease(
+      nearest(release, all, 1, (one) => isAcquire(one) && precedes(release, one)),
+      release,
+      all,
+    ),
+  enoughCalls: 3,
+};
 
 export const nativeMutex = nativeForm({
   name: "mutex",
   description:
     "A client takes a lock on a lease, writes under its fencing token, and releases it. Some holders stall until their lease has expired. Their write and their release then arrive while the next client holds the lock. [The model](models.md#leases) lists the guarantees.",
   checker: objectModels.lease.checker,
-  functions: { "lease-acquire": {}, "fenced-write": {}, "lease-release": {} },
+  functions: {
+    "lease-acquire": { effect: unlessAnswer(null, "was granted") },
+    "fenced-write": { effect: unlessAnswer(false, "was accepted") },
+    "lease-release": { effect: frees },
+  },
   probe: { function: "lease-acquire", input: (own) => ({ ttl_ms: own("ttl_ms") }) },
   options: [
     wholeNumber("ttl_ms", 2000, [100, 3_600_000], "how long a lease lasts"),

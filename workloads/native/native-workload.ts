@@ -1,10 +1,10 @@
 // Shared by the workloads that call a system's own functions in place of get, put and cas.
-import type { ClientRequest, Signature } from "../../cluster/index.js";
+import type { ClientRequest } from "../../cluster/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import { generatedWorkload, type Beginning } from "../generated-workload.js";
 import { burstOption, pickerOf, shapeOptions } from "../load-shape.js";
 import { share, valueOf, type OwnOption } from "../options.js";
-import { declareFunctions } from "../signatures.js";
+import { declareFunctions, type DeclaredFunctions } from "../signatures.js";
 import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
 import type { Workload } from "../workload.js";
 import { formOption, sayingForm } from "./form.js";
@@ -18,7 +18,7 @@ interface Context extends Beginning {
 }
 
 interface Specification extends Pick<Workload, "name" | "description" | "checker" | "prefers" | "createsKeys"> {
-  readonly functions: Readonly<Record<string, Signature>>;
+  readonly functions: DeclaredFunctions;
   readonly options: readonly OwnOption[];
   /** What each node must answer for each key in the end. */
   readonly probe: { readonly function: string; readonly input?: (own: Beginning["own"]) => JsonValue };

@@ -1,6 +1,8 @@
 // The workload `watch`. docs/models.md describes it.
+import { anyAnswer, type Effect } from "../../checker/index.js";
 import { firstProblem } from "../../cluster/index.js";
-import { fieldOf } from "../../history/index.js";
+import { fieldOf, type Operation } from "../../history/index.js";
+import { nearest, precedes, unlessAnswer } from "../effects.js";
 import { generatedWorkload } from "../generated-workload.js";
 import { shapeOptions } from "../load-shape.js";
 import { share, wholeNumber } from "../options.js";
@@ -13,12 +15,26 @@ import { finalWatches } from "./final-watches.js";
 import { WatchLoad } from "./load.js";
 import { Watchers } from "./watchers.js";
 
+const deletes: Effect = {
+  ...unlessAnswer(null, "deleted an entry"),
+  wasDue(deletion, all) {
+    const mayHaveChanged = ({ input, outcome, output }: Operation): boolean =>
+      fieldOf(input, "name") === fieldOf(deletion.input, "name") && (outcome === "info" || output !== null);
+    const last = nearest(deletion, all, -1, mayHaveChanged);
+    return deletion.outcome === "ok" && precedes(last, deletion) && last.function === "put-entry";
+  },
+  enoughCalls: 3,
+};
+
 const { functions, reads, signatures } = declareFunctions({
-  "put-entry": { stores: (input) => [fieldOf(input, "value") ?? null] },
-  "delete-entry": { stores: () => [] },
-  watch: { reads: true },
+  "put-entry": { effect: anyAnswer, stores: (input) => [fieldOf(input, "value") ?? null] },
+  "delete-entry": { effect: deletes, stores: () => [] },
+  // A library may open a watcher without waiting for its node.
+  watch: { reads: true, effect: anyAnswer, buffered: true },
   events: {
     reads: true,
+    effect: { did: "returned an event", isIn: ({ output }) => rowsIn(fieldOf(output, "events") ?? output).length > 0 },
+    buffered: true,
     answer: (output, { key, isKnown, problemOfValue }) =>
       firstProblem(isKnown ? rowsIn(fieldOf(output, "events")) : [], ([, entry, value = null]) =>
         typeof entry === "string" && typeof key === "string" && entry.includes(key)

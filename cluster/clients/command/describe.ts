@@ -22,6 +22,8 @@ export interface DescribedClient {
   readonly hasStatus: boolean;
   /** It chooses a node by itself. */
   readonly routes: boolean;
+  /** The functions that it may answer from a cache. */
+  readonly buffered?: readonly string[] | undefined;
   /** The variables that `--set` may give it. */
   readonly settings: readonly string[];
   readonly workload?: string | undefined;
@@ -36,11 +38,12 @@ const answerSchema = v.nullable(
     {
       functions: v.nullish(v.array(name), ["get", "put"]),
       routes: v.nullish(v.boolean(), false),
+      buffered: v.optional(v.array(name)),
       settings: v.nullish(v.array(name), []),
       workload: v.nullish(name),
       isolation: v.nullish(v.string()),
     },
-    "expected an object with some of functions, routes, settings, workload and isolation",
+    "expected an object with some of functions, routes, buffered, settings, workload and isolation",
   ),
   {},
 );

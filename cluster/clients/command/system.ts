@@ -22,6 +22,7 @@ export function withClient<Given extends System>(system: Given, described: Descr
     functions,
     clientCommand: described.command,
     clientsRoute: routes,
+    buffered: described.buffered ?? [],
     repeatsRequests: false,
     ...(fixed === null
       ? {}
@@ -60,6 +61,7 @@ export function systemOfClient(name: string, described: DescribedClient): System
     electsLeaders: described.hasStatus,
     clientCommand: described.command,
     clientsRoute: described.routes,
+    buffered: described.buffered ?? [],
     refuses: () => null,
     groupOfKey: () => 0,
     launch: unknown("start a node"),
