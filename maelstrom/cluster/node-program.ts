@@ -20,8 +20,8 @@ import {
 } from "../../cluster/index.js";
 import { markedCommand, markOf, type RunProcesses } from "../../cluster/local/index.js";
 import { isWindows, launchOf, type Command } from "./command.js";
-import { isNamedLikeLog } from "../guest/files/log-names.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "./node.js";
+import { isNamedStateless } from "../guest/files/stateless-names.js";
 
 export interface NodeProgramOptions extends NodeHooks {
   readonly command: Command;
@@ -88,7 +88,7 @@ export class NodeProgram implements ProgramNode {
   stateFile(): string | undefined {
     try {
       const entries = readdirSync(join(this.options.directory, "data"), { recursive: true, withFileTypes: true });
-      return entries.find((entry) => entry.isFile() && !isNamedLikeLog(entry.name))?.name;
+      return entries.find((entry) => entry.isFile() && !isNamedStateless(entry.name))?.name;
     } catch {
       // The node has not started, or has just removed a folder.
       return undefined;

@@ -18,11 +18,30 @@ describe("time and chance", () => {
   });
 
   test("each clock is virtual", async () => {
-    const { output } = await run(`const began = process.hrtime(); fs.writeFileSync("a", "");
-      setTimeout(() => console.log(new Date().toJSON(), Date.now() - fs.statSync("a").mtimeMs, performance.now() | 0,
-        new Event("x").timeStamp | 0, process.uptime() | 0, process.hrtime(began)[0], require("os").uptime() | 0,
+    const { output } = await run(`const began = process.hrtime(), up = performance.now(); fs.writeFileSync("a", "");
+      setTimeout(() => console.log(new Date().toJSON().slice(0, 21), Date.now() - fs.statSync("a").mtimeMs, performance.now() - up | 0,
+        new Event("x").timeStamp - up | 0, process.uptime() | 0, process.hrtime(began)[0], require("os").uptime() | 0,
         new Intl.DateTimeFormat("en", { timeZone: "UTC" }).format()), 7000);`);
-    expect(output).toBe("2030-01-01T00:00:07.000Z 7000 7000 7000 7 7 1007 1/1/2030\n");
+    expect(output).toBe("2030-01-01T00:00:07.0 7000 7000 7000 7 7 1007 1/1/2030\n");
+  });
+
+  test("two readings are a microsecond apart, and ten with a write between them", async () => {
+    const { errors } = await run(`const times = [performance.now(), performance.now()];
+      console.log(); times.push(performance.now());
+      console.error(times[1] - times[0] > 0.00099, times[2] - times[1] > 0.01);`);
+    expect(errors).toBe("true true\n");
+  });
+
+  test.each(["Date.now()", "performance.timeOrigin + performance.now()"])("%s shows that a start takes 20 ms", async (now) => {
+    expect(Number((await run(`console.log(${now} - Date.UTC(2030, 0, 1))`)).output)).toBeGreaterThanOrEqual(20);
+  });
+
+  test("nodes that start or resume together read different times", async () => {
+    const code = `const show = () => console.log(process.hrtime.bigint() / 1000n); show(); setTimeout(show, 50);
+      console.log(performance.timeOrigin);`;
+    const atMs: Setting["atMs"] = { 45: (guest) => guest.pause(), 200: (guest) => guest.resume() };
+    const output = (await run(code, { seed: 1, atMs })).output + (await run(code, { seed: 2, atMs })).output;
+    expect(new Set(output.trim().split("\n")).size).toBe(6);
   });
 
   test("a loop that waits for a time delays output and input", async () => {
@@ -107,18 +126,28 @@ describe("files", () => {
   });
 
   test.each([
-    [`fs.existsSync("a")`, false],
-    [`fs.existsSync(".env"); fs.rmSync("a", { force: true }); fs.appendFileSync("a", "x")`, false],
-    [`fs.existsSync("d") || fs.mkdirSync("d"); fs.appendFileSync("d/a.log", "x"); fs.statSync("d/a.log")`, false],
-    [`fs.existsSync("raft.log") || fs.appendFileSync("raft.log", "x")`, true],
-    [`fs.readFile("a", () => { fs.writeFileSync("new", "x"); fs.renameSync("new", "a"); })`, true],
-    [`fs.readdirSync("."); fs.appendFileSync("a", "x")`, true],
-    [`fs.appendFileSync(__dirname + "/log", "x")`, false],
-    [`fs.existsSync(__dirname + "/state") || fs.appendFileSync(__dirname + "/state", "x")`, true],
-  ])("%s keeps state: %s", async (code, keepsState) => {
+    [`fs.writeFileSync("a", "new")`, ["a=old", "a=", "a=new"]],
+    [`fs.appendFileSync("b", "new")`, ["a=old", "a=old b=", "a=old b=new"]],
+    [`fs.copyFileSync("a", "b")`, ["a=old", "a=old b=", "a=old b=old"]],
+    [`fs.promises.writeFile("a", "new")`, ["a=old", "a=", "a=new"]],
+    [`fs.linkSync("a", "b"); fs.unlinkSync("a"); fs.renameSync("b", "c")`, ["a=old", "a=old b=old", "b=old", "c=old"]],
+    [`try { fs.truncateSync("a"); } catch { fs.writeFileSync("b", "late"); }`, ["a=old", "a="]],
+  ])("a kill can fall before each step of %s, and leaves no other state", async (code, states) => {
+    const file = writeProgram(`const fs = require("fs"); ${save} setTimeout(() => { ${code}; }, 5);`);
+    const left = new Set<string>();
+    for (let skips = 0; skips < 5; skips += 1) {
+      const [disk] = twoDisks();
+      await live(file, { disk, atMs: { 2: (guest) => guest.killAtStep(skips, () => undefined) } });
+      left.add([...disk.files()].map(([path, bytes]) => `${path}=${String(bytes)}`).join(" "));
+    }
+    expect([...left]).toEqual(states);
+  });
+
+  test("a journal that has committed keeps names and truncations through a power cut, and no unsynced data", async () => {
     const [disk] = twoDisks();
-    await run(code, { disk });
-    expect(disk.stateFile !== undefined).toBe(keepsState);
+    await run(`${save} fs.writeFileSync("c", "kept", { flush: true }); fs.renameSync("c", "b"); fs.writeFileSync("a", "new");`, { disk });
+    disk.powerCut({ hasCommitted: true });
+    expect([...disk.files()].map(([path, bytes]) => `${path}=${String(bytes)}`)).toEqual(["a=", "b=kept"]);
   });
 
   test("nodes may log to one file, but not talk through it", async () => {

@@ -37,6 +37,11 @@ export interface Guest {
   signal(signal: NodeJS.Signals): void;
   /** Ends the incarnation without `onEnd`. Also call it after a run, because the next one then starts faster. */
   kill(): void;
+  /**
+   * Kills it just before a later system call on its disk, after `skips` of them have passed. That may be in the middle
+   * of a function such as `writeFileSync`. `onKilled` comes during the guest's turn, as `onOutput` does.
+   */
+  killAtStep(skips: number, onKilled: () => void): void;
 }
 
 const maxPooledRealms = 32;
@@ -80,7 +85,7 @@ function createIncarnation(options: GuestOptions): Incarnation {
 /** Starts an incarnation. The program loads in an event at the clock's present time. */
 export function startGuest(options: GuestOptions): Guest {
   const { clock } = options;
-  const { loop, process, modules } = createIncarnation(options);
+  const { loop, process, modules, files } = createIncarnation(options);
   clock.at(clock.nowNs, checkDraining);
   loop.request(0, () => modules.runMain());
   let heldBytes = 0;
@@ -97,5 +102,14 @@ export function startGuest(options: GuestOptions): Guest {
     resume: () => loop.resume(),
     signal: (signal) => process.signal(signal),
     kill: () => loop.kill(),
+    killAtStep(skips, onKilled) {
+      let left = skips;
+      files.onStep = () => {
+        if (left-- > 0) return;
+        loop.kill();
+        onKilled();
+        throw new Error("the process has ended");
+      };
+    },
   };
 }

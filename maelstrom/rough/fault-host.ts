@@ -20,7 +20,7 @@ import type {
   Injection,
   Trigger,
 } from "../../nemesis/index.js";
-import { isNamedLikeLog } from "../guest/files/log-names.js";
+import { isNamedStateless } from "../guest/files/stateless-names.js";
 import type { Traffic } from "./traffic.js";
 
 export interface ProgramsInside {
@@ -43,7 +43,7 @@ const maxPollEveryMs = 25;
 const never = new AbortController().signal;
 
 const noKillsWarning =
-  "The program writes no file, or only a log, so no node was killed. To kill nodes all the same, use --nemesis rough,kill.";
+  "The program writes no file that it seems to read back after a restart, so no node was killed. To kill nodes all the same, use --nemesis rough,kill.";
 const killedWarning = (file: string): string =>
   `Minos killed nodes because they seem to keep state in ${file}. If they do not, use --nemesis partition,latency,packet-loss,pause.`;
 
@@ -76,8 +76,8 @@ export class ProgramHost implements FaultHost {
         }));
       const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];
       const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
-      // In virtual time the node has looked for the file, so only the name of a log is uncertain.
-      if (file !== undefined && (this.run.cluster.runtime === undefined || isNamedLikeLog(file)))
+      // In virtual time the node has read the file back, so only a name such as that of a log leaves a doubt.
+      if (file !== undefined && (this.run.cluster.runtime === undefined || isNamedStateless(file)))
         warnings.push(killedWarning(file));
       return { ...resultOf("rough-faults", [], undefined, unknownReasons), warnings };
     },

@@ -10,10 +10,12 @@ import {
   type Inside,
   type NodeName,
   type Power,
+  type Processes,
   type Runtime,
   type StatusSample,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
+import { roughOptions } from "../../nemesis/index.js";
 import { quoted } from "../../run/index.js";
 import { createSimulatedDriver, type DrivenClient } from "../../cluster/simulation/index.js";
 import { ProgramCluster, type Program } from "../cluster/cluster.js";
@@ -23,6 +25,7 @@ import { createDisks, guestProgramOf, NotSimulated, type GuestProgram } from "..
 import { VirtualClock } from "./clock.js";
 import { NodeLog } from "./node-log.js";
 import { VirtualNode } from "./node.js";
+import { StateProbe } from "./state-probe.js";
 
 const sampleEveryMs = 500;
 /** A client that finds its node down must not ask again at the same instant. */
@@ -33,9 +36,14 @@ const logBytes = { traced: 8 * 2 ** 20, untraced: 4_096 };
 const maxStepsPerSecond = 500_000;
 /** Minos hangs if a run outlasts its plan by this much. */
 const graceMs = 3_600_000;
+/**
+ * A synchronous call takes no time, and the others little, so a kill at a fixed time would hardly ever fall into one.
+ * Therefore some kills wait for a step of the node's work on its disk. Most take one of the first steps.
+ */
+const aimedKills = { share: 1 / 3, withinMs: 200, maxSkips: [3, 7, 7, 31] };
 
 export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
-  readonly processes = this.signals;
+  readonly processes: Processes = { ...this.signals, kill: async (node) => void (await this.#kill(node)) };
   readonly #guest: GuestProgram;
   readonly #disks = createDisks(this.nodes);
   #originNs = 0;
@@ -77,13 +85,26 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
 
   readonly power: Power = {
     cut: async (node, { flush }) => {
-      await this.processes.kill(node);
+      const { hasCommitted } = await this.#kill(node);
       if (flush) return "kept";
-      this.programOf(node).options.disk.powerCut();
-      this.router.journal.note({ what: "disk", node, text: "power cut: what was not synced is lost" });
+      this.programOf(node).options.disk.powerCut({ hasCommitted });
+      const text = `power cut: what was not synced is lost${hasCommitted ? ", except for names and truncations" : ""}`;
+      this.router.journal.note({ what: "disk", node, text });
       return "lost";
     },
   };
+
+  /** `hasCommitted` says whether the journal of the node's file system is up to date at its end. */
+  async #kill(node: NodeName): Promise<{ readonly hasCommitted: boolean }> {
+    const { share, withinMs, maxSkips } = aimedKills;
+    // Drawn by the time, so that nodes which die together all wait or none, and shrinking keeps the draws.
+    const random = createRandom(this.options.plan?.seed ?? 0, `kill at ${Math.floor(this.clock.nowNs() / 1e8)}`);
+    const isAtStep =
+      random.chance(share) && (await this.programOf(node).runToStep(random.integer(0, random.pick(maxSkips)), withinMs));
+    if (isAtStep) this.router.journal.note({ what: "disk", node, text: "ends just before a system call on its disk" });
+    await this.signals.kill(node);
+    return { hasCommitted: isAtStep && random.chance(0.75) };
+  }
 
   async teardown() {
     this.close();
@@ -128,12 +149,15 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
 
   protected createNode(hooks: NodeHooks): VirtualNode {
     const { node } = hooks;
+    const disk = made(this.#disks.get(node), `a disk for ${node}`);
+    const asksForState = this.options.plan?.nemesis.options[roughOptions.killsNeedFiles] === true;
     return new VirtualNode({
       ...hooks,
       program: this.#guest,
       clock: this.clock,
       random: createRandom(this.options.plan?.seed ?? 0, `program of ${node}`),
-      disk: made(this.#disks.get(node), `a disk for ${node}`),
+      disk,
+      probe: asksForState ? new StateProbe(this.#guest, disk) : null,
       log: new NodeLog(logBytes[this.router.journal.isKept ? "traced" : "untraced"]),
       onNotSimulated: (reason) => this.#giveUp(`${node} needs real time: ${reason}`),
     });

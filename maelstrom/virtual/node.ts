@@ -7,6 +7,7 @@ import { startGuest, type Guest, type GuestDisk, type GuestEnd, type GuestProgra
 import type { VirtualClock } from "./clock.js";
 import type { NodeLog } from "./node-log.js";
 import { Pipe } from "./pipe.js";
+import type { StateProbe } from "./state-probe.js";
 
 export interface VirtualNodeOptions extends NodeHooks {
   readonly program: GuestProgram;
@@ -14,6 +15,8 @@ export interface VirtualNodeOptions extends NodeHooks {
   readonly random: Random;
   readonly disk: GuestDisk;
   readonly log: NodeLog;
+  /** Null if no fault asks whether the node keeps state. */
+  readonly probe: StateProbe | null;
   onNotSimulated(reason: string): void;
 }
 
@@ -57,7 +60,7 @@ export class VirtualNode implements ProgramNode {
   }
 
   stateFile(): string | undefined {
-    return this.options.disk.stateFile;
+    return this.options.probe?.file;
   }
 
   async start(): Promise<void> {
@@ -83,6 +86,19 @@ export class VirtualNode implements ProgramNode {
     if (signal === "SIGTERM") return void this.options.clock.after(0, () => current.guest.signal(signal));
     current.guest.kill();
     this.#exited(current, { code: null, signal });
+  }
+
+  /**
+   * Lets the node run until it dies at a step of its work on the disk, or until `withinMs` have passed. Resolves to
+   * whether it has reached the step. Call `end` at once afterwards.
+   */
+  async runToStep(skips: number, withinMs: number): Promise<boolean> {
+    const [current, { clock, disk }] = [this.#current, this.options];
+    if (current?.exit !== null || current.isPaused || disk.writes === 0) return false;
+    return new Promise((resolve) => {
+      clock.after(withinMs, () => resolve(false));
+      current.guest.killAtStep(skips, () => clock.after(0, () => resolve(true)));
+    });
   }
 
   async pause(): Promise<void> {
@@ -118,10 +134,13 @@ export class VirtualNode implements ProgramNode {
   }
 
   #newIncarnation(random: Random): Incarnation {
-    const { program, disk, clock, log, onError } = this.options;
+    const { program, disk, clock, log, probe, onError } = this.options;
     const lines = new OutputLines(this.options);
     const output = new Pipe(clock.queue, clock.noise(random.fork("output")), (text) => lines.read(text));
-    const input = new Pipe(clock.queue, clock.noise(random.fork("input")), (text) => guest.input(text));
+    const input = new Pipe(clock.queue, clock.noise(random.fork("input")), (text) => {
+      probe?.beforeInput(text);
+      guest.input(text);
+    });
     const guest = startGuest({
       program,
       disk,

@@ -34,7 +34,9 @@ function assertNotWritten({ name, from }: Request): void {
   if (!given.startsWith(".") && !isAbsolute(given)) return;
   const path = resolvePath(dirname(from), given);
   const written = [path, `${path}.js`, `${path}.json`].find((one) => running().files.disk.hasWritten(one));
-  if (written !== undefined) refuse(`it loads ${written} as a module, which it has written`);
+  if (written === undefined) return;
+  running().files.disk.filesRead.add(written);
+  refuse(`it loads ${written} as a module, which it has written`);
 }
 
 export class Modules {

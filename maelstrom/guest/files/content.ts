@@ -6,6 +6,8 @@ export class Content {
   changedNs = 0;
   #room: Buffer = empty;
   #syncedSize = 0;
+  /** The smallest size since the last sync. */
+  #minSize = 0;
   /** A copy of the synced bytes. Null while the file still begins with them, so that appending copies nothing. */
   #synced: Buffer | null = null;
 
@@ -28,17 +30,19 @@ export class Content {
     this.#reserve(size);
     if (size > this.size) this.#room.fill(0, this.size, size);
     this.size = size;
+    this.#minSize = Math.min(this.#minSize, size);
   }
 
   sync(): void {
-    this.#syncedSize = this.size;
+    this.#syncedSize = this.#minSize = this.size;
     this.#synced = null;
   }
 
-  dropUnsynced(): void {
+  /** A truncation may have reached the file system's journal, and what was written afterwards not. */
+  dropUnsynced(keepsTruncation: boolean): void {
     this.#room = this.#synced ?? this.#room;
-    this.size = this.#syncedSize;
-    this.#synced = null;
+    this.size = keepsTruncation ? this.#minSize : this.#syncedSize;
+    this.sync();
   }
 
   #keepSynced(changedFrom: number): void {

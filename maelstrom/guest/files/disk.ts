@@ -2,7 +2,7 @@
 //
 // A power cut leaves each file as it was at its last sync. It leaves the names as they were at the last
 // sync of any file or folder, as a file system with one journal does. POSIX promises less, but
-// programs that rely on this are safe in practice.
+// programs that rely on this are safe in practice. The journal may also have committed by itself, just before the cut.
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { NodeName } from "../../../cluster/index.js";
@@ -29,6 +29,8 @@ export class GuestDisk {
   writes = 0;
   /** The absolute paths that the program has tried to read, or asked for. A listed folder ends with a separator. */
   readonly sought = new Set<string>();
+  /** The absolute paths of the files from which the program has read some bytes. */
+  readonly filesRead = new Set<string>();
   /** By absolute path. */
   readonly #entries = new Map<string, Entry>();
   /** What each name that has changed meant at the last sync. */
@@ -37,31 +39,49 @@ export class GuestDisk {
   #starts = 0;
 
   constructor(
-    node: NodeName,
+    private readonly node: NodeName,
     private readonly all: readonly GuestDisk[],
+    private readonly fixedPid?: number,
   ) {
     this.home = join(root, node, "data");
     for (const path of [root, dirname(this.home), this.home]) this.#entries.set(path, "folder");
   }
 
-  /** The name of a file that a restart may read. One that the program never looks for is only a log. */
-  get stateFile(): string | undefined {
-    for (const [path, entry] of this.#entries)
-      if (entry !== "folder" && (this.sought.has(path) || this.sought.has(dirname(path) + sep))) return basename(path);
-    return undefined;
+  /** Whether the program has looked for one of its own files. */
+  get seeksOwnFile(): boolean {
+    const isSought = (path: string): boolean => this.sought.has(path) || this.sought.has(dirname(path) + sep);
+    return [...this.#entries].some(([path, entry]) => entry !== "folder" && isSought(path));
+  }
+
+  /** A disk outside of the run, with the same files or with none. Its incarnations get the pid of the present one. */
+  copy({ isEmpty }: { readonly isEmpty: boolean }): GuestDisk {
+    const all: GuestDisk[] = [];
+    const copy = new GuestDisk(this.node, all, this.#pid);
+    all.push(copy);
+    for (const [path, entry] of isEmpty ? [] : this.#entries) {
+      const content = new Content();
+      if (entry !== "folder") content.write(entry.bytes, 0);
+      copy.set(path, entry === "folder" ? entry : content);
+    }
+    return copy;
+  }
+
+  get #pid(): number {
+    return this.fixedPid ?? firstPid + this.#starts * this.all.length + this.all.indexOf(this);
   }
 
   /** No two incarnations of a run have the same, because programs make ids of it. */
   nextPid(): number {
     this.#starts += 1;
-    return firstPid + this.#starts * this.all.length + this.all.indexOf(this);
+    return this.#pid;
   }
 
-  /** Drops all that is not synced. Kill the guest first. */
-  powerCut(): void {
+  /** Drops all that is not synced. A journal that has just committed keeps names and truncations. Kill the guest first. */
+  powerCut({ hasCommitted = false } = {}): void {
+    if (hasCommitted) this.syncNames();
     for (const [path, entry] of this.#syncedEntries) this.set(path, entry);
     this.syncNames();
-    for (const entry of this.#entries.values()) if (entry !== "folder") entry.dropUnsynced();
+    for (const entry of this.#entries.values()) if (entry !== "folder") entry.dropUnsynced(hasCommitted);
   }
 
   /** The content of each file, by its path from `home`. */

@@ -16,6 +16,8 @@ const deviceAt = new Map(devices.map((device) => [`/dev/${device}`, device]));
 interface OpenFile {
   readonly target: Entry | Device;
   readonly flags: number;
+  /** The absolute path by which it was opened. */
+  readonly path?: string;
   position: number;
 }
 
@@ -38,6 +40,8 @@ export class OpenFiles {
   workingFolder: string;
   /** By file descriptor. */
   readonly #open: (OpenFile | null)[] = devices.map((target) => ({ target, flags: O_RDWR, position: 0 }));
+  /** Is called before each system call that changes the disk or closes a file. It may end the incarnation. */
+  onStep: (() => void) | null = null;
   readonly #absolute = new Map<string, string>();
 
   constructor(readonly disk: GuestDisk) {
@@ -76,12 +80,13 @@ export class OpenFiles {
     if (flags & O_DIRECTORY && target !== "folder") fail("ENOTDIR", ["open", path]);
     const free = this.#open.indexOf(null);
     const fd = free < 0 ? this.#open.length : free;
-    this.#open[fd] = { target, flags, position: 0 };
+    this.#open[fd] = { target, flags, path: this.absolute(path), position: 0 };
     return fd;
   }
 
   close(fd: number): void {
-    this.#fileOf(fd, "close");
+    const { target, flags } = this.#fileOf(fd, "close");
+    if (target instanceof Content && canWrite(flags)) this.#step();
     this.#open[fd] = null;
   }
 
@@ -100,7 +105,14 @@ export class OpenFiles {
     const from = position ?? file.position;
     const bytes = target instanceof Content ? target.bytes.subarray(from, from + length) : Buffer.alloc(0);
     if (position === null) file.position += bytes.length;
+    if (bytes.length > 0 && file.path !== undefined) this.disk.filesRead.add(file.path);
     return bytes;
+  }
+
+  /** The bytes of a file that the kernel copies. They do not reach the program, so they do not count as read. */
+  bytesToCopy(path: string): Buffer {
+    const entry = this.existing(this.seek(path), "copyfile");
+    return entry === "folder" ? fail("EISDIR", ["copyfile", path]) : Buffer.from(entry.bytes);
   }
 
   write(fd: number, bytes: Buffer, position: number | null): number {
@@ -109,6 +121,7 @@ export class OpenFiles {
     if (!canWrite(flags)) fail("EBADF", ["write"]);
     if (target === "stdout" || target === "stderr") running().process[target].writeBytes(bytes);
     if (!(target instanceof Content)) return bytes.length;
+    this.#step();
     const from = flags & O_APPEND ? target.size : (position ?? file.position);
     changing(target, from + bytes.length).write(bytes, from);
     this.disk.writes += 1;
@@ -120,11 +133,13 @@ export class OpenFiles {
   truncate(fd: number, size: number): void {
     const { target, flags } = this.#fileOf(fd, "ftruncate");
     if (!(target instanceof Content) || !canWrite(flags)) fail("EINVAL", ["ftruncate"]);
+    this.#step();
     changing(target, size).resize(Math.max(size, 0));
   }
 
   sync(fd: number): void {
     const { target } = this.#fileOf(fd, "fsync");
+    this.#step();
     if (target instanceof Content) target.sync();
     else if (target !== "folder") fail("EINVAL", ["fsync"]);
     this.disk.syncNames();
@@ -137,20 +152,26 @@ export class OpenFiles {
   }
 
   makeFolder(path: string): void {
+    this.#step();
     this.#create(path, "folder", ["mkdir", path]);
   }
 
   link(from: string, to: string): void {
     const call = ["link", from, to] as const;
     const entry = this.#own(from) ?? this.#missing(from, call);
+    this.#step();
     this.#create(to, entry === "folder" ? fail("EPERM", call) : entry, call);
   }
 
-  /** Removes a file, or a folder with all that it holds. */
+  /** Removes a file, or a folder with all that it holds, name by name and the longest first. */
   remove(path: string): void {
     if (this.#own(path) === undefined) return;
-    for (const [one] of this.disk.tree(this.absolute(path))) this.disk.set(one, undefined);
-    if (this.#own(path) !== undefined) refuse(`it removes ${path}, which exists outside of the run`);
+    const paths = this.disk.tree(this.absolute(path)).map(([one]) => one);
+    for (const one of paths.toSorted((left, right) => right.length - left.length)) {
+      this.#step();
+      this.disk.set(one, undefined);
+    }
+    this.#assertGone(path);
   }
 
   rename(from: string, to: string): void {
@@ -164,12 +185,26 @@ export class OpenFiles {
     if (entry === "folder" && replaced instanceof Content) fail("ENOTDIR", call);
     if (entry !== "folder" && replaced === "folder") fail("EISDIR", call);
     if (replaced === "folder" && this.disk.list(target).length > 0) fail("ENOTEMPTY", call);
-    for (const [path, moved] of this.disk.tree(source)) this.disk.set(target + path.slice(source.length), moved);
-    this.remove(from);
+    this.#step();
+    for (const [path, moved] of this.disk.tree(source)) {
+      this.disk.set(target + path.slice(source.length), moved);
+      this.disk.set(path, undefined);
+    }
+    this.#assertGone(from);
+  }
+
+  #assertGone(path: string): void {
+    if (this.#own(path) !== undefined) refuse(`it removes ${path}, which exists outside of the run`);
+  }
+
+  #step(): void {
+    running().loop.enterKernel();
+    this.onStep?.();
   }
 
   #writable(path: string, flags: number): Content {
     const call = ["open", path] as const;
+    this.#step();
     if (flags & (O_RDWR | O_EXCL)) this.find(path);
     let entry = this.#own(path);
     if (flags & O_CREAT && (entry === undefined || flags & O_EXCL)) this.#create(path, (entry = new Content()), call);

@@ -31,8 +31,12 @@ interface Owner {
   onEnd(end: GuestEnd): void;
 }
 
-/** Each reading of the clock takes this long, so that a loop that waits for a time ends. */
-const readClockNs = 200;
+/** A reading of the clock and the code around it take this long. So a loop that waits for a time ends. */
+const readClockNs = { min: 1_000, max: 2_000 };
+/** Node.js needs at least this long until it runs a program's first line. */
+const startNs = { min: 20_000_000, max: 40_000_000 };
+/** A system call, with the way to it through Node.js. */
+const systemCallNs = 10_000;
 /** A guest whose time is further ahead than this is busy: the world must catch up before it hears of the guest. */
 const maxAheadNs = 20_000;
 /** Each round of an unbroken chain of immediates takes longer, or a program that polls would nearly stop the clock. */
@@ -50,6 +54,10 @@ export class EventLoop {
   #isPaused = false;
   #isInTurn = false;
   #ownNs = 0;
+  /** When a real process would have done the same work. Only a program that reads a clock has to wait for that. */
+  #workedUntilNs = 0;
+  readonly #startedNs: number;
+  readonly #jitter: Random;
   #busyUntilNs = 0;
   #lastDueNs = -1;
   #requestsEndNs = 0;
@@ -65,6 +73,9 @@ export class EventLoop {
   ) {
     this.bornNs = clock.nowNs;
     this.lateNs = random.integer(50_000, 900_000);
+    this.#jitter = random.fork("clock");
+    this.#startedNs = this.bornNs + this.#jitter.integer(startNs.min, startNs.max);
+    this.#workedUntilNs = this.bornNs + this.lateNs;
   }
 
   get nowNs(): number {
@@ -73,7 +84,19 @@ export class EventLoop {
 
   /** The time for a program that asks. It grows with each call. */
   readClockNs(): number {
-    return (this.#ownNs = this.nowNs + readClockNs);
+    const tookNs = this.#jitter.integer(readClockNs.min, readClockNs.max);
+    return (this.#ownNs = Math.max(this.nowNs, this.#workedUntilNs) + tookNs);
+  }
+
+  /** The same for a clock that outlives the process, and so shows how long a restart takes. */
+  readMachineClockNs(): number {
+    this.#workedUntilNs = Math.max(this.#workedUntilNs, this.#startedNs);
+    return this.readClockNs();
+  }
+
+  /** Counts the time of a system call. */
+  enterKernel(): void {
+    this.#workedUntilNs = Math.max(this.nowNs, this.#workedUntilNs) + systemCallNs;
   }
 
   /** Gives `run` a turn at once, or as soon as the guest is neither paused nor busy. */
@@ -115,6 +138,7 @@ export class EventLoop {
   /** Passes something to the world, when that has reached the guest's own time. */
   tell<Value>(listener: (value: Value) => void, value: Value): void {
     if (this.isOver) return;
+    this.enterKernel();
     if (this.#ownNs - this.clock.nowNs <= maxAheadNs) listener(value);
     else this.clock.at(this.#ownNs, () => void (this.#isKilled || listener(value)));
   }
@@ -125,6 +149,8 @@ export class EventLoop {
 
   resume(): void {
     this.#isPaused = false;
+    // Processes that are resumed together do not wake up in the same nanosecond.
+    this.#workedUntilNs = Math.max(this.#workedUntilNs, this.clock.nowNs + this.lateNs);
     this.clock.at(this.clock.nowNs, () => this.#release());
   }
 

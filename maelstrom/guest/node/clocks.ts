@@ -9,13 +9,15 @@ const epochMs = Date.UTC(2030, 0, 1);
 const bootNs = 1e12;
 
 export const unixMsOf = (timeNs: number): number => epochMs + timeNs / 1e6;
-const unixMs = (): number => Math.floor(unixMsOf(running().loop.readClockNs()));
-export const machineNs = (): number => bootNs + running().loop.readClockNs();
+const unixMs = (): number => Math.floor(unixMsOf(running().loop.readMachineClockNs()));
+export const machineNs = (): number => bootNs + running().loop.readMachineClockNs();
+
+/** Processes that are started together do not begin in the same nanosecond. */
+const originNs = (): number => running().loop.bornNs + running().loop.lateNs;
 
 /** Since the start of the process. */
 export function uptimeMs(): number {
-  const { loop } = running();
-  return (loop.readClockNs() - loop.bornNs) / 1e6;
+  return (running().loop.readClockNs() - originNs()) / 1e6;
 }
 
 export function hrtime([seconds, nanoseconds]: readonly [number, number] = [0, 0]): number[] {
@@ -33,7 +35,11 @@ const missingOfPerformance = Object.fromEntries(
 export const createPerformance = (): object => ({
   ...missingOfPerformance,
   now: uptimeMs,
-  timeOrigin: unixMsOf(running().loop.bornNs),
+  get timeOrigin() {
+    // With this, `now` becomes a clock of the machine.
+    running().loop.readMachineClockNs();
+    return unixMsOf(originNs());
+  },
 });
 
 function replaceDate(global: Global): void {

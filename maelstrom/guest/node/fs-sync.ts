@@ -3,7 +3,6 @@ import { constants, Dirent, Stats, type PathLike } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
-import { isNamedLikeLog } from "../files/log-names.js";
 import type { Entry } from "../files/disk.js";
 import { fail, type OpenFiles } from "../files/open-files.js";
 import { refuse } from "../incarnation/not-simulated.js";
@@ -116,9 +115,7 @@ function statsOf(entry: Entry, given: GivenOptions): Stats {
 }
 
 const statting = (syscall: string) => (file: PathLike, given?: GivenOptions) => {
-  const path = pathOf(file);
-  // Loggers ask for the size of their file.
-  if (!isNamedLikeLog(path)) files().seek(path);
+  const path = files().seek(pathOf(file));
   if (optionsOf(given).throwIfNoEntry === false && files().find(path) === undefined) return undefined;
   return statsOf(files().existing(path, syscall), given);
 };
@@ -200,7 +197,7 @@ export const syncCalls = {
     }
   },
   copyFileSync(from: PathLike, to: PathLike, mode = 0): void {
-    writing(mode & constants.COPYFILE_EXCL ? "wx" : "w")(to, readFileSync(from));
+    writing(mode & constants.COPYFILE_EXCL ? "wx" : "w")(to, files().bytesToCopy(pathOf(from)));
   },
   unlinkSync(given: PathLike): void {
     const path = pathOf(given);

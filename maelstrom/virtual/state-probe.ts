@@ -1,0 +1,77 @@
+// Finds out whether a program keeps state in a file, and so claims to survive a kill.
+//
+// Its first life does not show that: `if (existsSync(file))` may lead to a read, or to the removal of an old log.
+// So a copy of the node restarts on a copy of its disk, on a clock of its own. A file holds state if that restart
+// reads bytes from it, and the node could not have made them anew.
+import { basename, relative } from "node:path";
+import { EventQueue } from "../../cluster/simulation/index.js";
+import { createRandom } from "../../history/index.js";
+import { startGuest, type GuestDisk, type GuestProgram } from "../guest/index.js";
+
+type Files = ReadonlyMap<string, Buffer>;
+
+/** The copy gets so much time for `init`, and again for the later messages. */
+const phase = { durationNs: 2e9, maxEvents: 5_000 };
+const maxInputLength = 2 ** 16;
+
+export class StateProbe {
+  /** The name of a file with state, once one is found. */
+  file: string | undefined;
+  /** The first pieces of the node's input. The first of all is `init`. */
+  readonly #inputs: string[] = [];
+  #inputLength = 0;
+  #afterInit: Files = new Map();
+  #writesAtLastProbe = 0;
+
+  constructor(
+    private readonly program: GuestProgram,
+    private readonly disk: GuestDisk,
+  ) {}
+
+  /** Call this from an event of the clock, before the node gets a piece of input. */
+  beforeInput(text: string): void {
+    if (this.file !== undefined) return;
+    const { disk } = this;
+    if (this.#inputs.length === 1) this.#afterInit = disk.files();
+    if (this.#inputLength < maxInputLength) this.#inputs.push(text);
+    this.#inputLength += text.length;
+    // A program that only logs is probed ever more rarely.
+    if (this.#inputs.length < 2 || disk.writes <= 2 * this.#writesAtLastProbe || !disk.seeksOwnFile) return;
+    this.#writesAtLastProbe = disk.writes;
+    this.file = this.#probe();
+  }
+
+  #probe(): string | undefined {
+    const [present, copy] = [this.disk.files(), this.disk.copy({ isEmpty: false })];
+    // Some programs read a file only when a request needs it.
+    const restarted = this.#start(copy, this.#inputs.slice(1).join(""));
+    const read = [...copy.filesRead].map((path) => relative(copy.home, path)).filter((path) => present.get(path)?.length);
+    if (read.length === 0) return undefined;
+    const fresh = this.#start(this.disk.copy({ isEmpty: true }), "");
+    // A pid, a lock and default settings are the same after every start. A count of the starts is not.
+    const path = read.find((one) => differs(one, present, this.#afterInit) || differs(one, restarted, fresh));
+    return path && basename(path);
+  }
+
+  /** Returns the files as they are after `init`. */
+  #start(disk: GuestDisk, laterInput: string): Files {
+    const clock = new EventQueue();
+    const unheard = { onOutput: () => undefined, onError: () => undefined, onEnd: () => undefined };
+    const guest = startGuest({ program: this.program, disk, clock, random: createRandom(0, "probe"), ...unheard });
+    const give = (text = ""): void => {
+      if (text === "") return;
+      const untilNs = clock.nowNs + phase.durationNs;
+      clock.after(0, () => guest.input(text));
+      for (let left = phase.maxEvents; left > 0 && (clock.nextNs ?? Infinity) < untilNs; left -= 1)
+        clock.step();
+    };
+    give(this.#inputs[0]);
+    const files = disk.files();
+    give(laterInput);
+    guest.kill();
+    return files;
+  }
+}
+
+const differs = (path: string, one: Files, other: Files): boolean =>
+  one.get(path)?.toString("latin1") !== other.get(path)?.toString("latin1");
