@@ -32,9 +32,12 @@ describe("time and chance", () => {
     expect(errors).toBe("true true\n");
   });
 
-  test.each(["Date.now()", "performance.timeOrigin + performance.now()"])("%s shows that a start takes 20 ms", async (now) => {
-    expect(Number((await run(`console.log(${now} - Date.UTC(2030, 0, 1))`)).output)).toBeGreaterThanOrEqual(20);
-  });
+  test.each(["Date.now()", "performance.timeOrigin + performance.now()"])(
+    "%s shows that a start takes 20 ms",
+    async (now) => {
+      expect(Number((await run(`console.log(${now} - Date.UTC(2030, 0, 1))`)).output)).toBeGreaterThanOrEqual(20);
+    },
+  );
 
   test("nodes that start or resume together read different times", async () => {
     const code = `const show = () => console.log(process.hrtime.bigint() / 1000n); show(); setTimeout(show, 50);
@@ -145,7 +148,10 @@ describe("files", () => {
 
   test("a journal that has committed keeps names and truncations through a power cut, and no unsynced data", async () => {
     const [disk] = twoDisks();
-    await run(`${save} fs.writeFileSync("c", "kept", { flush: true }); fs.renameSync("c", "b"); fs.writeFileSync("a", "new");`, { disk });
+    await run(
+      `${save} fs.writeFileSync("c", "kept", { flush: true }); fs.renameSync("c", "b"); fs.writeFileSync("a", "new");`,
+      { disk },
+    );
     disk.powerCut({ hasCommitted: true });
     expect([...disk.files()].map(([path, bytes]) => `${path}=${String(bytes)}`)).toEqual(["a=", "b=kept"]);
   });

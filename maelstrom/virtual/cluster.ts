@@ -100,7 +100,8 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     // Drawn by the time, so that nodes which die together all wait or none, and shrinking keeps the draws.
     const random = createRandom(this.options.plan?.seed ?? 0, `kill at ${Math.floor(this.clock.nowNs() / 1e8)}`);
     const isAtStep =
-      random.chance(share) && (await this.programOf(node).runToStep(random.integer(0, random.pick(maxSkips)), withinMs));
+      random.chance(share) &&
+      (await this.programOf(node).runToStep(random.integer(0, random.pick(maxSkips)), withinMs));
     if (isAtStep) this.router.journal.note({ what: "disk", node, text: "ends just before a system call on its disk" });
     await this.signals.kill(node);
     return { hasCommitted: isAtStep && random.chance(0.75) };

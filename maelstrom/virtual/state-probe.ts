@@ -45,7 +45,9 @@ export class StateProbe {
     const [present, copy] = [this.disk.files(), this.disk.copy({ isEmpty: false })];
     // Some programs read a file only when a request needs it.
     const restarted = this.#start(copy, this.#inputs.slice(1).join(""));
-    const read = [...copy.filesRead].map((path) => relative(copy.home, path)).filter((path) => present.get(path)?.length);
+    const read = [...copy.filesRead]
+      .map((path) => relative(copy.home, path))
+      .filter((path) => present.get(path)?.length);
     if (read.length === 0) return undefined;
     const fresh = this.#start(this.disk.copy({ isEmpty: true }), "");
     // A pid, a lock and default settings are the same after every start. A count of the starts is not.
@@ -62,8 +64,7 @@ export class StateProbe {
       if (text === "") return;
       const untilNs = clock.nowNs + phase.durationNs;
       clock.after(0, () => guest.input(text));
-      for (let left = phase.maxEvents; left > 0 && (clock.nextNs ?? Infinity) < untilNs; left -= 1)
-        clock.step();
+      for (let left = phase.maxEvents; left > 0 && (clock.nextNs ?? Infinity) < untilNs; left -= 1) clock.step();
     };
     give(this.#inputs[0]);
     const files = disk.files();

@@ -4,7 +4,7 @@
 //
 // It exchanges lines with ../node-interceptor.ts on the socket FOLDER/orders:
 //   Minos:       "N hold SKIP PATTERN", "N hang SKIP PATTERN", "N fail ERRNO", "N release", "N rest", "N work"
-//   interceptor: "done N", "reached N POINT", "seen 0 POINT", "denied 0", "ended 0"
+//   interceptor: "done N", "reached N POINT", "seen 0 POINT", "denied 0", "interrupted 0 WHEN", "ended 0"
 #include "base.h"
 #include "names.h"
 #include "calls.h"
@@ -17,7 +17,17 @@ enum { ERESTARTNOINTR = 513, WAKE_ON_SAME_CORE = 1 };
 enum { SEEN_EVERY_MS = 20, MOST_SEEN = 1024, MOST_HELD = 4096 };
 
 static int minos, listener, signals, child;
-static bool is_resting;
+// The wait status of the child, once it has ended.
+static int child_status = -1;
+// A process under the same filter, which makes one call after the child's end. See notice_interruptions.
+static int last_caller;
+static bool is_resting, has_rested;
+
+// Shared with the child until it executes the program, and with the last caller.
+static volatile struct {
+  long listener, deposit, last_caller, execution;
+  bool has_child_ended;
+} *shared;
 
 static struct {
   enum { NONE, ARMED, REACHED } stage;
@@ -94,7 +104,7 @@ static void rest(void) {
     }
   }
   held_count = kept;
-  is_resting = true;
+  is_resting = has_rested = true;
 }
 
 static void obey(const char *line) {
@@ -134,12 +144,24 @@ static bool shall_hold(Kind kind, const char *point, __u64 id) {
   return true;
 }
 
+// Until a call is received, a signal ends its wait; Linux has no flag against that. The call then begins anew, or
+// fails with EINTR if the handler lacks SA_RESTART. The kernel numbers the calls, so each such one leaves a gap.
+static void notice_interruptions(const Request *request) {
+  static __u64 next_id;
+  if (next_id && request->id != next_id)
+    tell("interrupted", 0, (int)request->pid == last_caller ? "end" : has_rested ? "pause" : "run", 0);
+  next_id = request->id + 1;
+  has_rested = false;
+}
+
 static void take_call(void) {
   static bool has_told_denial;
   Request request = {0};
   long result = sys(ioctl, listener, SECCOMP_IOCTL_NOTIF_RECV, &request);
   if (result == -ENOENT || result == -EINTR) return;
   must(result, "receive a call");
+  notice_interruptions(&request);
+  if ((int)request.pid == last_caller) return answer(request.id, 0);
   Text point;
   Kind kind = name_point(&point, &request);
   if (is_denied && !has_told_denial && still_waits(request.id)) {
@@ -174,11 +196,16 @@ static void follow_child(int status) {
 static void take_signal(void) {
   struct signalfd_siginfo signal;
   if (sys(read, signals, &signal, sizeof signal) < 0 || !child) return;
-  if (signal.ssi_signo != SIGCHLD && signal.ssi_signo != SIGCONT) sys(kill, child, signal.ssi_signo);
-  int status, of_child = -1;
-  for (long ended; (ended = sys(wait4, -1, &status, WNOHANG)) > 0;)
-    if (ended == child) of_child = status;
-  if (of_child >= 0) follow_child(of_child);
+  if (child_status < 0 && signal.ssi_signo != SIGCHLD && signal.ssi_signo != SIGCONT) sys(kill, child, signal.ssi_signo);
+  int status;
+  for (long ended; (ended = sys(wait4, -1, &status, WNOHANG)) > 0;) {
+    if (ended == child) child_status = status;
+    if (ended == last_caller) last_caller = 0;
+  }
+  if (child_status < 0) return;
+  if (!last_caller) return follow_child(child_status);
+  shared->has_child_ended = true;
+  sys(kill, last_caller, SIGCONT);
 }
 
 static void serve(void) {
@@ -249,22 +276,33 @@ static long execute(char **words, char **inherited) {
   return error;
 }
 
+// A program may end right after an interrupted call. Only a further call shows that gap.
+static long start_last_caller(void) {
+  long pid = sys(clone, CLONE_FILES | CLONE_PARENT | SIGCHLD);
+  if (pid != 0) return pid;
+  sys(prctl, PR_SET_PDEATHSIG, SIGKILL);
+  unsigned long wake_up = 1UL << (SIGCONT - 1);
+  while (!shared->has_child_ended) sys(rt_sigtimedwait, &wake_up, NULL, NULL, sizeof wake_up);
+  sys(write, -1);
+  return sys(exit_group, 0);
+}
+
 // The child shares the descriptors until it executes the program, and the interceptor waits so long.
 static void start_child(char **words, char **environment, int safe) {
-  volatile struct {
-    long listener, deposit, execution;
-  } *results = (void *)must(sys(mmap, NULL, sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1), "get memory");
+  shared = (void *)must(sys(mmap, NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1), "get memory");
   child = must(sys(clone, CLONE_FILES | CLONE_VFORK | SIGCHLD), "start a process");
   if (child == 0) {
-    if ((results->listener = install_filter()) >= 0 && (results->deposit = deposit(safe, results->listener)) >= 0) {
+    if ((shared->listener = install_filter()) >= 0 && (shared->deposit = deposit(safe, shared->listener)) >= 0) {
+      shared->last_caller = start_last_caller();
       block_signals(0);
-      results->execution = execute(words, environment);
+      shared->execution = execute(words, environment);
     }
     sys(exit_group, 1);
   }
-  listener = must(results->listener, "install a seccomp filter with a listener");
-  must(results->deposit, "hand the listener to Minos");
-  must(results->execution, "execute the node's program");
+  listener = must(shared->listener, "install a seccomp filter with a listener");
+  must(shared->deposit, "hand the listener to Minos");
+  last_caller = must(shared->last_caller, "start a process");
+  must(shared->execution, "execute the node's program");
   // An older kernel refuses this, and is only slower.
   sys(ioctl, listener, SET_LISTENER_FLAGS, WAKE_ON_SAME_CORE);
 }
