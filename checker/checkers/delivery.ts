@@ -104,7 +104,14 @@ function lossOf(
   }
 
   const [first] = missing;
-  if (first === undefined) return null;
+  const kept = messages.find(({ initially, takes }) => initially.length > 0 && takes.length === 0);
+  if (first === undefined)
+    return kept === undefined
+      ? null
+      : {
+          code: "not-applicable",
+          sentence: `never delivered ${show(kept.value)}: it is lost, or the initial value is wrong`,
+        };
   const unknown = operations.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
   if (missing.length <= unknown)
     return unknownReason(

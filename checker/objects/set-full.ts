@@ -24,7 +24,7 @@ const byPlace = (one: Operation): Operation => ({
 function check({ operations, initial }: Recorded): CheckerResult {
   const counts = { attempted: 0, stable: 0, lost: 0, never_read: 0, stale: 0, duplicated: 0, phantom: 0 };
   const violations: Violation[] = [];
-  let late = 0;
+  let [late, kept] = [0, 0];
   for (const { operations: own } of splitByKey(operations)) {
     const placed = own.map(byPlace);
     const reads = answered(placed, "get");
@@ -46,6 +46,7 @@ function check({ operations, initial }: Recorded): CheckerResult {
         shown !== undefined && shown === reads.findLast((read) => endNs(read) > (add?.callNs ?? -Infinity));
       counts.attempted += Number(add !== null);
       counts[mistake?.kind === "lost" ? "lost" : isStable ? "stable" : "never_read"] += 1;
+      kept += Number(isStable && element.begun !== null);
       if (mistake?.kind === "lost") wrong.push(mistake);
       if (mistake?.kind === "stale") counts.stale += 1;
     }
@@ -56,7 +57,7 @@ function check({ operations, initial }: Recorded): CheckerResult {
   }
   const allowed = (count: number, what: string): string[] =>
     count === 0 ? [] : [`elements that ${what}: ${count}; set-full allows that, and --model set does not`];
-  const unknown = unless(counts.stable + violations.length > 0, "the last read shows no element that was added");
+  const unknown = unless(kept + violations.length > 0, "the last read shows no element that was added");
   if (late > 0)
     unknown.unshift(
       unknownReason(

@@ -32,6 +32,8 @@ export interface DocumentSettings {
   /** The user's read options. They override any guess. */
   readonly asked: Asked;
   readonly budget: WatchedLimits;
+  /** How many damaged copies measure the strength of a valid history. Default: that of `judge`. */
+  readonly corruptions?: { readonly count: number };
 }
 
 /** Alternative options for the check, and when they apply. */
@@ -129,7 +131,7 @@ function asWorkload(document: HistoryDocument, settings: DocumentSettings): Judg
   return { document, verdict, assumed: assumedOf(document, { model: header.model, initial }), advice: [] };
 }
 
-function judgeBy(given: HistoryDocument, { asked, budget }: DocumentSettings, by: JudgedBy): Verdict {
+function judgeBy(given: HistoryDocument, { asked, ...limits }: DocumentSettings, by: JudgedBy): Verdict {
   const lacksPhases = given.header === null && fileModelNamed(by.model)?.needsFinalReads === true;
   const { document, ...readers } = lacksPhases ? withFinalReads(given) : { document: given };
   const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
@@ -143,7 +145,7 @@ function judgeBy(given: HistoryDocument, { asked, budget }: DocumentSettings, by
     isolation: asked.isolation,
     clock: document.reading.clock,
     placeOf: document.placeOf,
-    budget,
+    ...limits,
     ...readers,
     ...inputOfRun(document, asked),
     warnings: [...document.warnings, ...torn],

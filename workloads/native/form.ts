@@ -23,6 +23,7 @@ export function formOf(
 /** Adds a sentence about the form to the verdict. A violation ends with it, because only a valid verdict quotes results. */
 export const sayingForm = (checker: Checker, sentence: string): Checker => ({
   ...checker,
+  model: checker.model,
   check: (run) =>
     composed([
       ...resultsOf(checker, run).map((result) => ({
