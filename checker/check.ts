@@ -1,6 +1,7 @@
 // The public entry: judges a history against a model, and keeps the types of a user's model.
 import {
   MalformedHistory,
+  unjudgedIn,
   type HistoryDocument,
   type HistoryEvent,
   type JsonValue,
@@ -96,13 +97,22 @@ export async function check(
   requireKnownOptions(options, ["initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
   const history = given as GivenHistory;
   const deadline = new Deadline(options.budget?.timeMs);
-  const result = await checkReading(history, model, options, deadline);
+  const result = withUnjudged(await checkReading(history, model, options, deadline), history);
   const ambiguity = isDocument(history) ? history.ambiguity : undefined;
   if (ambiguity === undefined) return result;
-  const other = ambiguity.other();
+  const other = ambiguity.other?.();
   const agrees =
-    !(other instanceof Error) && (await checkReading(other, model, options, deadline)).valid === result.valid;
+    other === undefined
+      ? result.valid !== false
+      : !(other instanceof Error) && (await checkReading(other, model, options, deadline)).valid === result.valid;
   return agrees ? result : malformedResult(new MalformedHistory(ambiguity.problem));
+}
+
+/** A document names such fields in its own warnings. */
+function withUnjudged(result: LinearizabilityResult, history: GivenHistory): LinearizabilityResult {
+  const isJudged = result.valid !== "unknown" && !isDocument(history);
+  const named = isJudged ? unjudgedIn(history, (index) => `item ${index}`) : [];
+  return named.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...named] };
 }
 
 async function checkReading(

@@ -12,13 +12,14 @@ import {
   emptyReads,
   eventOrders,
   fieldMeanings,
+  ignoredFunction,
   knownFunction,
   writeAnswers,
   historyFormats,
   sessionFormats,
   type JsonValue,
 } from "../history/index.js";
-import { modelChoices, modelOfChoice, type Asked } from "../plan/index.js";
+import { modelChoices, modelFunctions, modelOfChoice, type Asked } from "../plan/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
 export interface JudgeOptions extends Omit<Asked, "initial" | "fields" | "functions"> {
@@ -83,8 +84,11 @@ export function withJudgeOptions(command: Command): Command {
     )
     .option(
       "--function <name=meaning>",
-      "what a function of the file, or its number, means: read, write, delete, add, …; repeatable",
-      pairs((meaning) => knownFunction(meaning) !== null, "2=delete, with a function of a model"),
+      "what a function of the file, or its number, means: a function of a model, such as read or add, or ignored; repeatable",
+      pairs(
+        (meaning) => knownFunction(meaning) !== null || [...modelFunctions, ignoredFunction].includes(meaning),
+        `2=delete, with ${ignoredFunction} or one of ${modelFunctions.join(", ")}`,
+      ),
     )
     .addOption(durationOption("--checker-time <duration>", `time limit for each file; ${beyond} (default: 60s)`))
     .addOption(numberOption("--checker-memory <MiB>", `limit of heap growth for each file; ${beyond}`, [1], 1024))

@@ -28,7 +28,7 @@ export const sessionFormats = ["plume", "awdit", "dbcop", "cobra"] as const;
 export type SessionFormat = (typeof sessionFormats)[number];
 
 /** The choices of a user for a file that can mean several things. `ReadOptions` explains them. */
-export const writeAnswers = ["written", "result", "ignored"] as const;
+export const writeAnswers = ["written", "result", "token", "ignored"] as const;
 export const eventOrders = ["lines", "times"] as const;
 export const emptyReads = ["absent", "failed"] as const;
 
@@ -49,6 +49,8 @@ export interface ReadOptions {
    * The meaning of a write's answer that differs from its call. Default: such a file is refused.
    * - `written`: the value that it wrote.
    * - `result`: the old value of a register, the new one of a counter, or whether a set changed.
+   *   Of a lock or a queue: whether it succeeded, where nil, "" and numbers up to 0 say no.
+   * - `token`: the fencing token of an acquire, which must rise.
    * - `ignored`: nothing that is judged, such as a revision.
    */
   readonly writeAnswer?: (typeof writeAnswers)[number];
@@ -58,7 +60,7 @@ export interface ReadOptions {
   readonly emptyRead?: (typeof emptyReads)[number];
   /** The meanings of fields that Minos does not know, by name: `{Data: "value"}`. */
   readonly fields?: Readonly<Record<string, FieldMeaning>>;
-  /** Minos' names for the functions of a file, by name or number: `{2: "delete"}`. */
+  /** Minos' names for the functions of a file, by name or number: `{2: "delete"}`. "ignored" leaves one out. */
   readonly functions?: Readonly<Record<string, string>>;
   /** Overrides the model from the header or the format's default. */
   readonly model?: string;
@@ -123,8 +125,8 @@ export interface Ambiguity {
   readonly problem: string;
   /** Each `when` is a condition that follows the word "if". */
   readonly choices: readonly { readonly when: string; readonly options: ReadOptions }[];
-  /** Reads the file in its other meaning. */
-  readonly other: () => HistoryDocument | MalformedHistory;
+  /** Reads the file in its other meaning. Absent if no model has that meaning: then only a violation is in doubt. */
+  readonly other?: () => HistoryDocument | MalformedHistory;
 }
 
 export interface HistoryDocument {

@@ -11,7 +11,7 @@ export { fieldOf } from "./field-of.js";
 export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
 export { fieldMeanings, KeySuspects, type Extra } from "./meaning/fields.js";
-export { knownFunction, nothingIn, takesValue } from "./meaning/functions.js";
+export { ignoredFunction, knownFunction, nothingIn, takesValue } from "./meaning/functions.js";
 export { notJsonIn, onlyJson } from "./meaning/json.js";
 export * from "./meaning/records.js";
 export { messageOf } from "./message-of.js";

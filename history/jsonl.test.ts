@@ -54,7 +54,7 @@ describe("history.jsonl", () => {
       const document = readHistory(`${header}\n${call}\n${answer.slice(0, length)}`);
       if (document instanceof MalformedHistory) throw document;
       expect(document.torn).toEqual({ line: 3, text: answer.slice(0, length) });
-      expect(document.warnings).toHaveLength(1);
+      expect(document.warnings).toEqual([expect.stringContaining("cut short"), expect.stringContaining("colour")]);
       expect(document.operations[0]?.outcome).toBe("info");
     }
   });

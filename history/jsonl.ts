@@ -6,7 +6,7 @@ import { checkEvent, checkHeader } from "./event-shape.js";
 import { inexactJson, offsetOfField } from "./json-exact.js";
 import { jsonErrorOffset } from "./json-offset.js";
 import { MalformedHistory } from "./malformed.js";
-import { foundQueueEmpty } from "./meaning/records.js";
+import { foundQueueEmpty, unjudgedIn } from "./meaning/records.js";
 import { pairOperations } from "./operations.js";
 import { guardLimits, InputTooLarge, maxBytesOf } from "./read-file.js";
 
@@ -83,7 +83,10 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
     operations: pairOperations(events, placeOf),
     torn,
     placeOf,
-    warnings: torn === null ? [] : [`line ${torn.line} was cut short (${torn.text.length} characters) and is left out`],
+    warnings: [
+      ...(torn === null ? [] : [`line ${torn.line} was cut short (${torn.text.length} characters) and is left out`]),
+      ...unjudgedIn(events, (event) => `line ${event + 1}`),
+    ],
   };
 }
 

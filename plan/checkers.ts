@@ -78,6 +78,11 @@ export const allModels: readonly string[] = [...new Set(checkers.flatMap(({ mode
 /** What `--model` takes: each model, and each workload. */
 export const modelChoices: readonly string[] = [...new Set([...allModels, ...aliases.keys(), ...workloads.keys()])];
 
+/** What `--function` takes beside the usual spellings: each function of each model. */
+export const modelFunctions: readonly string[] = [
+  ...new Set([...checkers, ...fileModels.map(({ validate }) => validate)].flatMap(({ functions = [] }) => functions)),
+];
+
 /** Translates the name of a workload whose checker is only a model. Any other name stays. */
 export function modelOfChoice(name: string): string {
   const checker = workloads.get(name)?.checker;

@@ -1,5 +1,12 @@
 // Turns flags and files into tests. Only this folder knows the names of systems, workloads and backends.
-export { checkerOfModel, checkerOfWorkload, extensions, modelChoices, modelOfChoice } from "./checkers.js";
+export {
+  checkerOfModel,
+  checkerOfWorkload,
+  extensions,
+  modelChoices,
+  modelFunctions,
+  modelOfChoice,
+} from "./checkers.js";
 export { allowingCode, checkedPlan, parseContent, assertNoCode } from "./foreign-plan.js";
 export { exportsOf } from "./load-module.js";
 export {

@@ -50,7 +50,7 @@ export interface SystemWithParts extends System {
 export interface FileModel {
   readonly checker: Checker;
   /** What is wrong with the shape of an operation that may have happened, or null. */
-  readonly validate: (operation: Operation) => string | null;
+  readonly validate: ((operation: Operation) => string | null) & { readonly functions?: readonly string[] };
   /** It judges what the reads at the end of a run show. */
   readonly needsFinalReads?: true;
 }

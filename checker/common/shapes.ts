@@ -1,5 +1,5 @@
 // A file or a client may give a checker anything. So a checker says which operations it can judge.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { withModel, type ModelTraits } from "./model-traits.js";
 import { show } from "./values.js";
@@ -13,9 +13,9 @@ export const answers =
   ({ function: name, outcome, input, output }) =>
     outcome !== "ok" || fits(output, input) ? null : `${name} answers ${what}`;
 
-/** Requires a shape of the input, and then what `next` requires. */
+/** Requires a shape of the input, and then what `next` requires: by default, an answer that plainly says yes. */
 export const takes =
-  (fits: (input: JsonValue) => boolean, what: string, next: Rule = anyShape): Rule =>
+  (fits: (input: JsonValue) => boolean, what: string, next: Rule = refusedAnswer): Rule =>
   (operation) =>
     fits(operation.input) ? next(operation) : `${operation.function} takes ${what}`;
 
@@ -24,18 +24,19 @@ export const anyShape: Rule = () => null;
 export const isSome = (value: JsonValue): boolean => value !== null;
 
 /** Joins one rule for each function. It refuses all other functions. */
-export function validating(rules: Readonly<Record<string, Rule>>, hasKeys = false): Rule {
-  return (operation) => {
-    const { function: name, key } = operation;
+export function validating(rules: Readonly<Record<string, Rule>>): Rule & { readonly functions: readonly string[] } {
+  const functions = Object.keys(rules);
+  const validate: Rule = (operation) => {
+    const { function: name } = operation;
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
-    if (rule === undefined) return `function "${name}" is not one of ${Object.keys(rules).join(", ")}`;
-    return key !== null && !hasKeys ? "it judges one object, but this operation has a key" : rule(operation);
+    return rule === undefined ? `function "${name}" is not one of ${functions.join(", ")}` : rule(operation);
   };
+  return Object.assign(validate, { functions });
 }
 
 /** A checker whose name is its model. An operation that breaks a rule makes it unknown, and is no violation. */
 export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rule>>, traits: ModelTraits = {}) {
-  const validate = validating(rules, true);
+  const validate = validating(rules);
   const check: Checker["check"] = (run) => {
     const odd = run.operations.find((one) => one.outcome !== "fail" && validate(one) !== null);
     if (odd === undefined) return checker.check(run);

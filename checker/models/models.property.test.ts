@@ -188,7 +188,8 @@ const references: Readonly<Record<string, Reference>> = {
       // free one.
       const owner = JSON.stringify(input);
       if (name === "acquire") return state === null ? [{ state: owner, output: null }] : [];
-      return state === owner ? [{ state: null, output: true }] : [];
+      const isNamed = state !== "null" && input !== null;
+      return state !== null && (state === owner || !isNamed) ? [{ state: null, output: true }] : [];
     },
     falsify: (_random, _asked, output) => output,
     typical: [

@@ -102,7 +102,7 @@ const refusals: readonly (readonly [model: string, row: Asked, message: string |
   ["counter", ["add", 1, 2], null],
   ["counter", ["add", 1, null], null],
   ["mutex", ["lock", null, null], 'function "lock" is not one of acquire, release'],
-  ["mutex", ["acquire", null, false], "acquire answers null or true"],
+  ["mutex", ["acquire", null, false], "acquire answers null, true or {token}"],
   ["mutex", ["release", null, 1], "release answers null or true"],
   ["mutex", ["release", null, 1, "fail"], null],
   ["mutex", ["acquire", null, true], null],

@@ -1,9 +1,9 @@
 // Transfers keep the total of a bank, so each read of all accounts must show it. Each key is a bank.
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
-import type { JsonValue, Operation } from "../../history/index.js";
+import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
-import { answers, anyShape, shapedModel, takes } from "../common/shapes.js";
+import { answers, shapedModel, takes } from "../common/shapes.js";
 import { canonical, fieldOf, grouped, numberIn, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../common/verdict.js";
 import { answered, endNs, unless, who, describeWith } from "./common.js";
@@ -22,6 +22,13 @@ const balancesIn = (value: JsonValue) => Object.entries(value ?? {}) as readonly
 const totalOf = (value: JsonValue): number => balancesIn(value).reduce((sum, [, one]) => sum + (one ?? 0), 0);
 const isBalances = (value: JsonValue): boolean =>
   typeof value === "object" && balancesIn(value).every(([, one]) => Number.isSafeInteger(one ?? 0));
+
+/** The first read with the most frequent total. Reads before the first transfer count alone, because a loss may last. */
+function typicalRead(reads: readonly Operation[], transferNs: number): Operation | undefined {
+  const early = reads.filter((read) => endNs(read) < transferNs);
+  const totals = grouped(early.length > 0 ? early : reads, ({ output }) => totalOf(output));
+  return [...totals.values()].sort((one, other) => other.length - one.length)[0]?.[0];
+}
 
 /** A `balances` states the opening in its input. Jepsen's files do not state it. */
 function openingOf(first: Operation, initial: JsonValue): Opening {
@@ -51,7 +58,9 @@ function mistakeIn(output: JsonValue, { total, accounts }: Opening, mayOverdraw:
 /** Reports the first read with each class of mistake. */
 function judgeBank(operations: readonly Operation[], { initial, clock }: Recorded, mayOverdraw: boolean) {
   const reads = answered(operations, "balances", "get");
-  const [first] = reads;
+  const transfer = operations.find((one) => one.function === "transfer" && one.outcome !== "fail");
+  const transferNs = transfer?.callNs ?? Infinity;
+  const first = typicalRead(reads, transferNs);
   if (first === undefined) return [];
   const opening = openingOf(first, initial);
   const wrong = reads.flatMap((read) => {
@@ -67,10 +76,8 @@ function judgeBank(operations: readonly Operation[], { initial, clock }: Recorde
     });
     return violationAt(name, ["bank", "read"], other === undefined ? [read] : [other, read], sentence);
   });
-  const transfer = operations.find((one) => one.function === "transfer" && one.outcome !== "fail");
-  const transferNs = transfer?.callNs ?? Infinity;
   const isGuessed = opening.shownBy !== undefined && reads.every((read) => endNs(read) >= transferNs);
-  const isAcknowledged = answered(operations, "transfer").length > 0;
+  const isAcknowledged = answered(operations, "transfer").some(({ output }) => output !== false);
   const mayShowTransfer = ({ function: name, input, output }: Operation): boolean =>
     name === "balances"
       ? balancesIn(output).some(([, balance]) => balance !== fieldOf(input, "opening"))
@@ -107,7 +114,8 @@ const isBank = (input: JsonValue): boolean =>
   Number.isSafeInteger(fieldOf(input, "opening")) && (numberIn(input, "accounts") ?? Infinity) <= maxAccounts;
 
 const rules = {
-  transfer: anyShape,
+  // A transfer answers false if the account holds too little.
+  transfer: (one: Operation) => (one.output === false ? null : refusedAnswer(one)),
   get: answers(isBalances, "a map or a list of integers"),
   balances: takes(
     isBank,

@@ -8,7 +8,7 @@ import type { Operation } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
 import { answers, shapedModel, takes } from "../common/shapes.js";
-import { grouped, numberIn } from "../common/values.js";
+import { fieldOf, grouped, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
 import { answered, endNs, maxShown, unless, who, describeWith } from "./common.js";
@@ -123,15 +123,38 @@ function judgeLock(operations: readonly Operation[], steadyUntilNs: number, cloc
   };
 }
 
-const unjudged =
-  "mutual exclusion was not judged, because a clock fault may end a lease at any time: the history must record its faults, and show a refused client before the first clock fault";
+const unjudged = "mutual exclusion was not judged, because a clock fault may end a lease at any time";
 const partlyJudged = "mutual exclusion was judged only until the first clock fault, which may end a lease at any time";
 
-function check(run: Recorded): CheckerResult {
-  const { operations, faults, clock } = run;
-  const recordsFaults = run.mode === "run" || run.events[0]?.type === "header";
+const assumedSteady =
+  "the file's times were taken for nanoseconds, and its nemesis for complete: a clock that jumped unrecorded may end a lease early";
+
+/** No request over a network is answered faster. Shorter durations have another unit than nanoseconds. */
+const minLatencyNs = 20_000;
+
+/** When clocks may first have been wrong, and what the user can do about it. Null if they never were. */
+function clockDoubtIn({ operations, faults, events, clock = "times" }: Recorded, isForeign: boolean) {
+  if (clock !== "times" || (isForeign && operations.some((one) => endNs(one) - one.callNs < minLatencyNs)))
+    return { fromNs: -Infinity, way: "the length of a lease needs a :time in nanoseconds on each event" };
   const movedNs = faults.filter(({ kind }) => kind.includes("clock")).map(({ requested }) => requested ?? -Infinity);
-  const steadyUntilNs = recordsFaults ? Math.min(...movedNs) : -Infinity;
+  if (movedNs.length > 0)
+    return { fromNs: Math.min(...movedNs), way: "the history must show a refused client before the first clock fault" };
+  // Jepsen calls many faults just `start`, so only some names rule a clock out.
+  for (const event of isForeign ? events : []) {
+    if (event.type !== "runner") continue;
+    const fault = fieldOf(event.detail ?? null, "nemesis");
+    if (typeof fault !== "string" || (!/clock/.test(fault) && /partition|kill|pause|resume|crash/.test(fault)))
+      continue;
+    return { fromNs: event.time, way: `say --function ${fault}=ignored if the fault "${fault}" moved no clock` };
+  }
+  return null;
+}
+
+function check(run: Recorded): CheckerResult {
+  const { operations, clock } = run;
+  const isForeign = run.mode === "history" && run.events[0]?.type !== "header";
+  const doubt = clockDoubtIn(run, isForeign);
+  const steadyUntilNs = doubt?.fromNs ?? Infinity;
   const locks = splitByKey(operations).map((one) => judgeLock(one.operations, steadyUntilNs, clock));
   const isContested = answered(operations, "lease-acquire").some(
     (one) => one.output === null && endNs(one) < steadyUntilNs,
@@ -146,14 +169,17 @@ function check(run: Recorded): CheckerResult {
   };
   const violations = locks.flatMap((one) => one.violations);
   const unknown = [
-    ...unless(isContested, counts.refused > 0 ? unjudged : "no client asked for a lock that was held"),
+    ...unless(isContested, doubt === null ? "no client was refused a lock" : `${unjudged}: ${doubt.way}`),
     ...unless(counts.expired > 0, "no lock passed to another client because its lease expired"),
     ...unless(counts.fenced > 0, "no write with an old token followed an accepted write"),
   ];
   return {
     ...resultOf(name, violations, counts, violations.length > 0 ? [] : unknown),
     sentence: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; ${counts.fenced} writes with an old token were refused.`,
-    warnings: isContested && movedNs.length > 0 ? [partlyJudged] : [],
+    warnings: [
+      ...(isContested && doubt !== null ? [`${partlyJudged}${isForeign ? `: ${doubt.way}` : ""}`] : []),
+      ...(isForeign && violations.some((one) => one.class === "lock held twice") ? [assumedSteady] : []),
+    ],
   };
 }
 

@@ -24,3 +24,7 @@ export class Counted {
     return [{ count: this.#count, why: this.#count === 1 ? this.one : this.many, line: this.#first }];
   }
 }
+
+/** Counts the operations whose function the user has called "ignored". */
+export const countIgnored = (): Counted =>
+  new Counted("operation of an ignored function", "operations of ignored functions");

@@ -2,7 +2,8 @@
 import type { LeftOut, Reading, TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../event.js";
-import { understand, type Meaning, type Understanding } from "../meaning/understand.js";
+import type { Meaning, Understanding } from "../meaning/stated.js";
+import { understand, type Understood } from "../meaning/understand.js";
 import type { JsonValue, TimeNs } from "../operation.js";
 import { MalformedHistory } from "../malformed.js";
 import { repeats } from "../transactions/ambiguities.js";
@@ -17,7 +18,7 @@ import { stepsOfCall, stepsOfEntry } from "./steps.js";
 import { requirePlainFields } from "./transaction-fields.js";
 import { guardLimits } from "../read-file.js";
 
-export interface Events {
+export interface Events extends Omit<Understood, "meanings"> {
   readonly events: readonly HistoryEvent[];
   /** One place per event. */
   readonly places: readonly TextPlace[];
@@ -26,7 +27,7 @@ export interface Events {
 
 /** Throws MalformedHistory. */
 export function eventsOf(calls: Calls, times: readonly TimeNs[], how: Understanding, keyed: Reading["keyed"]): Events {
-  const meanings = meaningsOf(calls, how, keyed);
+  const { meanings, ...unjudged } = meaningsOf(calls, how, keyed);
   const builder = new Builder(calls, drainsIn(calls, how.initial));
   /** By process: the meaning of its open operation. */
   const open = new Map<number | null, Meaning | null>();
@@ -54,23 +55,23 @@ export function eventsOf(calls: Calls, times: readonly TimeNs[], how: Understand
         places.push(entry.place);
       }
   }
-  return { events, places, leftOut: [...silent.leftOut(), ...alone.leftOut()] };
+  return { ...unjudged, events, places, leftOut: [...silent.leftOut(), ...alone.leftOut()] };
 }
 
-/** One for each call. Null: a read without `:value`, which has no information. */
-function meaningsOf({ parts }: Calls, how: Understanding, keyed: Reading["keyed"]): readonly (Meaning | null)[] {
+/** One meaning for each call. Null: a read without `:value`, which has no information. */
+function meaningsOf({ parts }: Calls, how: Understanding, keyed: Reading["keyed"]): Understood {
   const calls: Call[] = [];
   for (const { entry, operation } of parts) if (operation !== null && entry.type === "invoke") calls.push(operation);
   const transactions = calls.map(transactionIn);
   const plain = calls.filter((_, at) => transactions[at] === null);
   if (keyed !== "unclear") requireKeys(plain, keyed === "yes");
-  const meanings = understand(
+  const { meanings, ...unjudged } = understand(
     plain.map((call) => statedBy(call, how.model)),
     // The user must first say what the pairs are.
     keyed === "unclear" ? { ...how, writeAnswer: "ignored" } : how,
   );
   let next = 0;
-  return transactions.map((transaction) => transaction ?? meanings[next++] ?? null);
+  return { ...unjudged, meanings: transactions.map((transaction) => transaction ?? meanings[next++] ?? null) };
 }
 
 function transactionIn({ call, completion }: Call): Meaning | null {

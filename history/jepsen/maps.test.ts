@@ -132,7 +132,7 @@ describe("when things happened", () => {
         .join("");
     const text = pair(0, 10, 20) + pair(0, 50, 60) + pair(1, 12, 22) + pair(1, 60, 68);
     const byTimes = read(text, { order: "times" });
-    expect(read(text).ambiguity?.other()).toMatchObject({ operations: byTimes.operations });
+    expect(read(text).ambiguity?.other?.()).toMatchObject({ operations: byTimes.operations });
     // Operations that touch overlap.
     expect(rows(byTimes).map((row) => row.slice(5))).toEqual([
       [10, 20],

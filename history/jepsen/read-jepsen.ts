@@ -4,13 +4,14 @@ import { readItems } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
-import { isCounter } from "../meaning/functions.js";
-import type { Understanding } from "../meaning/understand.js";
+import { ignoredFunction, isCounter } from "../meaning/functions.js";
+import type { Understanding } from "../meaning/stated.js";
 import { pairOperations } from "../operations.js";
 import { transactionModelOf } from "../transactions/operations.js";
 import { callsOf } from "./calls.js";
 import { clockOf, inOrderOfTime, linesOrTimes } from "./clock.js";
 import { readColumns, type Columns } from "./columns.js";
+import { countIgnored } from "./counted.js";
 import { functionNamed, type Entry } from "./entry.js";
 import { eventsOf } from "./events.js";
 import { keysApart } from "./keyed.js";
@@ -33,8 +34,12 @@ export function readJepsen(text: string, format: JepsenFormat, options: ReadOpti
     format === "edn" || format === "json"
       ? readMaps(text, format, options)
       : { ...readColumns(text, format === "jepsen-log"), warnings: [] };
-  const entries = withFunctions(read.entries, options);
-  return documentOf({ ...read, entries: options.model === "offset-log" ? asLog(entries) : entries }, format, options);
+  const { entries, leftOut } = withFunctions(read, options);
+  return documentOf(
+    { ...read, leftOut, entries: options.model === "offset-log" ? asLog(entries) : entries },
+    format,
+    options,
+  );
 }
 
 function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): HistoryDocument {
@@ -53,7 +58,9 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
   const failedCas = options.failedCas ?? defaultOfFailedCas(format, entries);
   const isCasSilent = format === "jepsen-log" && options.failedCas === undefined && failedCas === "unknown-reason";
   const silent = isCasSilent && entries.some(({ type, function: name }) => type === "fail" && name === "cas");
-  const { events, places, leftOut } = eventsOf(calls, times, { ...options, model, failedCas }, keyed);
+  const readAgain = (more: ReadOptions): HistoryDocument => documentOf(read, format, { ...options, ...more });
+  const how = { ...options, model, failedCas, readAgain };
+  const { events, places, leftOut, ...unjudged } = eventsOf(calls, times, how, keyed);
   const placeOf = (event: number): TextPlace => places[event] ?? { line: 1, column: 1 };
   const operations = pairOperations(events, placeOf);
   const cut = torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }];
@@ -74,9 +81,17 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
     events,
     operations,
     placeOf,
+    ...unjudged,
     ...(ambiguity === null ? {} : { ambiguity }),
     torn,
-    warnings: [...read.warnings, ...keys.warnings, ...warnings, ...calls.warnings, ...(silent ? [casSaysNothing] : [])],
+    warnings: [
+      ...read.warnings,
+      ...keys.warnings,
+      ...warnings,
+      ...calls.warnings,
+      ...unjudged.warnings,
+      ...(silent ? [casSaysNothing] : []),
+    ],
   };
 }
 
@@ -106,11 +121,18 @@ function ambiguityOf(read: Entries, format: JepsenFormat, options: ReadOptions, 
   };
 }
 
-/** Gives functions the names that the user has asked for. */
-function withFunctions(entries: readonly Entry[], { functions }: ReadOptions): readonly Entry[] {
-  if (functions === undefined) return entries;
+/** Gives functions the names that the user has asked for, and leaves out the ignored ones. */
+function withFunctions(read: Entries, { functions }: ReadOptions): Pick<Entries, "entries" | "leftOut"> {
+  if (functions === undefined) return read;
   const names = new Map(Object.entries(functions).map(([from, to]) => [functionNamed(from), functionNamed(to)]));
-  return entries.map((entry) => ({ ...entry, function: names.get(entry.function) ?? entry.function }));
+  const ignored = countIgnored();
+  const entries = read.entries.flatMap((entry) => {
+    const name = names.get(entry.function);
+    if (name !== ignoredFunction) return { ...entry, function: name ?? entry.function };
+    if (entry.type === "invoke" || entry.process === null) ignored.add(entry.place.line);
+    return [];
+  });
+  return { entries, leftOut: [...read.leftOut, ...ignored.leftOut()] };
 }
 
 function readMaps(text: string, syntax: "edn" | "json", { fields, order }: ReadOptions): Entries {

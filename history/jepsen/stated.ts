@@ -4,7 +4,7 @@ import { ednToJson, printEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { askAbout, KeySuspects, type Extra } from "../meaning/fields.js";
 import { isSet, knownFunction, writing } from "../meaning/functions.js";
-import type { Stated } from "../meaning/understand.js";
+import type { Stated } from "../meaning/stated.js";
 import { reasonIn } from "../meaning/reasons.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import type { Call } from "./calls.js";

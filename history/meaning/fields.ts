@@ -39,6 +39,13 @@ export function plainName(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z\d]/g, "");
 }
 
+/** "leaseTtlMs" and `:lease-ttl-ms` have the same three words. */
+export const wordsOf = (name: string): readonly string[] =>
+  name
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ")
+    .toLowerCase()
+    .split(/[^a-z]+/);
+
 const rolesOfSpellings = new Map<string, Role | null>();
 
 /** Null if the name suggests nothing. */

@@ -33,6 +33,14 @@ export const writing: ReadonlySet<string> = new Set(
   "put cas append delete add remove enqueue acquire release".split(" "),
 );
 
+/** The writes of the other models that need no answer either. Their models refuse an unclear one. */
+export const acknowledging: ReadonlySet<string> = new Set(
+  "broadcast transfer set-add counter-add lease-release commit".split(" "),
+);
+
+/** What `--function` calls a function whose operations are left out. */
+export const ignoredFunction = "ignored";
+
 /** Whether a history is judged as one of counters, or as one of sets. */
 export const isCounter = (model: string): boolean => model.endsWith("counter");
 export const isSet = (model: string): boolean => /(?:^|-)set(?:-|$)/.test(model);

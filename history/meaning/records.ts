@@ -1,12 +1,14 @@
 // The rule for records in Minos' own shape, from JSON Lines or from a caller of `check`: a field
 // that bears on the meaning is used or refused.
-import { answering } from "../edn/values.js";
+import { canonical } from "../canonical.js";
+import { answering, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
-import { fieldOf } from "../field-of.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
+import { fieldsIn, saidBy } from "./answers.js";
 import { carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { takesValue } from "./functions.js";
 import { reasonIn } from "./reasons.js";
+import { Unjudged } from "./unjudged.js";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -86,15 +88,10 @@ export function foundQueueEmpty(
 }
 
 /** What is wrong with the answer of a write, if its model would pass over a part that matters. */
-export function refusedAnswer({ outcome, output }: Operation): string | null {
+export function refusedAnswer({ function: called, input, outcome, output }: Operation): string | null {
   if (outcome !== "ok" || output === null) return null;
-  if (typeof output !== "object")
-    return output === false || (typeof output === "string" && deniesSuccess(["status", output]))
-      ? `it counts as ok, but answers ${JSON.stringify(output)}; record the outcome "fail" or "info"`
-      : null;
-  for (const name of Object.keys(output)) {
-    if (name === "status" || name === "observed" || name === "previous") continue;
-    const value = fieldOf(output, name) ?? null;
+  const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(called)?.includes(name));
+  for (const [name, value] of fields ?? []) {
     if (
       deniesSuccess([name, value]) ||
       roleOf(name) === "observed" ||
@@ -102,5 +99,39 @@ export function refusedAnswer({ outcome, output }: Operation): string | null {
     )
       return `no model judges the field "${name}" of its answer; use "status", "observed" or "previous", or remove it`;
   }
-  return null;
+  const said = saidBy(fields === undefined ? output : Object.fromEntries(fields));
+  // A counter may answer its new value, and any write may repeat its input.
+  const isTotal = typeof output === "number" && called.endsWith("add");
+  if (said === "yes" || said === "value" || isTotal || canonical(output) === canonical(input)) return null;
+  return `it counts as ok, but answers ${jsonToEdn(output).slice(0, 60)}; record the outcome "fail" or "info", or the answer null if it succeeded`;
+}
+
+/** The fields of an answer that the models of registers judge. */
+const judgedFields: ReadonlyMap<string, readonly string[]> = new Map(
+  ["put", "cas", "delete"].map((name) => [name, ["status", "observed", "previous"]]),
+);
+
+const ofRecords: ReadonlySet<string> = new Set([
+  ...ofEvents,
+  "callNs",
+  "returnNs",
+  "outcome",
+  "callEvent",
+  "returnEvent",
+]);
+
+/** Warnings that name the fields of these events or operations which no model judges. */
+export function unjudgedIn(records: readonly object[], placeOf: (index: number) => string): readonly string[] {
+  const unjudged = new Unjudged();
+  for (const [index, record] of (records as readonly Fields[]).entries()) {
+    const { type, outcome = type, function: name, input = null, output = null } = record;
+    // The events of a run come from Minos itself.
+    if (type === "phase") return [];
+    if (typeof name !== "string" || outcome === "fail") continue;
+    const extras = extrasOf(record, ofRecords);
+    // The model of a lock judges or refuses the whole answer.
+    const answer = name === "acquire" ? null : output;
+    unjudged.take(name, extras, input as JsonValue, answer as JsonValue, placeOf(index));
+  }
+  return unjudged.warnings();
 }

@@ -1,67 +1,67 @@
 // Decides what the operations of another tool's file mean. All such readers pass through here, so
 // that one rule holds for all: a field that bears on the meaning is used or refused.
 import { canonical } from "../canonical.js";
-import type { ReadOptions, TextPlace } from "../document.js";
-import { answering, jsonToEdn } from "../edn/values.js";
+import type { Ambiguity } from "../document.js";
+import { answering } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
-import type { JsonValue, Outcome } from "../operation.js";
+import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
-import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
-import { isCounter, nothingIn, takesValue, writing } from "./functions.js";
+import { isBlank, saidBy, type Said } from "./answers.js";
+import { askAbout, carrierIn, meaningsByName, roleOf, type Extra } from "./fields.js";
+import { acknowledging, isCounter, nothingIn, takesValue, writing } from "./functions.js";
+import { ambiguityOfTokens, ownersIn, tokenIn } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
+import {
+  isFalsy,
+  lacksValue,
+  refusal,
+  requireAcknowledgement,
+  requireSuccess,
+  same,
+  shown,
+  unclear,
+  valueOf,
+  type Meaning,
+  type Stated,
+  type Understanding,
+} from "./stated.js";
+import { Unjudged } from "./unjudged.js";
 
-/** An operation as its file states it. A value that the file lacks is undefined. */
-export interface Stated {
-  readonly function: string;
-  /** The value of the call. Of a cas: `{expected, new}`. */
-  readonly input: JsonValue | undefined;
-  readonly outcome: Outcome;
-  /** The value of the completion. Jepsen's writes repeat their input here. */
-  readonly answer: JsonValue | undefined;
-  readonly error: string | null;
-  /** The other fields of the call, and those of the completion. */
-  readonly called: readonly Extra[];
-  readonly answered: readonly Extra[];
-  readonly place: TextPlace;
+export interface Understood {
+  /** One for each operation. Null: a read that says nothing. */
+  readonly meanings: readonly (Meaning | null)[];
+  /** They name what was not judged. */
+  readonly warnings: readonly string[];
+  readonly ambiguity?: Ambiguity;
 }
 
-export interface Meaning {
-  readonly input: JsonValue;
-  readonly outcome: Outcome;
-  readonly output: JsonValue;
-}
-
-export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswer"> {
-  readonly model: string;
-  /** Whether a failed cas without another reason means a failed comparison. */
-  readonly failedCas: "unknown-reason" | "mismatch";
-}
-
-/** The meaning of each operation. Null: a read that says nothing. Throws MalformedHistory. */
-export function understand(all: readonly Stated[], how: Understanding): readonly (Meaning | null)[] {
-  const reader = new Reader(all, how);
+/** Throws MalformedHistory. */
+export function understand(all: readonly Stated[], how: Understanding): Understood {
+  const unjudged = new Unjudged(meaningsByName(how.fields));
+  const reader = new Reader(all, how, unjudged);
   const meanings = all.map((stated) => {
     guardLimits();
-    return reader.meaningOf(stated);
+    const meaning = reader.meaningOf(stated);
+    const { function: name, input = null, answer = null, called, answered, place } = stated;
+    const isOwn = meaning === null || same(answer, meaning.input) || (writing.has(name) && meaning.output !== null);
+    if (meaning?.outcome !== "fail")
+      unjudged.take(name, [...called, ...answered], input, isOwn ? null : answer, `line ${place.line}`);
+    return meaning;
   });
   reader.finish();
-  return meanings;
+  const ambiguity = unjudged.excuse ?? ambiguityOfTokens(all, how);
+  return { meanings, warnings: unjudged.warnings(), ...(ambiguity === undefined ? {} : { ambiguity }) };
 }
 
 /** Functions whose answer counts, also where it equals their input. */
 const mayRepeat: ReadonlySet<string> = new Set(["echo", "send", "poll"]);
 
-const shown = (value: JsonValue | undefined): string => jsonToEdn(value ?? null).slice(0, 60);
-const refusal = ({ place }: Stated, problem: string) => new MalformedHistory(problem, place);
-const valueOf = (extras: readonly Extra[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
-const same = (one: JsonValue, other: JsonValue): boolean =>
-  one === other || (typeof one === "object" && typeof other === "object" && canonical(one) === canonical(other));
-
-/** `true`, `:ok` or "OK" in place of a value. */
-export function isReceipt(answer: JsonValue): boolean {
+/** Whether the answer of a write without a value is what it wrote, and not its outcome. */
+function isChosen(answer: JsonValue): boolean {
   const text = stringOf(answer);
-  return answer === true || (text !== null && /^:?[a-z]+$/i.test(text) && reasonIn(text) === "success");
+  if (text === null) return answer !== null && typeof answer !== "boolean";
+  return saidBy(answer) !== "yes" && !["unknown", "refused"].includes(reasonIn(text));
 }
 
 /** Whether an indeterminate write has an error in place of its value: `{:code 7}`, `[:timeout 5]`, `false`. */
@@ -76,12 +76,16 @@ class Reader {
   /** An indeterminate write whose value is nil. */
   #unanswered: Stated | null = null;
   #observesTotals: boolean | null = null;
-  #writtenTexts: ReadonlySet<string | null> | null = null;
+  #written: ReadonlySet<string> | null = null;
+  #isOwner: ((input: JsonValue) => boolean) | null = null;
+  /** By function: what its answers say, apart from nil and from those that repeat the call. */
+  readonly #said = new Map<string, ReadonlySet<Said>>();
   readonly #nothing: JsonValue;
 
   constructor(
     private readonly all: readonly Stated[],
     private readonly how: Understanding,
+    private readonly unjudged: Unjudged,
   ) {
     this.#nothing = nothingIn(how.model);
   }
@@ -91,13 +95,50 @@ class Reader {
     if (outcome === "fail") return this.#failed(stated);
     if (answering.includes(name)) return this.#read(stated);
     if (writing.has(name)) return this.#write(stated);
+    if (outcome === "info") return { input, outcome, output: null };
+    requireSuccess(stated);
+    const own = valueOf(stated.answered, "minos/output");
+    if (own !== undefined) return { input, outcome, output: own };
+    const repeats = same(answer, input) && !mayRepeat.has(name);
+    const said = acknowledging.has(name) && (answer === null || !repeats) ? this.#saidIn(stated) : "value";
+    // An add that changes nothing answers false too.
+    if (said === "no" && name !== "set-add") return { input, outcome: "fail", output: null };
+    const mayBeNo =
+      name === "generate"
+        ? isBlank(answer) || ["unknown", "refused"].includes(this.#reasonInAnswer(answer))
+        : name === "lease-acquire"
+          ? typeof answer === "number" && answer <= 0
+          : said === "unclear" && answer === null;
+    if (mayBeNo)
+      throw refusal(
+        stated,
+        `this ${name} ends with ok, but answers ${shown(answer)}, which may mean that it failed: record it as fail or info`,
+      );
     // A user's model may know this function.
-    const own =
-      valueOf(stated.answered, "minos/output") ?? (same(answer, input) && !mayRepeat.has(name) ? null : answer);
-    return { input, outcome, output: outcome === "ok" ? own : null };
+    return { input, outcome, output: repeats ? null : answer };
+  }
+
+  /** What the answer says, in the light of the other answers of its function. */
+  #saidIn({ function: name, answer, place }: Stated): Said {
+    if (answer === undefined) return "yes";
+    if (answer !== null && answer !== "") return saidBy(answer);
+    let others = this.#said.get(name);
+    if (others === undefined) {
+      const said = ({ function: own, outcome, input = null, answer: one = null }: Stated) =>
+        own === name && outcome === "ok" && one !== null && !same(one, input) ? [saidBy(one)] : [];
+      this.#said.set(name, (others = new Set(this.all.flatMap(said))));
+    }
+    // Many clients answer nil for no, as Redis does for a SET NX. Those that say false do not.
+    const namesGrants = name === "acquire" && others.has("value");
+    if (answer === null) return !others.has("no") && (others.has("yes") || namesGrants) ? "unclear" : "yes";
+    if (!namesGrants) return "unclear";
+    this.unjudged.note("", () => `line ${place.line}: an acquire that answers "" got no grant, as others name theirs`);
+    return "no";
   }
 
   finish(): void {
+    if (this.how.writeAnswer === "token" && !this.all.some(({ function: name }) => name === "acquire"))
+      throw new MalformedHistory("--write-answer token applies only to the acquire of a lock: leave it out");
     if (this.#callsLackValues && this.#unanswered !== null)
       throw refusal(
         this.#unanswered,
@@ -142,9 +183,11 @@ class Reader {
     const text = this.#reasonInAnswer(answer);
     if (text === "unknown" || text === "refused")
       throw refusal(stated, `this read ends with ok, but answers ${shown(answer)}: record it as fail or info`);
+    if (name === "dequeue" && isBlank(answer) && !this.#isWritten(answer ?? null))
+      throw refusal(stated, `this dequeue answers ${shown(answer)}: record nil if the queue was empty`);
     const isNil = (answer ?? null) === null || text === (name === "dequeue" ? "empty" : "absent");
     const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
-    if (!saysNil) this.#requireSuccess(stated);
+    if (!saysNil) requireSuccess(stated);
     const carrier = isNil ? carrierIn(answered, answer === undefined) : null;
     if (carrier !== null)
       throw refusal(stated, `this read has no value, but the field "${carrier}": ${askAbout(carrier, "value")}`);
@@ -162,39 +205,29 @@ class Reader {
   #reasonInAnswer(answer: JsonValue | undefined): Reason {
     const text = this.how.model === "kv-append" ? null : stringOf(answer);
     const reason = text !== null && /^:?[a-z][a-z _-]{3,30}$/i.test(text) ? reasonIn(text) : "other";
-    if (reason === "other") return reason;
-    this.#writtenTexts ??= new Set([
-      stringOf(this.how.initial),
-      ...this.all.flatMap(({ function: name, input, answer: chosen }) =>
-        writing.has(name)
-          ? [stringOf(fieldOf(input, "new") ?? input ?? chosen), stringOf(fieldOf(input, "expected"))]
-          : [],
-      ),
-    ]);
-    return this.#writtenTexts.has(text) ? "other" : reason;
+    return reason === "other" || this.#isWritten(answer ?? null) ? "other" : reason;
   }
 
-  #requireSuccess(stated: Stated): void {
-    const { error, answered } = stated;
-    const denial = error !== null && reasonIn(error) !== "success" ? ["error", error] : answered.find(deniesSuccess);
-    if (denial === undefined) return;
-    const [name = "", value] = denial;
-    throw refusal(
-      stated,
-      `this operation ends with ok, but its field "${name}" says ${shown(value)}: record it as fail or info, or ${askAbout(name)}`,
-    );
+  #isWritten(value: JsonValue): boolean {
+    const { initial = null } = this.how;
+    const written = ({ function: name, input, answer = null }: Stated): readonly JsonValue[] => {
+      if (name === "cas") return [fieldOf(input, "new") ?? null, fieldOf(input, "expected") ?? null];
+      return takesValue.has(name) ? [input ?? (isChosen(answer) ? answer : null)] : [];
+    };
+    this.#written ??= new Set([...[initial].flat(), ...this.all.flatMap(written)].map(canonical));
+    return this.#written.has(canonical(value));
   }
 
   #write(stated: Stated): Meaning {
     const { function: name, outcome, answered } = stated;
+    if (name === "acquire" || name === "release") return this.#lock(stated);
     const input =
       takesValue.has(name) && (stated.input ?? null) === null ? this.#chosen(stated) : (stated.input ?? null);
-    const isLock = name === "acquire" || name === "release";
     const [condition] =
       stated.called.find(
         ([field, value]) => roleOf(field) === "condition" && value !== null && flagOf(value) !== false,
       ) ?? [];
-    if (condition !== undefined && !isLock)
+    if (condition !== undefined)
       throw refusal(stated, `no model knows the field "${condition}" of this ${name}: ${askAbout(condition)}`);
     const { answer = null } = stated;
     const { writeAnswer } = this.how;
@@ -203,52 +236,67 @@ class Reader {
       if (repeats || isErrorFor(input, answer) || writeAnswer === "ignored" || writeAnswer === "result")
         return { input, outcome, output: null };
       if (writeAnswer === "written") return { input: answer, outcome, output: null };
-      throw this.#unclear(stated);
+      throw unclear(stated);
     }
     const isDenied =
       name === "cas" && answered.some(([field, value]) => roleOf(field) === "success" && value === false);
     if (isDenied || (name === "cas" && reasonIn(stated.error ?? "") === "mismatch")) return mismatch(input, answered);
-    this.#requireSuccess(stated);
-    return this.#acknowledged(stated, input, repeats, isLock);
+    requireAcknowledgement(stated);
+    return this.#acknowledged(stated, input, repeats);
+  }
+
+  #lock(stated: Stated): Meaning {
+    const { function: name, outcome, input: given = null, answer = null, place } = stated;
+    const { writeAnswer } = this.how;
+    const input = name === "acquire" || (this.#isOwner ??= ownersIn(this.all))(given) ? given : null;
+    if (outcome === "info") return { input, outcome, output: null };
+    requireAcknowledgement(stated);
+    const isEcho = answer !== null && same(answer, given);
+    const said = isEcho ? "yes" : this.#saidIn(stated);
+    if (said === "no" || (said === "unclear" && writeAnswer === "result" && isFalsy(answer)))
+      return { input, outcome: "fail", output: null };
+    const own = valueOf(stated.answered, "minos/output") ?? null;
+    if (name === "acquire" && writeAnswer === "token") {
+      const token = tokenIn(own ?? answer);
+      if (token !== null) return { input, outcome, output: { token } };
+      throw refusal(stated, `this acquire answers ${shown(answer)}, which is no token: record a refusal as fail`);
+    }
+    if (writeAnswer === "written" && answer !== null) return { input: answer, outcome, output: own };
+    if (said === "unclear" && writeAnswer !== "ignored") throw unclear(stated);
+    if (said === "value" && writeAnswer !== "ignored" && name === "acquire")
+      this.unjudged.note(
+        name,
+        () =>
+          `the answers of acquire, such as ${shown(answer)} on line ${place.line}, count only as grants: say --write-answer token if they are fencing tokens`,
+      );
+    return { input, outcome, output: own };
   }
 
   /** A write that ends with ok. `repeats`: its answer says nothing new. */
-  #acknowledged(stated: Stated, input: JsonValue, repeats: boolean, isLock: boolean): Meaning {
+  #acknowledged(stated: Stated, input: JsonValue, repeats: boolean): Meaning {
     const { function: name, outcome, answer = null, answered } = stated;
     const { writeAnswer } = this.how;
-    // Under the name of a result, or in place of the value, `false` may say that nothing was written.
-    const [denying] =
-      answered.find(([field, value]) => {
-        const isResult = roleOf(field) === "value" || (roleOf(field) === null && stated.answer === undefined);
-        return isResult && (value === false || deniesSuccess(["status", value]));
-      }) ?? [];
-    if (denying !== undefined)
-      throw refusal(
-        stated,
-        `the field "${denying}" may say that this ${name} failed: ${askAbout(denying, "value", "success")}`,
-      );
     const done: Meaning = { input, outcome, output: this.#outputIn(stated) };
     if (writeAnswer === "result" && stated.answer !== undefined && !(name === "cas" && repeats))
       return this.#result(stated, done, answer);
-    if (repeats || writeAnswer === "ignored") return done;
-    if (writeAnswer === "written") return { ...done, input: answer };
-    // Where booleans are written, `true` and `false` may be values.
-    if (typeof answer === "boolean" && typeof input === "boolean") throw this.#unclear(stated);
-    if (isReceipt(answer)) return done;
-    if (answer === false && name === "cas") return mismatch(input, answered);
+    if (writeAnswer === "ignored" || (answer !== null && repeats)) return done;
+    if (writeAnswer === "written") return { ...done, input: answer ?? input };
+    const said = this.#saidIn(stated);
+    // Where booleans or words are written, `false` and "no" may be values.
+    const mayBeValue =
+      answer !== null && (typeof answer === "boolean" ? typeof input === "boolean" : this.#isWritten(answer));
+    if (said === "yes" && !mayBeValue) return done;
     // An add, a remove or a delete that changes nothing answers false too.
-    if (answer === false && !["add", "remove", "delete"].includes(name))
-      return { input, outcome: "fail", output: null };
-    // A lock may answer its owner or a fencing token, which its model does not judge.
-    if (isLock && !(stringOf(answer)?.startsWith(":") ?? false)) return done;
-    throw this.#unclear(stated);
+    if (said !== "no" || mayBeValue || ["add", "remove", "delete"].includes(name)) throw unclear(stated);
+    const isCompared = name === "cas" && flagOf(answer) === false;
+    return isCompared ? mismatch(input, answered) : { input, outcome: "fail", output: null };
   }
 
   /** The value of a write whose call has none. A client may choose it while the write runs. */
   #chosen(stated: Stated): JsonValue {
     const { function: name, input, outcome, answer = null, called, answered } = stated;
     // An add without an amount may count by one, and answer the new value.
-    const isValue = answer !== null && answer !== false && !isReceipt(answer);
+    const isValue = isChosen(answer);
     if (isValue && name === "add" && isCounter(this.how.model) && this.how.writeAnswer !== "written")
       throw refusal(
         stated,
@@ -309,33 +357,11 @@ class Reader {
       const status = (flag ?? same(answer, fieldOf(input, "expected") ?? null)) ? "ok" : "mismatch";
       return { ...done, output: flag === null ? { status, observed: answer } : { status } };
     }
-    if (flagOf(answer) === false) return { input, outcome: "fail", output: null };
-    if (answer === null || same(answer, input) || isReceipt(answer)) return done;
+    const said = answer !== null && same(answer, input) ? "yes" : this.#saidIn(stated);
+    if (said === "no" || (said === "unclear" && isFalsy(answer))) return { input, outcome: "fail", output: null };
+    if (said === "yes" || flagOf(answer) === true) return done;
     throw refusal(stated, `no model judges the result of ${name}: say --write-answer ignored`);
   }
-
-  #unclear(stated: Stated): MalformedHistory {
-    const { function: name, input, answer } = stated;
-    const results: Readonly<Record<string, string>> = {
-      put: "the value before it",
-      delete: "the value before it, or whether there was one",
-      cas: "the value that it found",
-      add: "the new value of a counter, or whether a set changed",
-      remove: "whether the set changed",
-    };
-    const result = results[name] === undefined ? "" : `--write-answer result if it is ${results[name]}, `;
-    return refusal(
-      stated,
-      `this ${name} is called with ${shown(input)} and answers ${shown(answer)}: say --write-answer written if that is what it wrote, ${result}or --write-answer ignored`,
-    );
-  }
-}
-
-function lacksValue(stated: Stated): MalformedHistory {
-  const carrier = carrierIn([...stated.called, ...stated.answered], true);
-  const way =
-    carrier === null ? "record one in its call" : `it has the field "${carrier}": ${askAbout(carrier, "value")}`;
-  return refusal(stated, `this ${stated.function} has no value; ${way}`);
 }
 
 /** What a failed cas has found. The expected value can only come from a later read. */

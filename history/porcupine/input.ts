@@ -31,7 +31,7 @@ export function askedBy({ input: form, place }: Recorded, names: Names, function
   // registerInput: false puts, true gets. etcdInput: read, write, cas. kvInput: get, put, append.
   const guesses = ["get", "put", others.has("arg1") ? "cas" : "append"];
   const guess = typeof op === "boolean" ? (op ? "get" : "put") : typeof op === "number" ? guesses[op] : undefined;
-  const name = (told === null ? guess : knownFunction(told)) ?? null;
+  const name = (told === null ? guess : (knownFunction(told) ?? functions.get(word))) ?? null;
   if (name === null || name === "drain") {
     const way = word === "" ? "" : `; say what it means, as in --function ${word}=delete`;
     throw new MalformedHistory(

@@ -8,16 +8,19 @@ import type { Ambiguity, HistoryDocument, ReadOptions, TextPlace } from "../docu
 import { readForms } from "../edn/forms.js";
 import type { HistoryEvent } from "../event.js";
 import { fromFirst } from "../jepsen/clock.js";
+import { countIgnored } from "../jepsen/counted.js";
 import { numbersAbove } from "../jepsen/pairing.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
-import { understand, type Meaning } from "../meaning/understand.js";
+import { ignoredFunction } from "../meaning/functions.js";
+import type { Meaning } from "../meaning/stated.js";
+import { understand } from "../meaning/understand.js";
 import type { JsonValue } from "../operation.js";
 import { pairOperations } from "../operations.js";
 import { guardLimits } from "../read-file.js";
 import { askedBy } from "./input.js";
 import { answeredBy } from "./output.js";
-import { Names, recordOf, recordsOfEvents, type Recorded } from "./record.js";
+import { isZero, Names, recordOf, recordsOfEvents, type Recorded } from "./record.js";
 import { Statements, type Parsed } from "./stated.js";
 
 interface Understood {
@@ -44,16 +47,23 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
   const records = isEvents
     ? recordsOfEvents(forms, placeIn, names)
     : forms.map((form) => recordOf(form, placeIn(form), names));
-  const all = records.map((record): Parsed => {
+  const ignored = countIgnored();
+  const all = records.flatMap((record): Parsed[] => {
     guardLimits();
-    return { record, asked: askedBy(record, names, functions), answered: answeredBy(record, names) };
+    const asked = askedBy(record, names, functions);
+    if (asked.function !== ignoredFunction) return [{ record, asked, answered: answeredBy(record, names) }];
+    ignored.add(record.place.line);
+    return [];
   });
+  const readAgain = (more: ReadOptions): HistoryDocument => readPorcupine(text, { ...options, ...more });
+  let unjudged: Pick<HistoryDocument, "warnings" | "ambiguity"> = { warnings: [] };
   const hasAppends = all.some(({ asked }) => asked.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const statements = new Statements(all, options.writeAnswer === "result");
   const understood = (emptyRead: "absent" | "failed", failed: "fail" | "info"): readonly Understood[] => {
     const stated = all.map((one) => statements.of(one, emptyRead, failed));
-    const meanings = understand(stated, { ...options, model, failedCas: "unknown-reason" });
+    const { meanings, ...rest } = understand(stated, { ...options, model, failedCas: "unknown-reason", readAgain });
+    unjudged = rest;
     return all.flatMap(({ record, asked, answered: { error } }, at) => {
       const meaning = meanings[at] ?? null;
       return meaning === null ? [] : [{ record, function: asked.function, key: asked.key ?? null, error, meaning }];
@@ -71,13 +81,17 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
       reading: {
         keyed: operations.some(({ key }) => key !== null) ? "yes" : "no",
         clock: isEvents ? "events" : "times",
-        leftOut: torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }],
+        leftOut: [
+          ...ignored.leftOut(),
+          ...(torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }]),
+        ],
       },
       events,
       operations: pairOperations(events, placeOf),
       placeOf,
       torn,
-      warnings,
+      ...unjudged,
+      warnings: [...warnings, ...unjudged.warnings, ...(isVersionDropped(all) ? [versionsNotJudged] : [])],
     };
   };
   const strict = understood(options.emptyRead ?? "absent", "fail");
@@ -123,9 +137,14 @@ function ambiguityOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Ambig
   };
 }
 
+const namesVersion = ({ asked }: Parsed): boolean => asked.function === "put" && typeof asked.version === "number";
+const isVersionDropped = (all: readonly Parsed[]): boolean =>
+  !all.some(namesVersion) && all.some(({ asked, answered }) => !isZero(asked.version ?? answered.version));
+const versionsNotJudged = 'the field "Version" was not judged, because no put names the version that it replaces';
+
 /** If puts name the version that they replace, the versions of each key are a register of their own. */
 function versionsIn(all: readonly Parsed[], operations: readonly Understood[]): readonly Understood[] {
-  if (!all.some(({ asked }) => asked.function === "put" && typeof asked.version === "number")) return [];
+  if (!all.some(namesVersion)) return [];
   const parsed = new Map(all.map((one) => [one.record, one]));
   // A key without a value has the version 0.
   const held = (version: number): number | null => (version === 0 ? null : version);

@@ -4,7 +4,8 @@ import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { askAbout, KeySuspects, roleOf, type Extra } from "../meaning/fields.js";
 import { takesValue } from "../meaning/functions.js";
-import { isReceipt, type Stated } from "../meaning/understand.js";
+import { saidBy } from "../meaning/answers.js";
+import type { Stated } from "../meaning/stated.js";
 import { reasonOf } from "../meaning/reasons.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { guardLimits } from "../read-file.js";
@@ -203,7 +204,7 @@ function requireFields(all: readonly Parsed[]): void {
         const hasValue = !isRead(asked.function) || answered.value !== undefined;
         const isEcho =
           fields !== asked.others &&
-          (role === "key" ? value === asked.key : role === "value" && hasValue && isReceipt(value));
+          (role === "key" ? value === asked.key : role === "value" && hasValue && saidBy(value) === "yes");
         if (isEcho || (role === "unknown" && typeof value === "number")) continue;
         const text = JSON.stringify(value);
         if (fields === asked.others && !firstValues.has(name)) firstValues.set(name, text);

@@ -11,6 +11,7 @@ import {
   type Violation,
 } from "../../checker/index.js";
 import { typicalCause } from "./advice.js";
+import { eachKey } from "./common.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkProtocol, checkReplies, measureMessages, messageCountsIn } from "./replies.js";
 import { checkEcho } from "./echo.js";
@@ -22,12 +23,12 @@ export const programCheckers = {
   uniqueIds: objectModels.uniqueIds.checker,
   eventualSet: withModel(
     "eventual-set",
-    { name: "convergence", check: checkEventualSet },
+    { name: "convergence", check: eachKey(checkEventualSet) },
     { options: ["writeAnswer"], provesWrite: addsOrShowsElement },
   ),
   eventualCounter: withModel(
     "eventual-counter",
-    { name: "convergence", check: checkEventualCounter },
+    { name: "convergence", check: eachKey(checkEventualCounter) },
     { options: ["writeAnswer"] },
   ),
 } satisfies Record<string, Checker>;

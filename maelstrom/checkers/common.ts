@@ -2,7 +2,11 @@
 import type { Operation } from "../../history/index.js";
 import {
   unknownReason,
+  canonical,
   grouped,
+  resultOf,
+  show,
+  type CheckerResult,
   isCalledIn,
   lastWriteNs,
   endOf,
@@ -79,6 +83,24 @@ export function finalReadsOf(run: ProgramRun) {
         ];
   return { reads, unknownReasons };
 }
+
+/** Lets the check of one object judge each key of a file by itself. */
+export const eachKey =
+  (check: (run: ProgramRun) => CheckerResult) =>
+  (run: ProgramRun): CheckerResult => {
+    if (run.operations.every(({ key }) => key === null)) return check(run);
+    const results = [...grouped(run.operations, ({ key }) => canonical(key)).values()].map((operations) => {
+      const key = operations[0]?.key ?? null;
+      const nodes = operations.filter((one) => isCalledIn(run.events, one, "final-read")).map(nodeOf);
+      const result = check({ ...run, operations, ...(nodes.length === 0 ? {} : { nodes: [...new Set(nodes)] }) });
+      const violations = result.violations.map((one) => ({ ...one, key }));
+      const unknown = result.unknown.map((one) => ({ ...one, sentence: `key ${show(key)}: ${one.sentence}` }));
+      return { ...result, violations, unknown };
+    });
+    const [violations, unknown] = [results.flatMap((one) => one.violations), results.flatMap((one) => one.unknown)];
+    const sentence = "In the end, the final reads of each key are right.";
+    return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), sentence };
+  };
 
 /** The median of some durations, with the greatest beside it. Empty without any. */
 export function latencyOf(name: string, durationsNs: readonly number[]): readonly Figure[] {

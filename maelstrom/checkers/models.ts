@@ -1,13 +1,13 @@
 // The checkers of Maelstrom's workloads as models of `minos check`. A file may hold anything, so
 // each says which operations it can judge.
-import { answers, isSome, validating, takes } from "../../checker/index.js";
+import { answers, anyShape, isSome, validating, takes } from "../../checker/index.js";
 import type { FileModel } from "../../run/index.js";
 import { programCheckers } from "./checkers.js";
 
 const element = takes(isSome, "an element");
 
 export const programModels: readonly FileModel[] = [
-  { checker: programCheckers.echo, validate: validating({ echo: takes(isSome, "a text") }) },
+  { checker: programCheckers.echo, validate: validating({ echo: takes(isSome, "a text", anyShape) }) },
   {
     checker: programCheckers.eventualSet,
     validate: validating({ add: element, broadcast: element, get: answers(Array.isArray, "the list of elements") }),

@@ -1,4 +1,5 @@
 // Infers the initial value of a recorded history from its first reads.
+import { grouped } from "../../checker/index.js";
 import { canonical, fieldOf, type JsonValue, type Operation } from "../../history/index.js";
 
 /** Models whose reads show one written value. */
@@ -23,6 +24,22 @@ function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, mod
   return same(name === "delete" ? null : input, value);
 }
 
+/** The reads that end before the first write of their key, and differ from most such reads. */
+function outvoted(operations: readonly Operation[]): ReadonlySet<Operation> {
+  const keys = [...grouped(operations, ({ key }) => canonical(key)).values()];
+  return new Set(
+    keys.flatMap((own) => {
+      const writeNs = own.find(({ function: name }) => name !== "get")?.callNs ?? Infinity;
+      const early = own.filter(({ outcome, returnNs }) => outcome === "ok" && (returnNs ?? Infinity) < writeNs);
+      const votes = [...grouped(early, ({ output }) => canonical(output)).values()];
+      return votes
+        .sort((one, other) => other.length - one.length)
+        .slice(1)
+        .flat();
+    }),
+  );
+}
+
 /**
  * The initial value, if the first read of every key shows the same one and no write can explain it;
  * else undefined. Failed writes count. One of these reads must begin before its key is overwritten,
@@ -35,12 +52,14 @@ export function valueBefore(
 ): JsonValue | undefined {
   const nothing = showsOneValue.includes(model) ? null : showsWhole[model];
   if (nothing === undefined) return undefined;
+  const odd = outvoted(operations);
   const first = new Map<string, { readonly value: JsonValue; readonly callNs: number; readonly endNs: number }>();
   for (const operation of operations) {
     const value = observed(operation);
     const key = JSON.stringify(operation.key);
     const endNs = operation.returnNs;
-    if (value === undefined || endNs === null || (first.get(key)?.endNs ?? Infinity) <= endNs) continue;
+    if (value === undefined || endNs === null || odd.has(operation) || (first.get(key)?.endNs ?? Infinity) <= endNs)
+      continue;
     first.set(key, { value, callNs: operation.callNs, endNs });
   }
   const overwritten = new Set<string>();

@@ -15,6 +15,7 @@ import {
 } from "../../checker/index.js";
 import {
   flagOfOption,
+  ignoredFunction,
   jsonToEdn,
   type HistoryDocument,
   type JsonValue,
@@ -66,20 +67,35 @@ interface NotJudged {
 /** A file with two meanings gets a verdict only if both give the same. */
 export function judgeDocument(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
   const beganMs = performance.now();
-  const judged = judgeReading(given, settings);
+  const judged = withIgnored(judgeReading(given, settings), settings.asked);
   const { ambiguity } = given;
-  if (ambiguity === undefined) return judged;
-  const other = ambiguity.other();
+  if (ambiguity === undefined || (ambiguity.other === undefined && judged.verdict.valid !== false)) return judged;
+  const other = ambiguity.other?.();
   const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
   const second =
-    other instanceof Error ? null : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
+    other === undefined || other instanceof Error
+      ? null
+      : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
   if (second?.verdict.valid === judged.verdict.valid) return judged;
   return {
     document: given,
     verdict: notJudged({ code: "not-applicable", sentence: ambiguity.problem }, given),
     assumed: assumedOf(given, null),
-    advice: ambiguity.choices,
+    // Each choice adds to the fields that the user has named.
+    advice: ambiguity.choices.map(({ when, options }) => ({
+      when,
+      options: options.fields ? { ...options, fields: { ...settings.asked.fields, ...options.fields } } : options,
+    })),
   };
+}
+
+/** Minos cannot know whether an ignored function wrote. */
+function withIgnored(judged: JudgedDocument, { functions = {} }: Asked): JudgedDocument {
+  const { verdict } = judged;
+  const names = Object.keys(functions).filter((name) => functions[name] === ignoredFunction);
+  if (verdict.valid !== false || names.length === 0) return judged;
+  const warning = `this is a violation only if the ignored operations of ${names.join(", ")} changed nothing; if they set the first value, say so with --initial`;
+  return { ...judged, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } };
 }
 
 function judgeReading(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {

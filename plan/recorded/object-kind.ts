@@ -40,7 +40,7 @@ export function objectKind(all: readonly Operation[], initial: JsonValue): Objec
     if (kind !== null) return kind;
   }
   const names = [...facts.names].map(nameInFile).sort().join(", ");
-  const found = `no object that Minos knows has the functions ${names} (--function NAME=read renames one)`;
+  const found = `no object that Minos knows has the functions ${names} (--function NAME=read renames one, and --function NAME=ignored leaves one out)`;
   return { ...unjudged(found, operations[0]), keyedOrNot: true };
 }
 

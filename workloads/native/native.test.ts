@@ -72,12 +72,12 @@ test("a bank that forgets every transfer, and a lock that no client gets, are no
   ]);
 });
 
-test.each(Object.keys(options) as Name[])("history.edn of %s gets its verdict, unless that needs faults", (name) => {
+test.each(Object.keys(options) as Name[])("history.edn of %s gets its verdict", (name) => {
   const { events, workload, verdict } = play(name, { perform: nativeStore(), lostReplies: 0.05 });
   const read = readHistory(formatEdn(events));
   if (read instanceof Error) throw read;
   const again = judge({ mode: "history", initial: null, events: read.events, checker: workload.checker });
-  expect(again.summary).toMatch(name === "mutex" ? /^Unknown.*mutual exclusion was not judged/ : verdict.summary);
+  expect(again.summary).toMatch(verdict.summary);
 });
 
 test("the final reads cover the sets that have replaced full ones", () => {

@@ -1,0 +1,78 @@
+// What the answer of a write or of a lock says. One rule holds for all formats and models: an answer
+// that is not plainly yes or no is refused, unless it is a value that cannot mean no.
+import { parseEdn } from "../edn/parse.js";
+import { ednToJson, printEdn } from "../edn/values.js";
+import { fieldOf } from "../field-of.js";
+import type { JsonValue } from "../operation.js";
+import { deniesSuccess, roleOf, wordsOf, type Extra } from "./fields.js";
+import { flagOf, reasonIn, stringOf } from "./reasons.js";
+
+/**
+ * - `yes`: `true`, "OK", `:acquired` or `{:ok true}`.
+ * - `no`: `false`, "no", `:fail` or `{:ok false}`.
+ * - `value`: a positive number, an id such as "grant-81", or a map or a list without a sign of failure.
+ * - `unclear`: anything else, such as 0, "", `:busy` or the text of an error.
+ */
+export type Said = "yes" | "no" | "value" | "unclear";
+
+const trouble = /^(?:err|error|exception|fail|failed|failure|denied|refused|rejected|busy|held|full|invalid|not)$/;
+
+/** Nil is `unclear`, because only the other answers of its function show what it means. */
+export function saidBy(answer: JsonValue): Said {
+  if (typeof answer === "boolean") return answer ? "yes" : "no";
+  if (typeof answer === "number") return answer > 0 ? "value" : "unclear";
+  if (Array.isArray(answer)) {
+    const [first = null] = answer as readonly JsonValue[];
+    return saidBy(first) === "no" ? "unclear" : saidBy(first);
+  }
+  const fields = fieldsIn(answer);
+  return fields === null ? saidByText(stringOf(answer) ?? "") : saidByFields(fields);
+}
+
+function saidByText(text: string): Said {
+  const reason = reasonIn(text);
+  if (/^:?[a-z _-]+$/i.test(text)) {
+    if (flagOf(text) === false || reason === "refused") return "no";
+    const isGranted = /^:?(?:acquired|granted|released|unlocked)$/i.test(text);
+    if (flagOf(text) === true || isGranted || (reason === "success" && !/^:?n/i.test(text))) return "yes";
+  }
+  const isId = /[1-9]/.test(text) && !/^-|\s/.test(text.replace(/^#uuid /, ""));
+  const isError = !["success", "other"].includes(reason) || wordsOf(text).some((word) => trouble.test(word));
+  return isId && !isError ? "value" : "unclear";
+}
+
+function saidByFields(fields: readonly Extra[]): Said {
+  const flags = fields.flatMap(([name, value]) => (roleOf(name) === "success" ? [saidBy(value)] : []));
+  const doubts = fields.filter(([name, value]) => {
+    const isOutcome = roleOf(name) === "status" || roleOf(name) === "value" || name === "type";
+    const isNoFlag = value === false && (roleOf(name) === null || isOutcome);
+    return deniesSuccess([name, value]) || isNoFlag || (isOutcome && isFailure(value));
+  });
+  if (doubts.length === 0) return flags.includes("yes") ? "yes" : "value";
+  // Beside an error, `:ok false` may only say that no answer came.
+  return doubts.length === 1 && flags.includes("no") ? "no" : "unclear";
+}
+
+const isFailure = (value: JsonValue): boolean =>
+  stringOf(value) !== null &&
+  reasonIn(stringOf(value) ?? "") !== "success" &&
+  !["yes", "value"].includes(saidBy(value));
+
+/** The fields of a map, whether keywords or strings name them. Null for any other value. */
+export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return null;
+  const edn = fieldOf(value, "edn");
+  if (typeof edn !== "string") return Object.entries(value);
+  try {
+    const [form] = edn.startsWith("{") ? parseEdn(edn).forms : [];
+    if (form?.kind !== "map") return null;
+    return form.entries.map(([name, one]) => [printEdn(name).replaceAll(/^:|"/g, ""), ednToJson(one)]);
+  } catch {
+    // It is an ordinary object with a field named "edn".
+    return Object.entries(value);
+  }
+}
+
+/** Whether an answer that should be data, such as an id or a message, may say that there is none. */
+export const isBlank = (answer: JsonValue | undefined): boolean =>
+  answer === false || answer === "" || (Array.isArray(answer) && answer.length === 0);

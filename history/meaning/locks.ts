@@ -1,0 +1,51 @@
+// What the values of a lock's calls and answers mean in the files of other tools.
+import { canonical } from "../canonical.js";
+import type { Ambiguity } from "../document.js";
+import { orMalformed } from "../malformed.js";
+import type { JsonValue } from "../operation.js";
+import { fieldsIn } from "./answers.js";
+import type { Stated, Understanding } from "./stated.js";
+
+const acquiresIn = (all: readonly Stated[]) => all.filter(({ function: name }) => name === "acquire");
+
+/**
+ * Tells whether a release names an owner. It may also name the grant that an acquire has answered,
+ * or carry a value of another kind. Neither shows who holds the lock.
+ */
+export function ownersIn(all: readonly Stated[]): (input: JsonValue) => boolean {
+  const acquires = acquiresIn(all);
+  const owners = new Set(acquires.map(({ input = null }) => canonical(input)));
+  const grants = new Set(acquires.map(({ answer = null }) => canonical(answer)));
+  const kinds = new Set(acquires.flatMap(({ input = null }) => kindOf(input) ?? []));
+  return (input) => owners.has(canonical(input)) || (!grants.has(canonical(input)) && kinds.has(kindOf(input) ?? ""));
+}
+
+/** Null for a map or a list, which may hold more than the owner. */
+function kindOf(value: JsonValue): string | null {
+  return typeof value !== "object" ? typeof value : canonical(value).startsWith('{"edn":":') ? "keyword" : null;
+}
+
+/** The number in `7`, "7" or `{:token 7}`. Null if there is none. */
+export function tokenIn(answer: JsonValue | undefined): number | null {
+  const value = fieldsIn(answer)?.find(([name]) => /token|fenc/i.test(name))?.[1] ?? answer;
+  const token = typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
+  return typeof token === "number" && Number.isSafeInteger(token) && token >= 0 ? token : null;
+}
+
+/** Numbers that grants answer may be fencing tokens, which must rise, or ids, which need not. A constant is no token. */
+export function ambiguityOfTokens(all: readonly Stated[], how: Understanding): Ambiguity | undefined {
+  const grants = acquiresIn(all).filter(
+    ({ outcome, input, answer }) => outcome === "ok" && answer !== input && tokenIn(answer) !== null,
+  );
+  const [first] = grants;
+  if (how.writeAnswer !== undefined || grants.every(({ answer }) => tokenIn(answer) === tokenIn(first?.answer)))
+    return undefined;
+  return {
+    problem: `line ${first?.place.line}: the grants of this lock answer numbers, and the verdict depends on what they are: say --write-answer token if they are fencing tokens, which must rise, or --write-answer ignored`,
+    choices: [
+      { when: "they are fencing tokens", options: { writeAnswer: "token" } },
+      { when: "they need not rise", options: { writeAnswer: "ignored" } },
+    ],
+    other: () => orMalformed(() => how.readAgain({ writeAnswer: "token" })),
+  };
+}

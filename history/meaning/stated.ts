@@ -1,0 +1,110 @@
+// An operation as another tool's file states it, and the refusals of one that is unclear.
+import { canonical } from "../canonical.js";
+import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
+import { jsonToEdn } from "../edn/values.js";
+import { MalformedHistory } from "../malformed.js";
+import type { JsonValue, Outcome } from "../operation.js";
+import { isBlank } from "./answers.js";
+import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
+import { flagOf, reasonIn } from "./reasons.js";
+
+/** An operation as its file states it. A value that the file lacks is undefined. */
+export interface Stated {
+  readonly function: string;
+  /** The value of the call. Of a cas: `{expected, new}`. */
+  readonly input: JsonValue | undefined;
+  readonly outcome: Outcome;
+  /** The value of the completion. Jepsen's writes repeat their input here. */
+  readonly answer: JsonValue | undefined;
+  readonly error: string | null;
+  /** The other fields of the call, and those of the completion. */
+  readonly called: readonly Extra[];
+  readonly answered: readonly Extra[];
+  readonly place: TextPlace;
+}
+
+export interface Meaning {
+  readonly input: JsonValue;
+  readonly outcome: Outcome;
+  readonly output: JsonValue;
+}
+
+export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswer" | "fields"> {
+  readonly model: string;
+  /** Whether a failed cas without another reason means a failed comparison. */
+  readonly failedCas: "unknown-reason" | "mismatch";
+  /** Reads the same file with further options. */
+  readonly readAgain: (options: ReadOptions) => HistoryDocument;
+}
+
+export const shown = (value: JsonValue | undefined): string => jsonToEdn(value ?? null).slice(0, 60);
+export const refusal = ({ place }: Stated, problem: string) => new MalformedHistory(problem, place);
+export const valueOf = (extras: readonly Extra[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
+export const same = (one: JsonValue, other: JsonValue): boolean =>
+  one === other || (typeof one === "object" && typeof other === "object" && canonical(one) === canonical(other));
+
+/** The answers that many languages take for no. */
+export const isFalsy = (answer: JsonValue): boolean =>
+  answer === null || isBlank(answer) || flagOf(answer) === false || (typeof answer === "number" && answer < 0);
+
+/** Refuses an operation that ends with ok, if one of its fields says otherwise. */
+export function requireSuccess(stated: Stated): void {
+  const { error, answered } = stated;
+  const denial = error !== null && reasonIn(error) !== "success" ? ["error", error] : answered.find(deniesSuccess);
+  if (denial === undefined) return;
+  const [name = "", value] = denial;
+  throw refusal(
+    stated,
+    `this operation ends with ok, but its field "${name}" says ${shown(value)}: record it as fail or info, or ${askAbout(name)}`,
+  );
+}
+
+/** The same for a write, whose result may also be in a field. */
+export function requireAcknowledgement(stated: Stated): void {
+  const { function: name, answered } = stated;
+  requireSuccess(stated);
+  // Under the name of a result, or in place of the value, `false` may say that nothing was written.
+  const [denying] =
+    answered.find(([field, value]) => {
+      const isResult = roleOf(field) === "value" || (roleOf(field) === null && stated.answer === undefined);
+      return isResult && (value === false || deniesSuccess(["status", value]));
+    }) ?? [];
+  if (denying !== undefined)
+    throw refusal(
+      stated,
+      `the field "${denying}" may say that this ${name} failed: ${askAbout(denying, "value", "success")}`,
+    );
+}
+
+/** The refusal of an answer that may mean several things. */
+export function unclear(stated: Stated): MalformedHistory {
+  const { function: name, input, answer } = stated;
+  const results: Readonly<Record<string, string>> = {
+    put: "the value before it",
+    delete: "the value before it, or whether there was one",
+    cas: "the value that it found",
+    add: "the new value of a counter, or whether a set changed",
+    remove: "whether the set changed",
+  };
+  const start = `this ${name} is called with ${shown(input)} and answers ${shown(answer)}`;
+  if (name === "acquire" || name === "release" || answer === null) {
+    const no =
+      isFalsy(answer ?? null) && results[name] === undefined ? "say --write-answer result" : "record it as fail";
+    return refusal(
+      stated,
+      `${start}, which is not plainly yes or no: ${no} if that means no, or say --write-answer ignored if it means yes`,
+    );
+  }
+  const result = results[name] === undefined ? "" : `--write-answer result if it is ${results[name]}, `;
+  return refusal(
+    stated,
+    `${start}: say --write-answer written if that is what it wrote, ${result}or --write-answer ignored`,
+  );
+}
+
+export function lacksValue(stated: Stated): MalformedHistory {
+  const carrier = carrierIn([...stated.called, ...stated.answered], true);
+  const way =
+    carrier === null ? "record one in its call" : `it has the field "${carrier}": ${askAbout(carrier, "value")}`;
+  return refusal(stated, `this ${stated.function} has no value; ${way}`);
+}

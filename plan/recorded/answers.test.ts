@@ -1,0 +1,212 @@
+// An answer that is not plainly yes or no is refused, a field that bears on the meaning is judged or
+// named as not judged, and no harmless value accuses a correct system.
+import { describe, expect, test } from "vitest";
+import { check } from "../../checker/index.js";
+import { readHistory, type JsonValue, type ReadOptions } from "../../history/index.js";
+import { modelFunctions } from "../checkers.js";
+import { judgeDocument } from "./judge-document.js";
+
+/** Each step is `function input -> answer, :more fields`, or a whole line. Each event takes 0.1 s. */
+const edn = (steps: readonly string[], unitsPerEvent = 1e8): string =>
+  steps
+    .flatMap((step, process) => {
+      const [, f, input, answer] = /^(\S+) (.*) -> (.*)$/.exec(step) ?? [];
+      const common = `:process ${process}, :f :${f}, :value`;
+      return f === undefined ? [step] : [`:type :invoke, ${common} ${input}`, `:type :ok, ${common} ${answer}`];
+    })
+    .map((fields, at) => `{:time ${at * unitsPerEvent}, ${fields}}\n`)
+    .join("");
+
+/** The verdict, and all that it says. A refused file is unknown. */
+function judged(steps: readonly string[] | string, asked: ReadOptions = {}) {
+  const document = readHistory(typeof steps === "string" ? steps : edn(steps), asked);
+  if (document instanceof Error) return { valid: "unknown", says: document.message, warnings: [] };
+  const { valid, summary, warnings } = judgeDocument(document, { asked, budget: {} }).verdict;
+  return { valid, says: [summary, ...warnings].join("\n"), warnings };
+}
+
+const saying = (valid: boolean | "unknown", text: string) => ({ valid, says: expect.stringContaining(text) });
+const mutex = { model: "mutex" };
+
+/** For each function, a history that is valid if the answer is no, and a violation if it is yes. */
+const dependents: readonly (readonly [name: string, model: string, steps: (answer: string) => string[]])[] = [
+  ["acquire", "mutex", (answer) => ["acquire nil -> true", `acquire nil -> ${answer}`]],
+  ["release", "mutex", (answer) => ["acquire nil -> nil", "release nil -> true", `release nil -> ${answer}`]],
+  ["write", "register", (answer) => ["write 1 -> true", `write 2 -> ${answer}`, "read nil -> 1"]],
+  ["cas", "cas-register", (answer) => ["write 1 -> 1", "cas [1 2] -> true", `cas [1 3] -> ${answer}`]],
+  ["append", "kv-append", (answer) => ['append "a" -> true', `append "b" -> ${answer}`, 'read nil -> "a"']],
+  ["enqueue", "total-queue", (answer) => ["enqueue 1 -> true", `enqueue 2 -> ${answer}`, "drain nil -> [1]"]],
+  ["broadcast", "eventual-set", (answer) => ["broadcast 1 -> true", `broadcast 2 -> ${answer}`, "read nil -> [1]"]],
+];
+const yes = ["true", '"true"', '"OK"', ":ok", "{:ok true}"];
+const no = ["false", '"false"', '"no"', ":fail", '"refused"', "{:ok false}", '{"success" false}'];
+const unclear = [
+  ...["nil", "0", "-1", '""', '"0"', "[]", ":busy", ":timeout", '"lock is held by 7"', '"ERR_42"'],
+  ...['[:error "full"]', '{:error "full"}', "{:granted false}", '{:type "error"}', "{:ok false, :error :timeout}"],
+];
+
+describe.for(dependents)("the answer of %s", ([, model, steps]) => {
+  const verdicts = (answers: readonly string[]) => answers.map((one) => [one, judged(steps(one), { model }).valid]);
+  test("counts if it is plainly yes", () => expect(verdicts(yes)).toEqual(yes.map((one) => [one, false])));
+  test("counts if it is plainly no", () => expect(verdicts(no)).toEqual(no.map((one) => [one, true])));
+  test("is refused otherwise", () => expect(verdicts(unclear)).toEqual(unclear.map((one) => [one, "unknown"])));
+});
+
+test.for<readonly [string, string[]]>([
+  ["set", ["add 1 -> 1", "add 2 -> ANSWER", "read nil -> [1]"]],
+  ["set-full", ["add 1 -> 1", "add 2 -> ANSWER", "read nil -> [1]"]],
+  ["kv", ["write 1 -> 1", "delete nil -> ANSWER", "read nil -> 1"]],
+  ["native-set", ["set-add 1 -> 1", "set-add 2 -> ANSWER", "set-get nil -> [1]"]],
+  ["unique-ids", ["generate nil -> ANSWER", "generate nil -> ANSWER"]],
+  ["queue", ["enqueue 1 -> 1", "dequeue nil -> 1", "dequeue nil -> ANSWER"]],
+])("%s accuses nobody of an answer that may mean no", ([model, steps]) => {
+  for (const answer of ["false", '""', ":fail", '"timed out"']) {
+    const filled = steps.map((step) => step.replace("ANSWER", answer));
+    expect(judged(filled, { model }).valid, answer).toBe("unknown");
+  }
+});
+
+test("a transfer that answers no was not acknowledged", () => {
+  const bank = (answer: string) =>
+    judged(["read nil -> [5 5]", `transfer {:amount 9} -> ${answer}`, "read nil -> [5 5]"], { model: "bank" }).valid;
+  expect(["true", "false", '"too little money"'].map(bank)).toEqual([true, "unknown", "unknown"]);
+});
+
+test("the library refuses such answers too, and names the fields that it does not judge", async () => {
+  const history = (output: JsonValue, more = {}) => [
+    { process: 0, function: "enqueue", input: 1, output, callNs: 1, returnNs: 2, ...more },
+    { process: 0, function: "dequeue", input: null, output: 1, callNs: 3, returnNs: 4 },
+  ];
+  for (const output of ["false", "", 0, "queue is full", { ok: false }, ["error"]])
+    expect((await check(history(output), "queue")).valid, JSON.stringify(output)).toBe("unknown");
+  expect(await check(history({ revision: 3 }, { priority: 2, debug: 1 }), "queue")).toMatchObject({
+    valid: true,
+    warnings: ['these fields were not judged: "priority" (item 0), "revision" (item 0)'],
+  });
+});
+
+describe("a lock", () => {
+  const twice = (first: string, second: string) => [`acquire nil -> ${first}`, `acquire nil -> ${second}`];
+  const inTurn = (first: string, second: string) => twice(first, second).toSpliced(1, 0, "release nil -> nil");
+
+  test("takes the user's word on an unclear answer, but never against a plain no", () => {
+    expect(judged(twice("1", "0"), { ...mutex, writeAnswer: "result" }).valid).toBe(true);
+    expect(judged(twice('"OK"', "nil"), { ...mutex, writeAnswer: "result" }).valid).toBe(true);
+    expect(judged(twice('"ann"', '"bob"'), { ...mutex, writeAnswer: "ignored" }).valid).toBe(false);
+    expect(judged(twice('"ann"', "false"), { ...mutex, writeAnswer: "ignored" }).valid).toBe(true);
+  });
+
+  test.for([
+    ["acquire nil -> 21", "release 21 -> 21", true],
+    ["acquire 5000 -> 21", "release 21 -> nil", true],
+    ['acquire "a" -> "a"', "release nil -> nil", true],
+    ['acquire {:owner "a", :wait 5} -> true', 'release {:owner "a"} -> true', true],
+    ['acquire "a" -> "a"', 'release "b" -> "b"', false],
+  ] as const)("%s and %s is valid: %s", ([acquire, release, valid]) => {
+    expect(judged([acquire, release], mutex).valid).toBe(valid);
+  });
+
+  test.for([
+    ["9", "4"],
+    ['"9"', '"4"'],
+    ["{:token 9}", "{:token 4}"],
+  ] as const)("asks whether %s and %s are fencing tokens", ([high, low]) => {
+    expect(judged(inTurn(high, low), mutex)).toMatchObject(saying("unknown", "--write-answer token"));
+    expect(judged(inTurn(high, low), { ...mutex, writeAnswer: "token" })).toMatchObject(saying(false, "token"));
+    expect(judged(inTurn(high, low), { ...mutex, writeAnswer: "ignored" }).valid).toBe(true);
+    expect(judged(inTurn(low, high), mutex).valid).toBe(true);
+  });
+
+  test("that may expire is not accused until the user says so", () => {
+    for (const steps of [twice("nil, :ttl-ms 5", "nil"), ["acquire {:ttl-ms 5} -> true", "acquire nil -> true"]]) {
+      expect(judged(steps, mutex)).toMatchObject(saying("unknown", "--field ttl-ms=ignored"));
+      expect(judged(steps, { ...mutex, fields: { "ttl-ms": "ignored" } }).valid).toBe(false);
+    }
+  });
+});
+
+describe("two leases at once", () => {
+  const leases = ["lease-acquire {:ttl_ms 60000} -> 1", "lease-acquire {:ttl_ms 60000} -> 2"];
+  const after = (fault: string) => [`:type :info, :process :nemesis, :f :${fault}`, ...leases];
+
+  test("are a violation if the file records no fault that may move a clock", () => {
+    expect(judged(leases)).toMatchObject(saying(false, "a clock that jumped unrecorded"));
+    expect(judged(after("start-partition")).valid).toBe(false);
+    expect(judged(after("start"), { functions: { start: "ignored" } }).valid).toBe(false);
+  });
+
+  test("are unknown after another fault, or without nanoseconds", () => {
+    expect(judged(after("start"))).toMatchObject(saying("unknown", "--function start=ignored"));
+    expect(judged(after("bump-clock")).valid).toBe("unknown");
+    expect(judged(edn(leases, 40_000 / 4))).toMatchObject(saying("unknown", "in nanoseconds"));
+    expect(judged(edn(leases).replaceAll(/:time \d+,/g, ""))).toMatchObject(saying("unknown", "in nanoseconds"));
+  });
+});
+
+describe("a field", () => {
+  const withField = (field: string) => ["write 1 -> 1", `read nil -> 1, ${field}`];
+
+  test.for(["version", "revision", "fencing-token", "owner", "expires-at", "priority", "colour"])(
+    ":%s is named as not judged, unless it is ignored",
+    (name) => {
+      expect(judged(withField(`:${name} 3`)).warnings).toEqual([`these fields were not judged: "${name}" (line 4)`]);
+      expect(judged(withField(`:${name} 3`), { fields: { [name]: "ignored" } }).warnings).toEqual([]);
+    },
+  );
+
+  test("of an ordinary history is passed over", () => {
+    const fields = ':index 3, :node "n1", :error nil, :exception nil, :debug {:version 2}, :final? true';
+    expect(judged(withField(fields))).toMatchObject({ valid: true, warnings: [] });
+  });
+
+  test("inside a value is named too", () => {
+    expect(judged(['lease-acquire {:ttl_ms 5, :owner "a"} -> 1']).says).toContain('not judged: "owner" (line 2)');
+  });
+});
+
+describe("--function", () => {
+  test("takes the functions of every kind of model", () => {
+    const some = ["cas", "generate", "transfer", "broadcast", "send", "is-empty", "lease-acquire", "put-entry", "echo"];
+    expect(modelFunctions).toEqual(expect.arrayContaining(some));
+  });
+
+  test("says that a violation holds only if the ignored function changed nothing", () => {
+    const steps = ["write 1 -> 1", "reset nil -> nil", "read nil -> nil"];
+    expect(judged(steps, { functions: { reset: "ignored" } })).toMatchObject(saying(false, "reset changed nothing"));
+  });
+
+  test("renames and ignores Porcupine's functions too", () => {
+    const lines = [7, 8, 7].map((op, at) =>
+      JSON.stringify({ ClientId: at, Input: { Op: op }, Call: 2 * at, Output: 5, Return: 2 * at + 1 }),
+    );
+    const functions = { 7: "generate", 8: "ignored" };
+    expect(judged(lines.join("\n"), { functions })).toMatchObject(saying(false, "given twice"));
+  });
+});
+
+test.for([
+  ["eventual-set", "add", "[5]", "[6]"],
+  ["eventual-set", "broadcast", "[5]", "[6]"],
+  ["eventual-counter", "add", "5", "6"],
+  ["set-full", "add", "[5]", "[6]"],
+] as const)("%s judges the %s of each key by itself", ([model, name, five, six]) => {
+  const writes = [`${name} [0 5] -> [0 5]`, `${name} [1 6] -> [1 6]`];
+  const reads = (...answers: string[]) => answers.map((answer, key) => `read [${key} nil] -> [${key} ${answer}]`);
+  expect(judged([...writes, ...reads(five, six)], { model }).valid).toBe(true);
+  expect(judged([...writes, ...reads(six, five)], { model }).valid).toBe(false);
+});
+
+describe("a first read is not taken for the truth", () => {
+  const transfer = "transfer {:amount 1} -> true";
+  const reads = (...values: string[]) => values.map((value) => `read nil -> ${value}`);
+
+  test("most reads give a bank's total, unless some precede all transfers", () => {
+    const bank = { model: "bank" };
+    expect(judged([transfer, ...reads("[14]", "[20]", "[20]")], bank).says).toContain("14, not 20");
+    expect(judged([...reads("[20]"), transfer, ...reads("[14]", "[14]")], bank).says).toContain("14, not 20");
+  });
+
+  test("most of the first reads give the initial value", () => {
+    expect(judged([...reads("7", "0", "0"), "write 1 -> 1"])).toMatchObject(saying(false, "--initial 0"));
+  });
+});
