@@ -1,90 +1,42 @@
 // Provokes every cause of an unknown verdict. The type of the table requires a case for each.
 import { expect, test } from "vitest";
 import { circumstancesIn, findingsOf } from "./findings.js";
-import type { FaultEvent, HistoryEvent, JsonValue } from "../history/index.js";
+import type { HistoryEvent } from "../history/index.js";
 import { linearizable } from "./built-in.js";
 import { causes, unknownReason, type Cause } from "./common/causes.js";
-import type { Result } from "./common/verdict.js";
-import { judge, type JudgeInput } from "./judge.js";
 import { withoutSymptoms } from "./strength/diagnosis.js";
+import { declared, endNs, endingBy, failing, faultsEnding, inLoad, judged, noting } from "./testing/changed-runs.js";
+import {
+  quietAt,
+  restarting,
+  run,
+  saying,
+  servingNothing,
+  starving,
+  waitedOut,
+  withEvent,
+  withFloors,
+  type Change,
+} from "./testing/changed-runs.js";
 import { wholeRun } from "./testing/run-events.js";
-
-const run = wholeRun({ operations: 240, unknownShare: 0 });
-const endNs = Math.max(...run.events.map((event) => ("time" in event ? event.time : 0)));
-const quietAt = run.events.findIndex((event) => event.type === "phase" && event.phase === "quiet");
-type Change = Partial<JudgeInput>;
-const judged = (change: Change) => judge({ ...run.input, corruptions: { count: 0 }, ...change });
-
-type Call = Extract<HistoryEvent, { type: "invoke" }>;
-
-/** Ends the chosen operations with an error. The model is left out, because writes are missing now. */
-function failing(
-  isChosen: (call: Call, at: number) => boolean,
-  error: (at: number) => string,
-  type: "fail" | "info" = "fail",
-) {
-  const calls = new Map<number, Call>();
-  const renamed = new Map<number, number>();
-  const events = run.events.map((event, at): HistoryEvent => {
-    if (event.type === "invoke") {
-      calls.set(event.process, event);
-      // A process is never used again after an indeterminate operation.
-      renamed.set(event.process, at);
-      return { ...event, process: at };
-    }
-    if (!("process" in event)) return event;
-    const [call, process = 0] = [calls.get(event.process), renamed.get(event.process)];
-    const isFailed = call !== undefined && isChosen(call, at);
-    return isFailed ? { ...event, process, type, output: null, error: error(at) } : { ...event, process };
-  });
-  return { events, checker: saying({ valid: true }) };
-}
-
-const saying = (result: Result) => ({ name: "own", check: () => result });
-const inLoad = (at: number): boolean => at < quietAt;
-const noting = (
-  what: "proxy-died" | "not-settled" | "dropped-arrivals" | "lag",
-  detail: JsonValue,
-  timeNs = endNs + 1,
-) => ({ type: "runner", time: timeNs, what, detail }) as const;
-const withEvent = (...more: readonly HistoryEvent[]) => ({ events: [...run.events, ...more] });
-const withFloors = (floors: JudgeInput["floors"]): Change => ({ floors: { ...run.input.floors, ...floors } });
-
-/** Replaces one stage of the faults, and drops their later ones. */
-function faultsEnding(at: FaultEvent["stage"], stage: FaultEvent["stage"], evidence: JsonValue): Change {
-  const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
-  const events = run.events.flatMap((event) => {
-    if (event.type !== "fault" || stages.indexOf(event.stage) < stages.indexOf(at)) return [event];
-    return event.stage === at ? [{ ...event, stage, evidence }] : [];
-  });
-  return { events };
-}
-
-/** The run goes on beyond the bound for recovery. */
-const waitedOut = <T extends { events: readonly HistoryEvent[] }>(change: T): T => ({
-  ...change,
-  events: [...change.events, { type: "phase", time: endNs + 6e9, phase: "end" }],
-});
-
-const declared = {
-  keys: [],
-  options: {},
-  declared: { functions: ["get", "put", "cas"], reads: ["get"], finalReads: [] },
-};
-
-const servingNothing = failing(
-  (_, at) => !inLoad(at),
-  () => "no leader",
-);
-
-/** The run lasts beyond the bound for recovery, and a node waits for a processor in that time. */
-function starving<T extends { events: readonly HistoryEvent[] }>(change: T, waitedMs = 900): T {
-  const waits = [1, 2, 3, 4, 5, 6].map((s) => noting("lag", { node: "n2", waited_ms: waitedMs }, endNs + s * 1e9));
-  return { ...change, events: [...change.events, ...waits] };
-}
 
 const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp]> = {
   "test-failed": [withEvent(noting("proxy-died", "exit 137")), /proxy died/, /doctor shows which part of the test/],
+  "disk-full": [endingBy("disk-full"), /n1 exited .* because of this/, /df -i/],
+  "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /memory limit/],
+  "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
+  "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
+  "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
+  "node-not-back": [
+    restarting(
+      failing(
+        ({ node }, at) => !inLoad(at) && node === "n1",
+        () => "refused",
+      ),
+    ),
+    /n1 did not come back after its restart at .*: it runs.*"refused"/,
+    /why that node/,
+  ],
   "not-simulated": [
     {
       interrupted: "n0 needs net",
@@ -352,6 +304,13 @@ test("a cause does not make a run weak that has no test-strength requirements", 
   });
   expect(unknown[0]?.cause).toBe("operations-time-out");
   expect(unknown.map(({ code }) => code)).not.toContain("weak");
+});
+
+test("an unavailable system names the node that did not come back, and is unknown after a full disk", () => {
+  const { events, checker } = restarting(waitedOut(servingNothing));
+  expect(judged({ events, checker }).summary).toMatch(/unavailable\..* Node n1 did not come back/);
+  const full = { type: "runner", time: endNs + 6e9, what: "note", detail: { full_disk: "no room" } } as const;
+  expect(judged({ events: [...events, full], checker }).unknown[0]?.cause).toBe("disk-full");
 });
 
 test("starved nodes never hide a wrong answer", () => {

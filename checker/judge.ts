@@ -5,7 +5,8 @@ import { checkAgreement } from "./checkers/agreement.js";
 import { checkAvailability } from "./checkers/availability.js";
 import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
-import { checkCrashes } from "./checkers/crash.js";
+import { checkCrashes, fullDiskIn } from "./checkers/crash.js";
+import { nodesNotBack } from "./checkers/not-back.js";
 import { touchedKeys } from "./common/access.js";
 import { causesFirst, unknownReason, type Cause } from "./common/causes.js";
 import { all, endingBy, resultsOf, type Checker } from "./common/checker.js";
@@ -117,11 +118,13 @@ export function judge({
       if (client !== null && result.violations.some((one) => ofWrongValues.has(one.class)))
         return downgraded(result, "no-observation", "a broken client may have garbled a value");
       if (result.isBoundByTime !== true) return result;
+      const fullDisk = fullDiskIn(events);
+      if (fullDisk !== null) return downgraded(result, "disk-full", fullDisk);
       if (isStarved(strength)) return downgraded(result, "runner-starved", starved);
       const waits = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
       if (waits[0] != null && !waits.includes(null)) return downgraded(result, "nodes-starved", waits[0]);
       return client === null
-        ? result
+        ? namingNodes(result, run)
         : downgraded(result, "no-observation", "a broken client shows nothing of a group");
     })
     .map((result) => byClock(result, history, input.clock));
@@ -187,6 +190,14 @@ function downgraded(result: CheckerResult, cause: Cause, explanation: string): C
   return unknownReasons.length === 0
     ? result
     : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...unknownReasons] };
+}
+
+/** Adds the nodes that did not come back to the first violation of a time bound. */
+function namingNodes(result: CheckerResult, run: PackedRun): CheckerResult {
+  const [first, ...others] = result.violations;
+  const notBack = first === undefined ? null : nodesNotBack(run);
+  if (first === undefined || notBack === null) return result;
+  return { ...result, violations: [{ ...first, sentence: `${first.sentence} Node ${notBack}.` }, ...others] };
 }
 
 const ofWrongValues: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);

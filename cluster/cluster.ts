@@ -3,6 +3,7 @@ import type { Checker } from "../checker/index.js";
 import type { FaultHost, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
+import type { UnknownEnd } from "./crashes.js";
 import type { Interceptors } from "./real/interceptor/contract.js";
 import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
@@ -78,6 +79,14 @@ export function partOf<Name extends keyof Parts>(cluster: Partial<Parts>, name: 
   return part;
 }
 
+/** A panic that a default pattern has found in a log. */
+export interface Panic {
+  readonly line: string;
+  /** Only a dying process prints it. */
+  readonly isCertain: boolean;
+  readonly isException: boolean;
+}
+
 /** Things that a cluster reports while it runs. */
 export type ClusterEvent =
   | { readonly type: "started"; readonly node: NodeName; readonly pid: number | null; readonly incarnation: string }
@@ -88,7 +97,14 @@ export type ClusterEvent =
       readonly signal: string | null;
       /** True if Minos asked for it, or if a rule in `ExpectedExits` allows it. */
       readonly expected: boolean;
+      /** The last lines of the life that has ended. */
       readonly logTail: readonly string[];
+      readonly panic?: Panic | undefined;
+      /** What the engine knows about a cause outside of Minos and the node. */
+      readonly outside?: "out-of-memory" | "signal" | undefined;
+      readonly unknown?: UnknownEnd;
+      /** The node counts on a supervisor, so the cluster starts it again. */
+      readonly restarts?: true;
       /** The exit decides the verdict, and nothing after it is judged. */
       readonly endsRun?: true;
     }
@@ -104,12 +120,18 @@ export type ClusterEvent =
     }
   /** A line that the user asked to see at once. It is not recorded. */
   | { readonly type: "output"; readonly line: string }
-  | { readonly type: "panic"; readonly node: NodeName; readonly line: string }
+  | {
+      readonly type: "panic";
+      readonly node: NodeName;
+      readonly line: string;
+      readonly isException?: true;
+      readonly unknown?: UnknownEnd;
+    }
   | { readonly type: "proxy-died"; readonly detail: string }
   /** `endsRun`: the machine has failed, or a client if `cause` says so. Later events say nothing about the system. */
   | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }
-  /** A harmless event for the run's record, such as a recreated proxy. */
-  | { readonly type: "notice"; readonly detail: string };
+  /** A harmless event for the run's record, such as a recreated proxy. After `isDiskFull`, no node is blamed for a delay. */
+  | { readonly type: "notice"; readonly detail: string; readonly isDiskFull?: true };
 
 export interface BootReport {
   readonly bootMs: number;

@@ -17,9 +17,9 @@ function judged(event: ClusterEvent, ...rules: readonly ExitRule[]): readonly Cl
 test.for([exit, panic])("an end is a crash without a rule of its node that is in force and allows it: $type", (end) => {
   const other = { ...end, node: nodeName("n2") };
   expect(judged(end)).toEqual([end]);
-  expect(judged(other, { cause: "design" })).toEqual([other]);
-  expect(judged(end, { cause: "design", until: () => true })).toEqual([end]);
-  expect(judged(end, { cause: "design", allows: () => false })).toEqual([end]);
+  expect(judged(other, { cause: "membership" })).toEqual([other]);
+  expect(judged(end, { cause: "membership", until: () => true })).toEqual([end]);
+  expect(judged(end, { cause: "membership", allows: () => false })).toEqual([end]);
 });
 
 test("an allowed exit is expected, and an allowed panic becomes what its rule reports", () => {
@@ -29,18 +29,32 @@ test("an allowed exit is expected, and an allowed panic becomes what its rule re
 });
 
 test("no rule hears of an exit that Minos asked for, or of any other event", () => {
-  const rule = { cause: "design", report: () => expect.unreachable() } as const;
+  const rule = { cause: "membership", report: () => expect.unreachable() } as const;
   for (const event of [allowed, { type: "started", node, pid: 1, incarnation: "1" } as const])
     expect(judged(event, rule)).toEqual([event]);
 });
 
 test("the order of the causes chooses among rules, and a rule that refuses leaves the end to the next", () => {
   const ruleOf = (cause: ExitRule["cause"]): ExitRule => ({ cause, report: () => [{ type: "notice", detail: cause }] });
-  const [first, last] = [ruleOf("interceptor"), ruleOf("full-results-disk")];
+  const [first, last] = [ruleOf("interceptor"), ruleOf("damaged-disk")];
   expect(judged(exit, last, first)).toEqual([allowed, { type: "notice", detail: "interceptor" }]);
-  expect(judged(panic, last, { ...first, allows: () => false })).toMatchObject([{ detail: "full-results-disk" }]);
+  expect(judged(panic, last, { ...first, allows: () => false })).toMatchObject([{ detail: "damaged-disk" }]);
 });
 
 test("a new rule replaces the one with the same cause", () => {
   expect(judged(exit, { cause: "damaged-disk" }, { cause: "damaged-disk", allows: () => false })).toEqual([exit]);
+});
+
+test("a rule for one life ends with the next start of its node", () => {
+  const exits = new ExpectedExits();
+  exits.expectExit(node, { cause: "damaged-disk", until: exits.untilRestart(node) });
+  expect(exits.judge(exit)).toEqual([allowed]);
+  exits.judge({ type: "started", node, pid: 1, incarnation: "2" });
+  expect(exits.judge(exit)).toEqual([exit]);
+});
+
+test("after a failure of the machine, the end of another node is unknown too", () => {
+  const exits = new ExpectedExits();
+  exits.judge({ ...exit, outside: "out-of-memory" });
+  expect(exits.judge({ ...panic, node: nodeName("n2") })).toMatchObject([{ unknown: { cause: "out-of-memory" } }]);
 });

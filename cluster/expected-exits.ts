@@ -1,12 +1,13 @@
-// Decides which ends of nodes are crashes. Whatever gives a node a reason to end enters a rule here.
+// Gathers the evidence about the ends of nodes, and reports what `judgeEnd` makes of it. Whatever gives a node
+// a reason to end enters a rule here.
 import type { ClusterEvent } from "./cluster.js";
+import { judgeEnd, type Evidence, type NodeEnd, type UnknownEnd } from "./crashes.js";
 import type { NodeName } from "./names.js";
 
-/** An exit, or a line in a node's log that means a panic. */
-export type NodeEnd = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
+export type { NodeEnd };
 
 /** Why a node may end. If several rules allow an end, the first cause in this list reports it. */
-const causes = ["interceptor", "design", "membership", "damaged-disk", "full-results-disk"] as const;
+const causes = ["interceptor", "membership", "damaged-disk"] as const;
 
 export interface ExitRule {
   /** A node has one rule for each cause, so a new one replaces the old one. */
@@ -28,23 +29,63 @@ export const panicAsNotice =
 /** The register of expected exits of one cluster. */
 export class ExpectedExits {
   readonly #rules = new Map<NodeName, Partial<Record<ExitRule["cause"], ExitRule>>>();
+  readonly #sources: ((node: NodeName) => Evidence)[] = [];
+  readonly #starts = new Map<NodeName, number>();
+  /** The first failure of the test or the machine. Any later end may follow from it. */
+  #failure: UnknownEnd | undefined;
 
   expectExit(node: NodeName, rule: ExitRule): void {
     this.#rules.set(node, { ...this.#rules.get(node), [rule.cause]: rule });
   }
 
-  /**
-   * Returns the events to report for one that was observed. An end is a crash unless Minos asked for it or a
-   * rule allows it. So each panic that is left is a crash, and so is each exit that is not `expected`.
-   */
+  /** An `until` that lets a rule last for the present life of the node, and no other. */
+  untilRestart(node: NodeName): () => boolean {
+    const starts = this.#starts.get(node);
+    return () => this.#starts.get(node) !== starts;
+  }
+
+  /** `source` is asked at each end that Minos did not ask for. A field of a later source replaces that of an earlier one. */
+  addEvidence(source: (node: NodeName) => Evidence): void {
+    this.#sources.push(source);
+  }
+
+  /** Returns the events to report for one that was observed. Each end that is left is a crash, unless it is `expected` or `unknown`. */
   judge(event: ClusterEvent): readonly ClusterEvent[] {
+    if (event.type === "started") this.#starts.set(event.node, (this.#starts.get(event.node) ?? 0) + 1);
+    if (event.type === "proxy-died" || (event.type === "error" && event.endsRun === true && event.cause === undefined))
+      this.#failure ??= { cause: "test-failed", why: `a part of the test had failed: ${event.detail.split("\n")[0]}` };
     if (event.type !== "panic" && (event.type !== "exited" || event.expected)) return [event];
-    for (const cause of causes) {
-      const rule: ExitRule | undefined = this.#rules.get(event.node)?.[cause];
-      if (rule === undefined || rule.until?.() === true || rule.allows?.(event) === false) continue;
-      const reported = rule.report?.(event) ?? [];
-      return event.type === "exited" ? [{ ...event, expected: true }, ...reported] : reported;
+    const { node } = event;
+    const rule = causes
+      .map((cause) => this.#rules.get(node)?.[cause])
+      .find((one) => one !== undefined && one.until?.() !== true && one.allows?.(event) !== false);
+    const known: Evidence = { hasReason: rule !== undefined, failure: this.#failure };
+    const judged = judgeEnd(
+      event,
+      this.#sources.reduce((all, source) => ({ ...all, ...source(node) }), known),
+    );
+    if (judged.is === "violation") return [event];
+    const restarts = judged.restarts && { restarts: judged.restarts };
+    if (judged.is === "unknown") {
+      const { cause, why } = judged.unknown;
+      if (isOfMachine(judged.unknown)) this.#failure ??= { cause, why: `${node} had ended before: ${why}` };
+      return [{ ...event, ...restarts, unknown: judged.unknown }];
     }
-    return [event];
+    if (event.type === "panic") return (rule === undefined ? panicAsNotice("by design") : rule.report)?.(event) ?? [];
+    const reports: Record<typeof judged.as, readonly ClusterEvent[]> = {
+      reason: rule?.report?.(event) ?? [],
+      design: [{ type: "notice", detail: `${node} ended with code ${event.code}, as its declared design allows` }],
+      job: [
+        {
+          type: "output",
+          line: `${node} is a job and has finished; list it in x-minos.exclude, so that it runs only once`,
+        },
+      ],
+    };
+    return [{ ...event, ...restarts, expected: true }, ...reports[judged.as]];
   }
 }
+
+/** Whether the machine or the test has failed, so that the rest of the run would say nothing about the system. */
+export const isOfMachine = ({ cause }: UnknownEnd): boolean =>
+  cause !== "may-exit-by-design" && cause !== "may-be-a-job";

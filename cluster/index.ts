@@ -26,6 +26,8 @@ export { interceptorInside, type NodeInterceptor } from "./real/interceptor/node
 export { whyNoInterceptors } from "./real/interceptor/program.js";
 export * from "./clients/invoke-client.js";
 export * from "./damage.js";
+export type { Evidence } from "./crashes.js";
+export * from "./real/disk-room.js";
 export * from "./expected-exits.js";
 export * from "./clients/library-client.js";
 export * from "./common/limit.js";

@@ -263,8 +263,13 @@ export interface System extends Upgradable {
   readonly documentedWeaknesses?: readonly DocumentedWeakness[];
   /** A verdict names these as a possible cause. The violation stays one. */
   readonly libraryFlaws?: readonly LibraryFlaw[];
-  /** A log line that matches means a crash, even when the process lives on. */
+  /** A log line that matches means a crash, even when the process lives on. The panics of common runtimes need no pattern. */
   readonly crashPatterns: readonly RegExp[];
+  /**
+   * Its nodes, or these, end by design when something fails, and count on a supervisor. Minos starts them again after
+   * an exit with a code. A fatal signal or a panic is still a crash. Default: false.
+   */
+  readonly mayExit?: boolean | readonly string[];
   /** Paths below the data directory that are kept in the results folder. */
   readonly filesToCollect: readonly string[];
   readonly wipedNodeMayRejoin: boolean;

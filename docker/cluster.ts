@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import type Docker from "dockerode";
 import {
   allOrFirstError,
+  exitOnDamage,
   made,
   peerPortsOf,
   RealCluster,
@@ -183,6 +184,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
           interceptor: this.interceptors.of(node),
           follower: this.followLog(node),
           volume,
+          filledPath: volume === "limited" ? dataDirectory : undefined,
           emit: (event) => this.emit(event),
           isEngineStopping: () => this.#isEngineStopping(),
         });
@@ -266,7 +268,10 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       // A node may exit on a full disk, because it must not acknowledge what it cannot store.
       if (!this.damaged.has(node)) this.markDamaged(node, "full");
       await made(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
-      if (!full && this.damaged.get(node) === "full") this.damaged.delete(node);
+      if (full || this.damaged.get(node) !== "full") return;
+      this.damaged.delete(node);
+      // The life that has met the error may end later.
+      this.exits.expectExit(node, { ...exitOnDamage("full"), until: this.exits.untilRestart(node) });
     },
     observeDisk: (node) => made(this.#disks, "disks of a limited size")("measure", node),
   };

@@ -16,12 +16,14 @@ import { ask, EngineError, inspect, startLimit } from "./engine.js";
 import { endsContainer, type ContainerEvent } from "./events.js";
 import { ContainerLog } from "./log.js";
 import { NodeLimits, type NodeLimitsOptions } from "./node-limits.js";
-import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime, treeOf } from "./process.js";
+import { cpuTimeOfTree, diskPathsOf, isFrozen, readCgroups, throttledTime, treeOf } from "./process.js";
 import { continueProcesses, processesOf, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
   readonly follower: LogFollower;
   readonly interceptor?: NodeInterceptor | undefined;
+  /** The folder in the container whose disk a fault may fill. */
+  readonly filledPath?: string | undefined;
   readonly emit: (event: ClusterEvent) => void;
   /** Whether the engine is shutting down. Asked when a node got a signal from outside Minos. */
   readonly isEngineStopping: () => Promise<boolean>;
@@ -62,6 +64,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   #cgroups: Cgroups | null = null;
   /** The processes got SIGSTOP and no SIGCONT yet. */
   #held = false;
+  #diskPaths: readonly string[] = [];
 
   constructor(readonly options: Options) {
     this.node = options.node;
@@ -97,7 +100,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (this.#incarnation !== null) await Promise.race([this.#incarnation.reported, elapse(reportWithinMs)]);
     await this.beforeStart();
     const container = this.container();
-    await this.options.interceptor?.beforeStart(this.options.follower);
+    await this.options.follower.beginLife();
+    this.options.interceptor?.beforeStart();
     await this.log.follow(docker, container, node);
     this.#incarnation = new Incarnation();
     await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
@@ -105,8 +109,10 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   async #reportStart(): Promise<void> {
-    const { pid, incarnation } = await this.observe();
+    const inspection = await this.inspect();
+    const { pid, incarnation } = await this.#observation(inspection);
     this.#cgroups = pid === null ? null : readCgroups(pid, this.container().id);
+    if (this.#cgroups !== null) this.#diskPaths = diskPathsOf(inspection, this.options.filledPath);
     if (incarnation !== null) this.options.emit({ type: "started", node: this.node, pid, incarnation });
   }
 
@@ -115,6 +121,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (incarnation === null) throw new ClusterError(`${this.node} has not been started`);
     const before = incarnation.asked;
     incarnation.asked = signal;
+    this.options.follower.expectEnd();
     this.options.interceptor?.expectEnd(signal);
     try {
       await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
@@ -166,6 +173,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (how === null) return this.limits.restoreMemory();
     if (this.#incarnation === null) throw new ClusterError(`${this.node} has not been started`);
     this.#incarnation.asked = "out-of-memory";
+    this.options.follower.expectEnd();
     this.options.interceptor?.expectEnd("out-of-memory");
     await this.limits.exhaustMemory();
   }
@@ -188,7 +196,14 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   async observe(): Promise<ProcessObservation> {
-    const { Id, State } = await this.inspect();
+    return this.#observation(await this.inspect());
+  }
+
+  diskPaths(): readonly string[] {
+    return this.#diskPaths;
+  }
+
+  async #observation({ Id, State }: Docker.ContainerInspectInfo): Promise<ProcessObservation> {
     const never = State.Status === "created";
     const ended = !State.Running;
     const pid = State.Pid > 0 ? State.Pid : null;
@@ -253,15 +268,13 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const { asked } = incarnation;
     const isAsked =
       asked === "out-of-memory" ? outOfMemory : asked === "SIGKILL" ? signal === "SIGKILL" : asked !== null;
-    emit({
-      type: "exited",
-      node,
-      code: signal === null ? code : null,
-      signal,
-      expected: isAsked || (incarnation.signalled && (await this.options.isEngineStopping())),
-      logTail: await this.log.tail(),
-    });
-    void this.options.follower.finishLine();
+    const expected = isAsked || (incarnation.signalled && (await this.options.isEngineStopping()));
+    const outside = outOfMemory ? "out-of-memory" : incarnation.signalled && asked === null ? "signal" : undefined;
+    const status = { code: signal === null ? code : null, signal };
+    await this.log.drained();
+    await this.options.follower.endLife((said) =>
+      emit({ type: "exited", node, ...status, expected, outside, ...said }),
+    );
   }
 
   /** A command that joins the container's namespaces, because `docker exec` fails while paused. */

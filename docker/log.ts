@@ -72,10 +72,14 @@ export class ContainerLog {
     return { writable: new Writable({ write }), flush };
   }
 
-  /** The last lines; waits a moment for those that are still under way. */
-  async tail(): Promise<readonly string[]> {
+  /** Waits a moment for the lines that are still under way. */
+  async drained(): Promise<void> {
     await Promise.race([this.#open, elapse(lastLinesMs, undefined, { ref: false })]);
-    return readTail(this.path);
+  }
+
+  async tail(): Promise<readonly string[]> {
+    await this.drained();
+    return this.follower?.tail() ?? readTail(this.path);
   }
 
   /** Adds a line from Minos to the log. */

@@ -1,5 +1,6 @@
 // Reads a container's processes from the host's kernel. The answers are null if the host cannot see
 // them, as with an engine in a virtual machine. Reads take microseconds and are synchronous.
+import type Docker from "dockerode";
 import { namesIn, parseCgroups, parseThrottling, readProcess, readText, type Cgroups } from "../cluster/index.js";
 
 const root = "/sys/fs/cgroup";
@@ -10,6 +11,22 @@ export function readCgroups(pid: number, containerId: string): Cgroups | null {
   const text = readText(`/proc/${pid}/cgroup`);
   // If the engine runs on another kernel, this pid is an unrelated process.
   return text === null || !text.includes(containerId) ? null : parseCgroups(text);
+}
+
+/**
+ * Paths that lead to the disks of a container: the engine's data root, and each mount that it may write, except `filled`.
+ * Only root can follow those through /proc, which also reach disks that the host has not mounted.
+ */
+export function diskPathsOf(
+  { State, Mounts, HostsPath }: Docker.ContainerInspectInfo,
+  filled?: string,
+): readonly string[] {
+  const mounts = Mounts.filter(({ RW, Destination }) => RW && Destination !== filled);
+  return [
+    HostsPath.replace(/\/containers\/[^/]+\/hosts$/, ""),
+    ...mounts.map(({ Source }) => Source),
+    ...["/", ...mounts.map(({ Destination }) => Destination)].map((path) => `/proc/${State.Pid}/root${path}`),
+  ];
 }
 
 /** The possible folders of a control group, in versions 1 and 2. */

@@ -15,6 +15,7 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   "nothing-to-judge": "Nothing was answered that could be judged.",
   malformed: "The history is malformed and cannot be judged.",
   "not-applicable": "The model does not fit this history.",
+  "node-ended": "A node ended by itself, and Minos cannot tell whether that is its design or a crash.",
 };
 
 /** The result of the checker of transactions, if it ran. */

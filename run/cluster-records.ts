@@ -34,12 +34,19 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       return { type: "node", node, what: "started", expected: true, detail: { pid, incarnation } };
     }
     case "exited": {
-      const { node, code, signal, expected, logTail } = event;
-      const detail = { code, signal, log_tail: expected ? [] : logTail.slice(-tailLines) };
+      const { node, code, signal, expected, logTail, panic, unknown } = event;
+      const more = {
+        ...(panic?.isCertain === true && !expected && { panic: panic.line }),
+        ...(unknown && { unknown: { ...unknown } }),
+      };
+      const detail = { code, signal, log_tail: expected ? [] : logTail.slice(-tailLines), ...more };
       return { type: "node", node, what: "exited", expected, detail };
     }
-    case "panic":
-      return { type: "node", node: event.node, what: "panic", expected: false, detail: { line: event.line } };
+    case "panic": {
+      const { node, line, unknown } = event;
+      const detail = { line, ...(unknown && { unknown: { ...unknown } }) };
+      return { type: "node", node, what: "panic", expected: false, detail };
+    }
     case "protocol-error": {
       const { node, mistake, sentence, thread } = event;
       return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, sentence, thread } };
@@ -49,7 +56,7 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     case "proxy-died":
       return { type: "runner", what: "proxy-died", detail: event.detail };
     case "notice":
-      return { type: "runner", what: "note", detail: event.detail };
+      return { type: "runner", what: "note", detail: event.isDiskFull ? { full_disk: event.detail } : event.detail };
     case "error":
       return { type: "runner", what: "cluster-error", detail: event.detail };
   }

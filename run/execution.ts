@@ -1,7 +1,14 @@
 // The one execution of a test: boots the cluster, loads it under faults, and takes it down again.
 // Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
 import type { NodeDecisions, Violation } from "../checker/index.js";
-import { DescriptionError, type Cluster, type Driver, type NodeName, type Runtime } from "../cluster/index.js";
+import {
+  lacksRoom,
+  DescriptionError,
+  type Cluster,
+  type Driver,
+  type NodeName,
+  type Runtime,
+} from "../cluster/index.js";
 import { createRandom, messageOf, Recorder } from "../history/index.js";
 import {
   kindsWith,
@@ -21,7 +28,6 @@ import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
 import { servingIn } from "./prepare.js";
 import { noProgress, type RunObserver } from "./progress.js";
-import { lacksRoom } from "./real/disk-room.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { backgroundReaderCount, runBackgroundReaders } from "./real/background-readers.js";
 import { realRuntime } from "./real/runtime.js";

@@ -32,6 +32,7 @@ const systemSchema = {
   ...optional(object, "membership", "unsupportedFaults"),
   ...optional(method, "setUp", "decisions", "clientsAt", "wrapDriver", "deterministic"),
   ...optional(method, "upgradeTo", "runningVersion", "completeUpgrade"),
+  ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
   ...optional(anything, "checker"),
 } satisfies SchemaOf<System>;
 

@@ -131,13 +131,14 @@ export function reportInputOf({
 }: ReportOfRun): Omit<ReportInput, "events"> {
   const known = environment instanceof DamagedFile ? null : environment;
   const zeroMs = known?.clock_zero_unix_ms ?? null;
-  const causeNs = verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
+  const cause = verdict.violations.find(({ timeNs }) => timeNs !== null);
+  const [causeNs, isOneLife] = [cause?.timeNs ?? null, cause?.class === "crash"];
   // Minos itself writes the logs of simulated nodes, so they add nothing.
   const logs =
     known?.virtual_time === true
       ? []
       : storedNodes(directory).flatMap(
-          (node) => logExcerpt({ folder: join(directory.path, "nodes", node), node, zeroMs, causeNs }) ?? [],
+          (node) => logExcerpt({ folder: join(directory.path, "nodes", node), node, zeroMs, causeNs, isOneLife }) ?? [],
         );
   const trace = orDamage(() => readTrace(directory));
   const leftOut = [environment, trace].flatMap((part) =>

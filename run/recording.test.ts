@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { isCrash } from "../checker/index.js";
 import { ClientFailed, ExpectedExits, nodeName, type ClusterEvent } from "../cluster/index.js";
 import { FileSink, Recorder } from "../history/index.js";
 import { Recording } from "./recording.js";
@@ -56,7 +57,7 @@ function following(isFullNow: () => boolean, exits?: ExpectedExits) {
   const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
   const recording = new Recording(() => undefined);
   let listener: ((event: ClusterEvent) => void) | undefined;
-  recording.follow({ nodes: [node], exits, onEvent: (given) => void (listener = given) }, isFullNow);
+  recording.follow({ exits, onEvent: (given) => void (listener = given) }, isFullNow);
   recording.begin(recorder);
   const emit = (event: ClusterEvent): void => (exits?.judge(event) ?? [event]).forEach((one) => listener?.(one));
   return { recorder, recording, emit };
@@ -67,7 +68,7 @@ function afterCrash(crash: ClusterEvent, ...fullness: boolean[]) {
   let isFull = false;
   const { recorder, recording, emit } = following(() => isFull, new ExpectedExits());
   for (isFull of fullness) emit(crash);
-  const accusations = recorder.history.others.filter((event) => event.type === "node" && !event.expected).length;
+  const accusations = recorder.history.others.filter((event) => event.type === "node" && isCrash(event)).length;
   return { accusations, brokenOff: recording.brokenOff?.reason ?? null, diskFull: recording.diskFull };
 }
 
@@ -84,8 +85,33 @@ test("a crash on a full disk aborts a run that has a violation, ends its waits a
   const { recorder, recording, emit } = following(() => true);
   recording.cut({ reason: "a violation was seen", cause: "violation" });
   emit({ type: "exited", node, code: 1, signal: null, expected: false, logTail: ["ENOSPC"], endsRun: true });
-  expect([recording.brokenOff?.reason, recording.decided.signal.aborted]).toEqual([recording.diskFull, true]);
+  expect([recording.brokenOff?.cause, recording.decided.signal.aborted]).toEqual(["infrastructure", true]);
   expect(JSON.stringify(recorder.history.others.at(-1))).toContain("ENOSPC");
+});
+
+test("a restart policy counts during a fault and for five seconds after it", () => {
+  let nowS = 0;
+  const recording = new Recording(() => undefined);
+  const exits = new ExpectedExits();
+  exits.addEvidence(() => ({ restartPolicy: "always" }));
+  recording.follow({ exits, onEvent: () => undefined }, () => false);
+  recording.begin(new Recorder({ clock: () => nowS * 1e9, sink: null, header: {} as never }));
+  const fault = { type: "fault", fault: 0, kind: "pause", spec: {}, targets: ["n1"], evidence: null } as const;
+  const steps = [
+    [0, null],
+    [1, "requested"],
+    [20, "confirmed-off"],
+    [24, null],
+    [26, null],
+  ] as const;
+  const isUnknown = steps.map(([atS, stage]) => {
+    nowS = atS;
+    recording.record(stage === null ? { type: "runner", what: "note", detail: "" } : { ...fault, stage });
+    return exits
+      .judge({ type: "exited", node, code: 3, signal: null, expected: false, logTail: [] })
+      .some((one) => "unknown" in one);
+  });
+  expect(isUnknown).toEqual([false, true, true, true, false]);
 });
 
 test("the error's class or the event's cause says that a client ended the run, whatever the message is", () => {

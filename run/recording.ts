@@ -1,7 +1,7 @@
-// Records a run, and why it ended early. A full disk ends the run without a crash.
+// Records a run, and why it ended early. A failure of the machine ends the run without a crash.
 import { setMaxListeners } from "node:events";
 import { messageOf, SinkError, type Recorder } from "../history/index.js";
-import { ClientFailed, ExpectedExits, type Cluster, type ClusterEvent, type NodeEnd } from "../cluster/index.js";
+import { ClientFailed, ExpectedExits, isOfMachine, type Cluster, type ClusterEvent } from "../cluster/index.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
 
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
@@ -9,6 +9,9 @@ export interface CutShort {
   readonly reason: string;
   readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
 }
+
+/** For this long after its end, a fault may still be the cause of an exit. */
+const afterFaultMs = 5_000;
 
 export class Recording {
   /** Ends the faults. After a violation, clients continue until the system has settled. */
@@ -71,15 +74,14 @@ export class Recording {
     }
   }
 
-  /** Records the cluster's events. No node is blamed once the disk that it shares with the run has been full. */
-  follow(cluster: Pick<Cluster, "nodes" | "exits" | "onEvent">, isFullNow: () => boolean): void {
+  /** Records the cluster's events, and adds what only the run knows to the evidence about the ends of nodes. */
+  follow(cluster: Pick<Cluster, "exits" | "onEvent">, isFullNow: () => boolean): void {
     const exits = cluster.exits ?? new ExpectedExits();
-    for (const node of cluster.nodes)
-      exits.expectExit(node, {
-        cause: "full-results-disk",
-        allows: () => this.isOn && (this.#diskFull !== null || isFullNow()),
-        report: (end) => this.#endOnFullDisk(end),
-      });
+    exits.addEvidence(() => {
+      if (this.isOn && isFullNow()) this.#diskFull ??= "a node ended while the run's disk had no room";
+      const fullDisk = this.#diskFull !== null && { fullDisk: "the run's disk had no room" };
+      return { isDuringFault: this.#isDuringFault(), ...fullDisk };
+    });
     cluster.onEvent((event) => {
       for (const judged of exits === cluster.exits ? [event] : exits.judge(event)) this.see(judged);
     });
@@ -96,18 +98,24 @@ export class Recording {
     if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
     if (event.type === "exited" && !event.expected)
       this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
+    if ("unknown" in event && event.unknown !== undefined && isOfMachine(event.unknown)) {
+      // A run goes on after a violation, and would then blame the node for its absence.
+      if (this.endedByViolation) this.#cutShort = null;
+      this.cut({ reason: `${event.node} has ended, and ${event.unknown.why}`, cause: "infrastructure" });
+    }
     if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
     this.decide(`${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`);
   }
 
-  #endOnFullDisk(end: NodeEnd): readonly ClusterEvent[] {
-    const reason = `${end.node} ${end.type === "exited" ? "ended" : "panicked"} while the run's disk had no room`;
-    this.#diskFull ??= reason;
-    // A run goes on after a violation, and would then blame the node for its absence.
-    if (this.endedByViolation) this.#cutShort = null;
-    this.cut({ reason, cause: "infrastructure" });
-    const lastLines = end.type === "exited" ? end.logTail.slice(-3) : [end.line];
-    return [{ type: "error", detail: [reason, ...lastLines].join("\n"), endsRun: true }];
+  /** A node may act on a fault only when it is over, as when it wakes from a pause. */
+  #isDuringFault(): boolean {
+    const { others = [], endNs = 0 } = this.#recorder?.history ?? {};
+    const lastStages = new Map(
+      others.flatMap((event) => (event.type === "fault" ? [[event.fault, event] as const] : [])),
+    );
+    return [...lastStages.values()].some(({ stage, time }) =>
+      stage === "confirmed-off" || stage === "unconfirmed" ? endNs - time < afterFaultMs * 1e6 : stage !== "void",
+    );
   }
 
   /** Ends the run at once, because a node's mistake has decided its verdict. */

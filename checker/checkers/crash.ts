@@ -1,21 +1,54 @@
-// Crashes: an exit that the nemesis did not ask for, or a line in a node's log that means a panic.
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
+// Reports the ends of nodes that were not expected. cluster/crashes.ts has judged each, and the history keeps its result.
+import type { HistoryEvent, JsonValue, NodeEvent } from "../../history/index.js";
 import { seconds } from "../explain/moments.js";
+import { causeOf, unknownReason, type Cause } from "../common/causes.js";
 import { fieldOf, listOf } from "../common/values.js";
-import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
+import {
+  resultOf,
+  systemViolation,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../common/verdict.js";
+
+const isUnexpectedEnd = ({ what, expected }: NodeEvent): boolean =>
+  !expected && (what === "exited" || what === "panic");
+
+/** Whether the event is an end for which only the node is to blame. */
+export const isCrash = (event: NodeEvent): boolean =>
+  isUnexpectedEnd(event) && fieldOf(event.detail, "unknown") === undefined;
 
 export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
   const violations: Violation[] = [];
+  const unknown = new Map<string, UnknownReason>();
   for (const event of events) {
-    if (event.type !== "node" || event.expected) continue;
-    if (event.what !== "exited" && event.what !== "panic") continue;
-    const sentence =
-      event.what === "exited"
-        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, which was not requested.${lastLogLinesOf(event.detail)}`
-        : `Node ${event.node} panicked at ${seconds(event.time)}${lineOf(event.detail)}.`;
-    violations.push(systemViolation("crash", "crash", event.what, event.time, sentence));
+    if (event.type !== "node" || !isUnexpectedEnd(event)) continue;
+    const { node, what, time, detail } = event;
+    const [end, line] =
+      what === "exited"
+        ? [`exited at ${seconds(time)}${howOf(detail)}`, lastLineOf(detail)]
+        : [`panicked at ${seconds(time)}`, quoted(fieldOf(detail, "line") ?? detail)];
+    if (isCrash(event)) {
+      const sentence =
+        what === "exited"
+          ? `Node ${node} ${end}, which was not requested.${line && ` Its log says: ${line}`}`
+          : `Node ${node} ${end}${line && `: ${line}`}.`;
+      violations.push(systemViolation("crash", "crash", what, time, sentence));
+      continue;
+    }
+    const [stored, why] = ["cause", "why"].map((name) => quoted(fieldOf(fieldOf(detail, "unknown"), name)));
+    const sentence = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
+    // A file may name any cause.
+    const cause = causeOf({ code: "infrastructure", cause: stored as Cause, sentence });
+    if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, sentence));
   }
-  return resultOf("crash", violations);
+  return resultOf("crash", violations, undefined, [...unknown.values()]);
+}
+
+/** Describes a disk of a node that was seen to be full without a fault, or gives null. */
+export function fullDiskIn(events: readonly HistoryEvent[]): string | null {
+  const notes = events.map((event) => (event.type === "runner" ? fieldOf(event.detail, "full_disk") : undefined));
+  return notes.find((note) => typeof note === "string") ?? null;
 }
 
 function howOf(detail: JsonValue): string {
@@ -25,16 +58,15 @@ function howOf(detail: JsonValue): string {
   return typeof code === "number" ? ` with code ${code}` : "";
 }
 
-/** The last line of its log that speaks of an error, or else the last line. */
-function lastLogLinesOf(detail: JsonValue): string {
-  const lines = listOf(fieldOf(detail, "log_tail")).filter((line) => typeof line === "string");
-  const line =
-    lines.findLast((one) => /^\S.*(?:error|exception|panic)|^(?:error|panic)/i.test(one)) ??
-    lines.findLast((one) => one.trim() !== "");
-  return line === undefined ? "" : ` Its log says: ${line.trim().slice(0, 200)}`;
+/** The line with which a node ended: its panic, the error above a final stack trace, or else its last line. */
+function lastLineOf(detail: JsonValue): string {
+  const lines = listOf(fieldOf(detail, "log_tail")).flatMap((line) =>
+    typeof line === "string" && line.trim() !== "" ? line : [],
+  );
+  const isInTrace = (line: string): boolean => /^\s|^[}\]]$|^Node\.js v|^note: run with|^exit status \d+$/.test(line);
+  const trace = isInTrace(lines.at(-1) ?? "") ? lines.filter((line) => !isInTrace(line)) : [];
+  const error = trace.findLast((line) => /error|exception|panic/i.test(line)) ?? trace.at(-1);
+  return quoted(fieldOf(detail, "panic") ?? error ?? lines.at(-1));
 }
 
-function lineOf(detail: JsonValue): string {
-  const line = fieldOf(detail, "line") ?? detail;
-  return typeof line === "string" ? `: ${line.slice(0, 200)}` : "";
-}
+const quoted = (line: JsonValue | undefined): string => (typeof line === "string" ? line.trim().slice(0, 200) : "");

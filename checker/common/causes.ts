@@ -13,6 +13,21 @@ export const causes = {
     "a part of the test itself failed, such as a proxy",
     "minos doctor shows which part of the test does not work on this machine; then run it again",
   ],
+  "disk-full": [
+    "infrastructure",
+    "a disk of a node lacked space or inodes, although no fault had filled it",
+    "make room on that disk: df -h and df -i show what it lacks, and docker system df what the engine keeps",
+  ],
+  "out-of-memory": [
+    "infrastructure",
+    "a node ended for lack of memory",
+    "raise the node's memory limit, or free memory on this machine; if the node needs more and more, it has a leak",
+  ],
+  "killed-from-outside": [
+    "infrastructure",
+    "a node ended by a signal that Minos did not send",
+    "find out who sent the signal: dmesg shows the kernel's OOM killer, and docker events another client of the engine",
+  ],
   "not-simulated": [
     "not-applicable",
     "a program needs something that virtual time does not simulate, or it never waits",
@@ -22,6 +37,21 @@ export const causes = {
     "interrupted",
     "a signal or an error ended the run early",
     "remove what cut the run short, and let it run to its end",
+  ],
+  "may-be-a-job": [
+    "node-ended",
+    "a node that was never seen to listen on a port ended with code 0",
+    "if it is a job, list it in `x-minos.exclude`; if it is a server, minos logs shows why it ended",
+  ],
+  "may-exit-by-design": [
+    "node-ended",
+    "a node with a restart policy ended with a code during a fault",
+    "if it ends by design and relies on its restart policy, list it in `x-minos.may_exit`; else remove the policy, and the exit counts as a crash",
+  ],
+  "node-not-back": [
+    "not-settled",
+    "a node was started again, and never served afterwards",
+    "minos logs shows why that node did not come back; if it only needs more time, raise --recovery-bound",
   ],
   "client-broke-contract": [
     "malformed",
@@ -214,6 +244,7 @@ const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
   "nothing-to-judge": "no-observation",
   malformed: "answers-malformed",
   "not-applicable": "model-does-not-fit",
+  "node-ended": "may-exit-by-design",
 };
 
 /** A reason for an unknown verdict. It gets the default code of its cause, unless `code` is given. */

@@ -150,6 +150,7 @@ export const unknownCodes = [
   "nothing-to-judge",
   "malformed",
   "not-applicable",
+  "node-ended",
 ] as const;
 
 /** Why a verdict is unknown, as a machine-readable code and a sentence. */

@@ -1,5 +1,6 @@
 // Finds out why a run did too little. A missed requirement is a symptom; the errors of the operations name its cause.
 import { brokenContractIn, those, type CountedReason, type History } from "../../history/index.js";
+import { nodesNotBack } from "../checkers/not-back.js";
 import { adviceOf, causeOf, causesFirst, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
@@ -35,6 +36,7 @@ const ofSlowNodes: ReadonlySet<Cause> = new Set([
 ]);
 
 const lacksOfAnswers: ReadonlySet<Cause> = new Set([
+  "node-not-back",
   "client-broke-contract",
   "runner-starved",
   "nodes-starved",
@@ -50,7 +52,8 @@ export function withoutSymptoms(reasons: readonly UnknownReason[]): readonly Unk
   const follows = (cause: Cause): boolean =>
     symptoms.has(cause) ||
     cause === "clients-busy" ||
-    (first === "client-broke-contract" && cause.startsWith("operations-"));
+    (first === "node-not-back" && cause === "client-broke-contract") ||
+    ((first === "client-broke-contract" || first === "node-not-back") && cause.startsWith("operations-"));
   return reasons.filter((reason) => !follows(causeOf(reason)));
 }
 
@@ -99,6 +102,10 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   if (!has((cause) => symptoms.has(cause))) return found;
   // A cause only explains. It must not turn a small run, which `minos ci` accepts, into a weak one.
   const lack = reasons.some(({ code }) => code === "weak") ? "weak" : "vacuous";
+  const isStarved = [...reasons, ...found].some(({ code }) => code === "starved");
+  const notBack = isStarved || brokenClient(history) !== null ? null : nodesNotBack(run);
+  if (notBack !== null)
+    return [unknownReason("node-not-back", notBack, has((cause) => cause === "not-settled") ? "not-settled" : lack)];
   const unanswered = history.count((index) => history.outcome(index) !== "ok");
   const error = commonestError(unansweredIn(history));
   if (error !== null && unanswered > history.length / 2) {

@@ -118,7 +118,8 @@ export class NodeProcess {
       if (!isDeepStrictEqual(launch, this.#launch)) this.#confinement = await this.#confine(launch);
       this.#launch = launch;
       await this.options.disk?.beforeStart();
-      await this.options.interceptor?.beforeStart(this.log);
+      await this.log.beginLife();
+      this.options.interceptor?.beforeStart();
       await this.clock?.prepare();
       await this.#adopt(await this.#spawn(launch));
     } finally {
@@ -180,6 +181,7 @@ export class NodeProcess {
 
   #requestEnd(current: Incarnation, signal: NodeJS.Signals, living: readonly ProcessFacts[]): void {
     current.isOutlived ||= isOutlived(current);
+    this.log.expectEnd();
     this.options.interceptor?.expectEnd(signal);
     current.endRequested = signal;
     current.signalled.clear();
@@ -252,6 +254,7 @@ export class NodeProcess {
     return exit.signal === null ? `exit code ${exit.code}` : exit.signal;
   }
 
+  readonly diskPaths = (): readonly string[] => [this.dataDirectory, this.options.directory];
   readonly wipe = (): Promise<void> => rm(this.dataDirectory, { recursive: true, force: true });
   readonly readDisk = (isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]> =>
     readFiles(this.dataDirectory, isWanted);
@@ -374,9 +377,7 @@ export class NodeProcess {
 
   async #reportExit(incarnation: Incarnation): Promise<void> {
     await this.clock?.forget(incarnation.record.pid);
-    const logTail = await this.log.tail();
-    this.options.emit({ type: "exited", node: this.node, ...howItEnded(incarnation), logTail });
-    // Do not wait, because a long log takes long to read.
-    void this.log.finishLine();
+    const { node, emit } = this.options;
+    await this.log.endLife((said) => emit({ type: "exited", node, ...howItEnded(incarnation), ...said }));
   }
 }

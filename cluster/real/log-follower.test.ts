@@ -3,7 +3,7 @@
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LogFollower, readTail, tailLines } from "./log-follower.js";
 
 const untroubled = (detail: string) => expect.fail(detail);
@@ -52,4 +52,30 @@ test("the tail is the last lines, whole, and empty without a log", async () => {
   const lines = Array.from({ length: 5_000 }, (_, index) => `line ${index} ${"x".repeat(20)}`);
   writeFileSync(log, `${lines.join("\n")}\n`);
   expect(await readTail(log)).toEqual(lines.slice(-tailLines));
+});
+
+const panic = "panic: bad\n\ngoroutine 1 [running]:\nmain.f()\n";
+
+test("a panic behind a supervisor is reported after a moment, unless the node was asked to end", async () => {
+  const seen: string[] = [];
+  const follower = new LogFollower(log, [], (line) => seen.push(line), untroubled);
+  follower.expectEnd();
+  appendFileSync(log, panic.replace("bad", "stopped"));
+  await follower.beginLife();
+  appendFileSync(log, panic);
+  await follower.catchUp();
+  await vi.advanceTimersByTimeAsync(500);
+  expect(seen).toEqual(["panic: bad"]);
+  await follower.stop();
+});
+
+test("an exit has the lines and the panic of its own life only", async () => {
+  const follower = new LogFollower(log, [], untroubled, untroubled);
+  appendFileSync(log, "input/output error\n");
+  await follower.beginLife();
+  appendFileSync(log, panic);
+  const said: unknown[] = [];
+  await follower.endLife((one) => said.push(one));
+  expect(said).toMatchObject([{ logTail: panic.trim().split("\n"), panic: { line: "panic: bad" } }]);
+  await follower.stop();
 });

@@ -1,17 +1,22 @@
 // Follows a node's log. The log is a file, so that a busy or dead Minos never blocks the node.
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { appendFileSync, closeSync, openSync, readSync, statSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { steadyUnixMs, type LogTimes } from "./log-times.js";
+import type { Panic } from "../cluster.js";
+import { logRestartsFile, steadyUnixMs, type LogTimes } from "./log-times.js";
+import { PanicReader } from "./panics.js";
 
 const pollEveryMs = 100;
 /** One turn of the event loop takes so much. Small chunks fell seconds behind on a busy runner. */
 const chunkBytes = 1024 * 1024;
 /** A longer line is judged by its beginning. */
 const maxLineLength = 16 * 1024;
-/** The limit per node, because one panic prints many lines. */
+/** The limit for each life of a node, because one panic prints many lines. */
 const maxReports = 20;
+/** By then a panic has printed its trace, and its process has ended. */
+const panicWithinMs = 500;
 
 export const tailLines = 40;
 const tailBytes = 16 * 1024;
@@ -20,7 +25,7 @@ const polls = new Set<() => void>();
 let timer: NodeJS.Timeout | undefined;
 
 /** All logs share one timer, because waking up costs more than looking. Returns a function that ends the polls. */
-function poll(check: () => void): () => void {
+export function poll(check: () => void): () => void {
   if (polls.size === 0) timer = setInterval(() => polls.forEach((one) => one()), pollEveryMs).unref();
   polls.add(check);
   return () => {
@@ -36,6 +41,14 @@ export class LogFollower {
   #offset = 0;
   #rest = "";
   #reports = 0;
+  readonly #panics = new PanicReader();
+  #panicTimer: NodeJS.Timeout | undefined;
+  /** Where the present life of the node begins. */
+  #lifeOffset = 0;
+  /** Minos has asked this life to end. */
+  #isStopping = false;
+  /** Matches that wait until the exit is reported. */
+  #held: string[] | null = null;
   #reading: Promise<void> | null = null;
   /** The read after the current one. All callers in the meantime share it. */
   #next: Promise<void> | null = null;
@@ -45,9 +58,11 @@ export class LogFollower {
   constructor(
     readonly path: string,
     private readonly patterns: readonly RegExp[],
-    private readonly onMatch: (line: string) => void,
+    private readonly onMatch: (line: string, isException: boolean) => void,
     private readonly onTrouble: (detail: string) => void,
     private readonly times: LogTimes | null = null,
+    /** Whether a server of the node has just ended whose program has such a name. */
+    private readonly hasEnded: (program: RegExp) => boolean = () => false,
   ) {
     this.#stopPolling = poll(() => {
       if (this.#reading === null && this.#hasGrown()) void this.catchUp();
@@ -75,12 +90,64 @@ export class LogFollower {
   }
 
   tail(): Promise<readonly string[]> {
-    return readTail(this.path);
+    return readTail(this.path, this.#lifeOffset);
+  }
+
+  /** Call this before each start, while the rules of the last life are in force. */
+  async beginLife(): Promise<void> {
+    await this.finishLine();
+    this.#reportPanic();
+    [this.#lifeOffset, this.#reports, this.#isStopping] = [this.#offset, 0, false];
+    try {
+      if (this.#offset > 0)
+        appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);
+    } catch {
+      // The report then shows lines of earlier lives too.
+    }
+  }
+
+  /** Call this before a signal that asks the node to end. Many correct programs panic while they are stopped. */
+  expectEnd(): void {
+    void this.catchUp();
+    this.#reportPanic();
+    this.#isStopping = true;
+  }
+
+  /** Gives `report` what the log says about an exit. Matches in the last lines are reported after it. */
+  async endLife(
+    report: (said: { readonly logTail: readonly string[]; readonly panic?: Panic }) => void,
+  ): Promise<void> {
+    const held: string[] = (this.#held = []);
+    // A long log takes long to read, and must not delay a fault.
+    if (this.#isStopping) void this.finishLine();
+    else await this.finishLine();
+    const panic = this.#findPanic(() => true);
+    report({ logTail: await this.tail(), ...(panic && { panic }) });
+    this.#held = null;
+    for (const line of held) this.onMatch(line, false);
+  }
+
+  #findPanic(hasEnded: (program: RegExp) => boolean): Panic | undefined {
+    clearTimeout(this.#panicTimer);
+    const panic = this.#panics.find(hasEnded);
+    return this.#isStopping ? undefined : panic;
+  }
+
+  #reportPanic(): void {
+    const panic = this.#findPanic(this.hasEnded);
+    if (panic === undefined || this.#isOwn(panic.line)) return;
+    if (this.#reports++ < maxReports) this.onMatch(panic.line, panic.isException);
+  }
+
+  /** `search` ignores the state that a /g pattern would carry from line to line. */
+  #isOwn(line: string): boolean {
+    return this.patterns.some((pattern) => line.search(pattern) !== -1);
   }
 
   async stop(): Promise<void> {
     this.#stopPolling();
     await this.finishLine();
+    this.#reportPanic();
     this.times?.close();
   }
 
@@ -130,24 +197,26 @@ export class LogFollower {
   judge(text: string): void {
     const line = text.replace(/\r$/, "");
     if (this.notes.has(line)) return;
-    // `search` ignores the state that a /g pattern would carry from line to line.
-    if (this.#reports >= maxReports || !this.patterns.some((pattern) => line.search(pattern) !== -1)) return;
+    if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.#reportPanic(), panicWithinMs).unref();
+    if (this.#panics.isFull) this.#reportPanic();
+    if (this.#reports >= maxReports || !this.#isOwn(line)) return;
     this.#reports += 1;
-    this.onMatch(line.slice(0, maxLineLength));
+    if (this.#held === null) this.onMatch(line.slice(0, maxLineLength), false);
+    else this.#held.push(line.slice(0, maxLineLength));
   }
 }
 
-/** The last lines of a log; empty when there is none. */
-export async function readTail(path: string): Promise<readonly string[]> {
+/** The last lines of a log from this byte on; empty when there is none. */
+export async function readTail(path: string, firstByte = 0): Promise<readonly string[]> {
   let file: FileHandle | null = null;
   try {
     file = await open(path, "r");
     const { size } = await file.stat();
-    const from = Math.max(0, size - tailBytes);
+    const from = Math.min(size, Math.max(firstByte, size - tailBytes));
     const buffer = Buffer.alloc(size - from);
     const { bytesRead } = await file.read(buffer, 0, buffer.length, from);
     const lines = buffer.toString("utf8", 0, bytesRead).trimEnd().split("\n");
-    if (from > 0) lines.shift();
+    if (from > firstByte) lines.shift();
     return lines.filter((line, index) => line !== "" || index > 0).slice(-tailLines);
   } catch {
     return [];

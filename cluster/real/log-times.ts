@@ -7,6 +7,8 @@ import { LimitedFile } from "./limited-file.js";
 
 export const logFile = "log.txt";
 export const logTimesFile = "log-times.jsonl";
+/** Has a line `[byte, unixMs]` for each restart of the node: where its new life begins in the log, and when. */
+export const logRestartsFile = "log-restarts.jsonl";
 
 /** `[endByte, sinceMs, seenMs]`; Unix time of the runner's monotonic clock. */
 export type LogMark = readonly [endByte: number, sinceMs: number, seenMs: number];

@@ -9,6 +9,7 @@ import type { Clients, ClientSite } from "../clients.js";
 import { readNodeClock, tryClocks, type ClockOfNode } from "./clock-check.js";
 import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
+import type { Evidence } from "../crashes.js";
 import { NodeClock } from "./fake-clock.js";
 import { findFaketime } from "./faketime.js";
 import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
@@ -17,8 +18,8 @@ import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { withLimit } from "../common/limit.js";
 import type { LinkProxies, Recreated } from "./link-proxies.js";
-import { LogFollower } from "./log-follower.js";
-import { logFile, LogTimes, logTimesFile } from "./log-times.js";
+import type { LogFollower } from "./log-follower.js";
+import { NodeWatch } from "./node-watch.js";
 import type { LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
 import { adminActionsOf, type AdminActions } from "../admin-actions.js";
@@ -62,6 +63,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
   readonly #configurations = new Map<NodeName, Launch["files"]>();
   readonly #contexts = new Map<NodeName, NodeContext>();
+  readonly #watches = new Map<NodeName, NodeWatch>();
 
   constructor(
     private readonly shared: RealClusterOptions,
@@ -72,6 +74,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
     this.nodes = nodes;
+    this.exits.addEvidence((node) => this.#watches.get(node)?.evidence() ?? {});
+    this.exits.addEvidence((node) => (this.damaged.has(node) ? {} : this.designOf(node)));
     this.adminActions = adminActionsOf(this, shared);
     this.members = new SystemMembers(system, this, this.#contexts);
     this.versions = new RealVersions(this, shared, emit);
@@ -134,6 +138,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const began = performance.now();
     const wasRunning = this.stage === "running";
     this.stage = "torn-down";
+    await Promise.all([...this.#watches.values()].map((watch) => watch.close()));
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
@@ -162,6 +167,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   protected readonly realProcesses: Processes = {
     start: async (node) => {
       this.#assertRunning();
+      await this.#watches.get(node)?.cancelRestart();
       await this.member(node).start();
     },
     kill: (node) => this.#kill(node),
@@ -192,6 +198,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const restored = [...this.realNodes.values()].map(async (member) => {
       await this.interceptors.release(member.node);
       await member.clock?.set(null);
+      await this.#watches.get(member.node)?.cancelRestart();
       await member.restore();
     });
     const [healed] = await allOrFirstError([this.mesh().healEverything(), ...restored]);
@@ -260,18 +267,19 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return join(resolve(this.shared.directory), "nodes", node);
   }
 
-  /** Watches a node's log for lines that mean a crash, and records when lines arrive. */
+  /** Watches a node for evidence about its ends. Returns the follower of its log. */
   protected followLog(node: NodeName): LogFollower {
-    const directory = this.directoryOf(node);
-    return new LogFollower(
-      join(directory, logFile),
-      this.shared.system.crashPatterns,
-      (line) => this.emit({ type: "panic", node, line }),
-      (detail) => this.emit({ type: "error", detail }),
-      new LogTimes(join(directory, logTimesFile), (detail) =>
-        this.emit({ type: "notice", detail: `${node}: ${detail}` }),
-      ),
-    );
+    const [directory, { crashPatterns }] = [this.directoryOf(node), this.shared.system];
+    const emit = (event: ClusterEvent): void => this.emit(event);
+    const watch = new NodeWatch({ node, directory, crashPatterns, emit, member: () => this.member(node) });
+    this.#watches.set(node, watch);
+    return watch.log;
+  }
+
+  /** What the user has declared about the ends of a node. */
+  protected designOf(node: NodeName): Evidence {
+    const { mayExit } = this.shared.system;
+    return { mayExit: typeof mayExit === "boolean" ? mayExit : mayExit?.includes(node) === true };
   }
 
   /** The node's clock; null unless it was prepared. */
@@ -300,6 +308,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected publish(event: ClusterEvent): void {
+    if ("node" in event && this.stage !== "torn-down") this.#watches.get(event.node)?.see(event);
     for (const listener of this.#listeners) listener(event);
   }
 

@@ -13,6 +13,8 @@ export interface RealNode {
   readonly clock: NodeClock | null;
   /** Its processes, as this machine's kernel knows them. Empty if they run on another. */
   pids(how: "known" | "search"): Promise<readonly number[]>;
+  /** Paths on this machine that lead to the disks on which it writes, except one that a fault may fill. */
+  diskPaths(): readonly string[];
   start(): Promise<void>;
   /** Sends a signal that asks the node to end. */
   end(signal: "SIGKILL" | "SIGTERM" | "SIGINT"): void | Promise<void>;

@@ -6,14 +6,15 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, ClusterError, made, RealCluster, unlessAborted } from "../../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
-import type { Inspection, Packets, Processes, Resources } from "../../cluster/index.js";
+import type { Evidence, Inspection, Packets, Processes, Resources } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
 import { imageLabelsOf, newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
 import { startIn, argsOf } from "./client-service.js";
 import { dataMountOf, derive, filteredOf } from "./file/derive.js";
-import { firstPortOf, graceMsOf, type Model } from "./file/model.js";
+import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
+import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
@@ -33,8 +34,6 @@ export interface ComposeClusterOptions extends ClusterOptions {
 
 /** A stopping engine signals all its containers within this time. */
 const engineStopMs = 1_000;
-/** How long a node of `may_exit` stays down. */
-const restartAfterMs = 500;
 const megabyte = 1024 * 1024;
 
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
@@ -188,7 +187,6 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
     });
     this.realNodes.set(node, member);
-    if (this.options.project.roles.mayExit.includes(node)) this.#expectExitsByDesign(member);
     await member.watch();
     await this.#checkBoot(member);
   }
@@ -198,26 +196,24 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (failure !== null) this.#bootOver.abort(failure);
   }
 
-  /** Starts a node of `may_exit` again, in place of its restart policy. A damaged node stays down. */
-  #expectExitsByDesign(member: ServiceNode): void {
-    const { node } = member;
-    this.exits.expectExit(node, {
-      cause: "design",
-      allows: ({ type }) => type === "exited" && !this.damaged.has(node),
-      report(end) {
-        member.startLater(restartAfterMs);
-        const how = end.type === "exited" ? (end.signal ?? `code ${end.code}`) : end.line;
-        return [{ type: "notice", detail: `${node} ended by itself (${how}), as may_exit allows` }];
-      },
-    });
+  protected override designOf(node: NodeName): Evidence {
+    const { model, roles } = this.options.project;
+    const service = model.services[node] ?? {};
+    const hasCheck = healthCommandOf(this.member(node).inspection) !== null;
+    return {
+      mayExit: roles.mayExit.includes(node) || super.designOf(node).mayExit === true,
+      restartPolicy: restartPolicyOf(service),
+      isDeclaredServer: roles.servers.includes(node) || firstPortOf(service) !== 0 || hasCheck,
+    };
   }
 
   protected override publish(event: ClusterEvent): void {
     super.publish(event);
-    if (event.type !== "exited" || event.expected || this.damaged.has(event.node)) return;
+    if (event.type !== "exited" || event.expected || event.unknown !== undefined || event.code === null) return;
+    const { restartPolicy, mayExit } = this.designOf(event.node);
     const line = `if ${event.node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
-    if ((this.options.project.model.services[event.node]?.restart ?? "no") !== "no")
-      this.emit({ type: "output", line });
+    const mayBeDesign = mayExit !== true && event.panic?.isCertain !== true && !this.damaged.has(event.node);
+    if (restartPolicy !== undefined && mayBeDesign) this.emit({ type: "output", line });
   }
 
   clientAddress(name: NodeName): Address {

@@ -48,7 +48,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
   #stateBeforePause: "healthy" | "starting" = "healthy";
   #check: Promise<string | null> | null = null;
-  /** A late kill, or a later start. */
+  /** A late kill. */
   #timer: NodeJS.Timeout | undefined;
   /** Counts the starts. */
   #incarnation = 0;
@@ -73,7 +73,10 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
     await this.adopt();
     const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
-    if (StartedAt !== inspection.State.StartedAt) await this.log.followStarted(docker, container, node, StartedAt);
+    if (StartedAt !== inspection.State.StartedAt) {
+      await this.options.follower.beginLife();
+      await this.log.followStarted(docker, container, node, StartedAt);
+    }
     if (Status !== "running") throw endedAtBoot(node, ExitCode, this.log.path, await this.log.tail());
   }
 
@@ -143,13 +146,6 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
       this.#state = "stopped";
     }
     await super.take(event);
-  }
-
-  /** Starts it after an exit, unless Minos has done so by then. */
-  startLater(afterMs: number): void {
-    const failed = (error: unknown): void =>
-      this.options.emit({ type: "notice", detail: `${this.node} was not started again: ${messageOf(error)}` });
-    this.#timer = setTimeout(() => void this.start().catch(failed), afterMs).unref();
   }
 
   /** Rejects with the reason unless it runs, and has passed its health check since its last start. */

@@ -114,6 +114,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     ...(text === undefined ? {} : { settings: text }),
     servers,
     routesTo: withReplicas(servers, project),
+    crashPatterns: [...system.crashPatterns, ...project.roles.crashPatterns],
     // The file decides the settings, so only it can say that they are durable.
     claimsDurability: claimsDurability ?? false,
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),

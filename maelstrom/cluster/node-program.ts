@@ -9,11 +9,11 @@ import {
   ClusterError,
   LimitedFile,
   logFile,
+  LogFollower,
   LogTimes,
   logTimesFile,
   messageOf,
   operatingSystem,
-  readTail,
   sendSignal,
   steadyUnixMs,
   type ProcessObservation,
@@ -47,6 +47,7 @@ interface Incarnation {
 export class NodeProgram implements ProgramNode {
   readonly #log: LimitedFile;
   readonly #times: LogTimes;
+  readonly #follower: LogFollower;
   #current: Incarnation | null = null;
   #starts = 0;
   #unsent = "";
@@ -65,6 +66,8 @@ export class NodeProgram implements ProgramNode {
     // A silent node has a log too.
     this.#log.append(Buffer.alloc(0));
     this.#times = new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail }));
+    const onPanic = (line: string): void => emit({ type: "panic", node, line });
+    this.#follower = new LogFollower(this.#log.path, [], onPanic, (detail) => emit({ type: "error", detail }));
   }
 
   /** Only its first process. */
@@ -99,6 +102,7 @@ export class NodeProgram implements ProgramNode {
     const { node, command, directory, place, processes, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
     await this.#current?.ended;
+    await this.#follower.beginLife();
     const launch = launchOf(command);
     const [file, ...args] = launch.command;
     const [marked, markedArgs] =
@@ -142,6 +146,7 @@ export class NodeProgram implements ProgramNode {
 
   end(signal: NodeJS.Signals): void {
     if (this.#current?.isOver !== false) return;
+    this.#follower.expectEnd();
     this.#current.isEndRequested = true;
     signalAll(this.#current.child, signal);
   }
@@ -184,6 +189,7 @@ export class NodeProgram implements ProgramNode {
     this.end("SIGKILL");
     await Promise.race([this.#current?.ended, elapse(limitMs, undefined, { ref: false })]);
     for (const stream of this.#current?.child.stdio ?? []) stream?.destroy();
+    await this.#follower.stop();
     this.#times.close();
     this.#log.close();
     return this.#current?.isOver !== false;
@@ -206,9 +212,10 @@ export class NodeProgram implements ProgramNode {
     });
     await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
     for (const stream of child.stdio) stream?.destroy();
-    const logTail = expected ? [] : await readTail(this.#log.path);
-    current.isOver = true;
-    emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, logTail });
+    await this.#follower.endLife((said) => {
+      current.isOver = true;
+      emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, ...said });
+    });
   }
 
   #keep(bytes: Buffer): void {

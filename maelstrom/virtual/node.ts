@@ -69,6 +69,7 @@ export class VirtualNode implements ProgramNode {
     // The last incarnation may have ignored SIGTERM.
     this.end("SIGKILL");
     this.#current?.output.flush();
+    this.options.log.beginLife();
     this.#starts += 1;
     this.#current = this.#newIncarnation(this.options.random.fork(`life ${this.#starts}`));
     if (this.#isHalted) this.halt();
@@ -180,6 +181,6 @@ export class VirtualNode implements ProgramNode {
     current.exit = exit;
     const { node, log, emit } = this.options;
     const expected = current.isEndRequested;
-    emit({ type: "exited", node, ...exit, expected, logTail: expected ? [] : log.lines().map(({ text }) => text) });
+    emit({ type: "exited", node, ...exit, expected, logTail: expected ? [] : log.lastLife() });
   }
 }

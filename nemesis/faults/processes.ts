@@ -220,14 +220,16 @@ function confirmPaused(nodes: readonly NodeName[], observationMs: number): Confi
   });
 }
 
-/** The same process runs, has used CPU time since unless it may be idle, and reports that it is ready. */
+/** The process runs, has used CPU time since unless it may be idle, and reports that it is ready. */
 const confirmResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const was = beforeHeal.processes.get(node)?.cpuTimeMs ?? null;
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
     const ready = sample.ready.get(node) ?? false;
     const mayIdle = sample.processes.get(node)?.mayIdle === true;
-    const moved = mayIdle || (was !== null && cpuTimeMs !== null && cpuTimeMs > was);
+    // A node that may exit can be in a new process by now.
+    const moved =
+      mayIdle || isRenewed(node, beforeHeal, sample) || (was !== null && cpuTimeMs !== null && cpuTimeMs > was);
     return {
       confirmed: state === "running" && moved && ready,
       evidence: { state, cpu_time_ms: [was, cpuTimeMs], ready },

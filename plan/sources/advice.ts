@@ -18,7 +18,7 @@ export const moduleAdvice = {
   noLeader: "`electsLeaders` is true, and no status named a `leader`",
   nameLeader: "name the leader in each group of `status`",
   stopTimeout: "`timing.stopTimeoutMs`" as string | null,
-  ended: "",
+  ended: "; if it ends by design when something fails, set `mayExit`",
   /** A node may need any other one to be healthy. */
   nodesDependOnEachOther: false,
   /** For three or more nodes that elect no leader; null: that is what the user declared. */

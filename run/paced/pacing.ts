@@ -1,4 +1,5 @@
 // Joins a paced schedule and the load of a run.
+import { isCrash } from "../../checker/index.js";
 import type { ClientRequest, Runtime } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import { timingOf, type Pace } from "../../nemesis/index.js";
@@ -55,7 +56,7 @@ export function pacing(
   recorder.subscribe((event) => {
     load.see(event);
     // Nothing restarts a node that has crashed, so all further waits would only run out.
-    if (endsAtViolation && event.type === "node" && event.what === "exited" && !event.expected)
+    if (endsAtViolation && event.type === "node" && event.what === "exited" && isCrash(event))
       queueMicrotask(() => recording.decide(`${event.node} has ended`));
   });
   // The load goes on for a moment after a violation, and a further fault would blur its cause.

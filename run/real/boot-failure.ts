@@ -2,13 +2,13 @@
 import { join } from "node:path";
 import {
   ClusterError,
+  lacksRoom,
   leaveClocksOut,
   clocksUnsupported,
   SystemFailed,
   type Backend,
   type ClusterOptions,
 } from "../../cluster/index.js";
-import { lacksRoom } from "./disk-room.js";
 
 /** Adds the cause to the error of a boot if the disk of the run's directory is full. */
 export function explainBootFailure(directory: string, error: unknown): unknown {

@@ -1,7 +1,8 @@
 // Log excerpts for the report: the lines around the violation, or else the last lines.
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
+import * as v from "valibot";
+import { logFile, logRestartsFile, logTimesFile, type LogMark } from "../../cluster/index.js";
 import type { LogExcerpt } from "../../reports/index.js";
 import { maxLineBytes } from "../read-lines.js";
 import { markSchema, timeOfLine } from "./node-logs.js";
@@ -12,6 +13,9 @@ const linesAfter = 20;
 /** Of a longer log, only this much around the cause is read. */
 const windowBytes = 16 * 2 ** 20;
 
+const restartSchema = v.tuple([v.pipe(v.number(), v.safeInteger(), v.minValue(0)), v.number()]);
+type Restart = v.InferOutput<typeof restartSchema>;
+
 export interface ExcerptInput {
   /** `nodes/<n>` of the run. */
   readonly folder: string;
@@ -20,18 +24,23 @@ export interface ExcerptInput {
   readonly zeroMs: number | null;
   /** The time of the violation; null: take the end of the log. */
   readonly causeNs: number | null;
+  /** Shows only the life of the node in which the cause lies. Default: false. */
+  readonly isOneLife?: boolean;
 }
 
 /** Null where the node left no log. */
-export function logExcerpt({ folder, node, zeroMs, causeNs }: ExcerptInput): LogExcerpt | null {
+export function logExcerpt({ folder, node, zeroMs, causeNs, isOneLife = false }: ExcerptInput): LogExcerpt | null {
   const file = join(folder, logFile);
   const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   if (size === 0) return null;
   const marks = readJsonLines(join(folder, logTimesFile), markSchema) as readonly LogMark[];
   const causeMs = zeroMs === null || causeNs === null ? Infinity : zeroMs + causeNs / 1e6;
   const causeByte = marks.find((mark) => mark[2] >= causeMs)?.[0] ?? size;
-  const fromByte = Math.max(0, Math.min(size, causeByte + windowBytes / 2) - windowBytes);
-  const text = textAt(file, fromByte, Math.min(size, windowBytes)).trimEnd();
+  const restarts = isOneLife ? (readJsonLines(join(folder, logRestartsFile), restartSchema) as readonly Restart[]) : [];
+  const firstByte = restarts.findLast(([, atMs]) => atMs <= causeMs)?.[0] ?? 0;
+  const endByte = Math.min(size, restarts.find(([, atMs]) => atMs > causeMs)?.[0] ?? size);
+  const fromByte = Math.max(firstByte, Math.min(endByte, causeByte + windowBytes / 2) - windowBytes);
+  const text = textAt(file, fromByte, Math.max(0, Math.min(endByte - fromByte, windowBytes))).trimEnd();
   if (text === "") return null;
   const lines = text.split("\n");
   const times = zeroMs === null ? null : timesOf(lines, fromByte, marks, zeroMs);

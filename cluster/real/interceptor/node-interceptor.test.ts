@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterEvent } from "../../cluster.js";
 import { ExpectedExits, type NodeEnd } from "../../expected-exits.js";
-import type { LogFollower } from "../log-follower.js";
 import { nodeName } from "../../names.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 
@@ -41,8 +40,8 @@ test.each([
   });
 });
 
-test("the failure of an interceptor allows the end of one incarnation, and not of the next", async () => {
+test("the failure of an interceptor allows the end of one incarnation, and not of the next", () => {
   const { interceptor, exits } = crashAfter((program) => rmSync(program));
-  await interceptor.beforeStart({ finishLine: async () => undefined } as unknown as LogFollower);
+  interceptor.beforeStart();
   expect(exits.judge(crash)).toEqual([crash]);
 });

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { ClusterError, type ClusterEvent } from "../../cluster.js";
 import { within } from "../../common/limit.js";
 import { panicAsNotice, type ExpectedExits, type NodeEnd } from "../../expected-exits.js";
-import type { LogFollower } from "../log-follower.js";
 import type { NodeName } from "../../names.js";
 import type { InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
 import { complaintIn, interceptorFailureCode, interceptorProgram } from "./program.js";
@@ -124,9 +123,8 @@ export class NodeInterceptor {
     }
   }
 
-  /** Call this between two incarnations. The old one's last lines still fall under its rule. */
-  async beforeStart(log: LogFollower): Promise<void> {
-    if (this.#mayEnd) await log.finishLine();
+  /** Call this between two incarnations, when the old one's last lines have been judged under its rule. */
+  beforeStart(): void {
     this.#hangUp();
     this.#mayEnd = false;
     this.#isEndExpected = false;

@@ -137,13 +137,14 @@ export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket
  * A table lists the listening sockets first. For the others the kernel walks a hash table of
  * megabytes, so this reads in small pieces, and no further than it must.
  */
-function listeningSockets(): readonly TcpSocket[] {
+export function listeningSockets(pid: number | "self" = "self"): readonly TcpSocket[] {
   // Only Linux itself has this file, since 6.1. An emulation such as gVisor may order its table otherwise.
   if (!existsSync("/proc/sys/net/ipv4/tcp_ehash_entries"))
-    return allTcpSockets().filter(({ state }) => state === "listening");
-  const hasSix = !/^TCP6: inuse 0$/m.test(readText("/proc/net/sockstat6") ?? "");
+    return allTcpSockets(pid).filter(({ state }) => state === "listening");
+  const hasSix = !/^TCP6: inuse 0$/m.test(readText(`/proc/${pid}/net/sockstat6`) ?? "");
   return tcpTables
     .slice(0, hasSix ? 2 : 1)
+    .map((path) => path.replace("/net/", `/${pid}/net/`))
     .filter(existsSync)
     .flatMap((table) => {
       const [file, buffer] = [openSync(table, "r"), Buffer.allocUnsafe(300)];
@@ -245,7 +246,7 @@ export function namesIn(path: string): readonly string[] {
   }
 }
 
-function linkOf(path: string): string {
+export function linkOf(path: string): string {
   try {
     return readlinkSync(path);
   } catch {

@@ -20,7 +20,7 @@ export interface Service extends Open {
   readonly command?: readonly string[] | null;
   readonly container_name?: string;
   readonly depends_on?: Readonly<Record<string, Open & { readonly condition?: string }>>;
-  readonly deploy?: Open & { readonly replicas?: number };
+  readonly deploy?: Open & { readonly replicas?: number; readonly restart_policy?: { readonly condition?: string } };
   readonly scale?: number;
   readonly environment?: Open;
   readonly expose?: readonly (string | number)[];
@@ -68,6 +68,13 @@ export const literal = (text: string): string => text.replaceAll("$", "$$$$");
 export function replicasOf(name: string, { deploy, scale }: Service): readonly string[] {
   const count = deploy?.replicas ?? scale ?? 1;
   return count === 1 ? [name] : Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
+}
+
+/** After which exits the engine would start the service again. `deploy` overrules `restart`, as in Compose. */
+export function restartPolicyOf({ restart = "no", deploy }: Service): "always" | "on-failure" | undefined {
+  const policy = deploy?.restart_policy === undefined ? restart : (deploy.restart_policy.condition ?? "any");
+  if (policy === "no" || policy === "none") return undefined;
+  return policy.startsWith("on-failure") ? "on-failure" : "always";
 }
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import {
   either,
+  messageOf,
   nodeName,
   nodeNamePattern,
   unknownName,
@@ -32,6 +33,8 @@ export interface Roles {
   readonly client: NodeName | null;
   /** Nodes that end by design when something fails. Minos starts them again. */
   readonly mayExit: readonly NodeName[];
+  /** Lines of a log that mean a crash, beside the panics that Minos knows. */
+  readonly crashPatterns: readonly RegExp[];
   readonly allowed: readonly Allowance[];
   readonly electionTimeoutMs: number | undefined;
   readonly bootTimeoutMs: number | undefined;
@@ -51,6 +54,9 @@ const entries = {
   exclude: names,
   client: v.optional(v.string("expected the name of a service")),
   may_exit: names,
+  crash_patterns: v.optional(
+    v.array(v.string("expected a text"), 'expected a list of regular expressions, such as ["^FATAL "]'),
+  ),
   allow: names,
   election_timeout: duration,
   boot_timeout: duration,
@@ -123,6 +129,7 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
     servers,
     client,
     mayExit: resolve(own.may_exit, `${file}: x-minos.may_exit`) ?? [],
+    crashPatterns: (own.crash_patterns ?? []).map((text) => patternOf(text, `${file}: x-minos.crash_patterns`)),
     allowed: [...allowedBy(own.allow, `${file}: x-minos.allow`), ...allowedBy(choice.allow, "--allow")],
     electionTimeoutMs: msOf("election_timeout"),
     bootTimeoutMs: msOf("boot_timeout"),
@@ -132,6 +139,20 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
     needsSurvivor: own.needs_survivor,
     dataFiles: own.data_files,
   };
+}
+
+function patternOf(text: string, place: string): RegExp {
+  try {
+    // Compose prints each `$` doubled.
+    const pattern = new RegExp(text.replaceAll("$$", "$"));
+    if (pattern.test("")) throw new Error(`"${text}" matches even an empty line`);
+    return pattern;
+  } catch (error) {
+    throw new UsageError(
+      `${place}: ${messageOf(error)}`,
+      'write a regular expression of JavaScript, such as "^FATAL "',
+    );
+  }
 }
 
 /** The services whose end others await. */

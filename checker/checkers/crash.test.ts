@@ -1,0 +1,29 @@
+// Shows what a verdict says about the end of a node.
+import { expect, test } from "vitest";
+import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import { checkCrashes } from "./crash.js";
+
+const exited = (detail: JsonValue): HistoryEvent => ({
+  type: "node",
+  time: 1e9,
+  node: "n1",
+  what: "exited",
+  expected: false,
+  detail,
+});
+
+test.for([
+  [["error: a peer is gone", "open snapshot.tmp: file exists", ""], "open snapshot.tmp: file exists"],
+  [["panic: bad", "", "goroutine 1 [running]:", "main.f()", "\ta.go:1"], "panic: bad"],
+  [["error: old", "Error: bad", "    at f (a.js:1:1) {", "}", "", "Node.js v20.1.0"], "Error: bad"],
+] as const)("a crash quotes the line with which the node ended: %j", ([log_tail, line]) => {
+  expect(checkCrashes([exited({ code: 1, log_tail })]).violations[0]?.sentence).toBe(
+    `Node n1 exited at 1.000 s with code 1, which was not requested. Its log says: ${line}`,
+  );
+});
+
+test("an unknown end is one reason for each node and cause, also if a file names a cause that does not exist", () => {
+  const ends = ["disk-full", "disk-full", "other"].map((cause) => exited({ code: 1, unknown: { cause, why: "x" } }));
+  const { valid, unknown } = checkCrashes(ends);
+  expect([valid, ...unknown.map(({ cause }) => cause)]).toEqual(["unknown", "disk-full", "test-failed"]);
+});

@@ -1,0 +1,94 @@
+// A valid run, and changes of it that make its verdict unknown.
+import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
+import type { Cause } from "../common/causes.js";
+import type { Result } from "../common/verdict.js";
+import { judge, type JudgeInput } from "../judge.js";
+import { wholeRun } from "./run-events.js";
+
+export const run = wholeRun({ operations: 240, unknownShare: 0 });
+export const endNs = Math.max(...run.events.map((event) => ("time" in event ? event.time : 0)));
+export const quietAt = run.events.findIndex((event) => event.type === "phase" && event.phase === "quiet");
+export type Change = Partial<JudgeInput>;
+export const judged = (change: Change) => judge({ ...run.input, corruptions: { count: 0 }, ...change });
+
+type Call = Extract<HistoryEvent, { type: "invoke" }>;
+
+/** Ends the chosen operations with an error. The model is left out, because writes are missing now. */
+export function failing(
+  isChosen: (call: Call, at: number) => boolean,
+  error: (at: number) => string,
+  type: "fail" | "info" = "fail",
+) {
+  const calls = new Map<number, Call>();
+  const renamed = new Map<number, number>();
+  const events = run.events.map((event, at): HistoryEvent => {
+    if (event.type === "invoke") {
+      calls.set(event.process, event);
+      // A process is never used again after an indeterminate operation.
+      renamed.set(event.process, at);
+      return { ...event, process: at };
+    }
+    if (!("process" in event)) return event;
+    const [call, process = 0] = [calls.get(event.process), renamed.get(event.process)];
+    const isFailed = call !== undefined && isChosen(call, at);
+    return isFailed ? { ...event, process, type, output: null, error: error(at) } : { ...event, process };
+  });
+  return { events, checker: saying({ valid: true }) };
+}
+
+export const saying = (result: Result) => ({ name: "own", check: () => result });
+export const inLoad = (at: number): boolean => at < quietAt;
+export const noting = (
+  what: "proxy-died" | "not-settled" | "dropped-arrivals" | "lag",
+  detail: JsonValue,
+  timeNs = endNs + 1,
+) => ({ type: "runner", time: timeNs, what, detail }) as const;
+export const withEvent = (...more: readonly HistoryEvent[]) => ({ events: [...run.events, ...more] });
+export const withFloors = (floors: JudgeInput["floors"]): Change => ({ floors: { ...run.input.floors, ...floors } });
+
+/** Replaces one stage of the faults, and drops their later ones. */
+export function faultsEnding(at: FaultEvent["stage"], stage: FaultEvent["stage"], evidence: JsonValue): Change {
+  const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
+  const events = run.events.flatMap((event) => {
+    if (event.type !== "fault" || stages.indexOf(event.stage) < stages.indexOf(at)) return [event];
+    return event.stage === at ? [{ ...event, stage, evidence }] : [];
+  });
+  return { events };
+}
+
+/** The run goes on beyond the bound for recovery. */
+export const waitedOut = <T extends { events: readonly HistoryEvent[] }>(change: T): T => ({
+  ...change,
+  events: [...change.events, { type: "phase", time: endNs + 6e9, phase: "end" }],
+});
+
+export const declared = {
+  keys: [],
+  options: {},
+  declared: { functions: ["get", "put", "cas"], reads: ["get"], finalReads: [] },
+};
+
+export const servingNothing = failing(
+  (_, at) => !inLoad(at),
+  () => "no leader",
+);
+
+/** The run lasts beyond the bound for recovery, and a node waits for a processor in that time. */
+export function starving<T extends { events: readonly HistoryEvent[] }>(change: T, waitedMs = 900): T {
+  const waits = [1, 2, 3, 4, 5, 6].map((s) => noting("lag", { node: "n2", waited_ms: waitedMs }, endNs + s * 1e9));
+  return { ...change, events: [...change.events, ...waits] };
+}
+
+const ofNode = (what: "started" | "exited", detail: JsonValue, time = endNs + 1) =>
+  ({ type: "node", time, node: "n1", what, expected: what === "started", detail }) as const;
+export const endingBy = (cause: Cause): Change =>
+  withEvent(ofNode("exited", { code: 1, unknown: { cause, why: "of this" } }));
+
+/** n1 starts again when the quiet phase begins. */
+export function restarting<T extends { events: readonly HistoryEvent[] }>(change: T): T {
+  const quiet = change.events[quietAt];
+  return {
+    ...change,
+    events: change.events.toSpliced(quietAt, 0, ofNode("started", null, quiet?.type === "phase" ? quiet.time : 0)),
+  };
+}

@@ -1,0 +1,68 @@
+// Shows for each kind of evidence whether an end is expected, unknown or a violation.
+import { expect, test } from "vitest";
+import { judgeEnd, type Evidence, type NodeEnd } from "./crashes.js";
+import { nodeName } from "./names.js";
+
+const node = nodeName("n1");
+type Exit = Extract<NodeEnd, { type: "exited" }>;
+const exit = (how: number | string, more: Partial<Exit> = {}): NodeEnd => ({
+  type: "exited",
+  node,
+  code: typeof how === "number" ? how : null,
+  signal: typeof how === "string" ? how : null,
+  expected: false,
+  logTail: [],
+  ...more,
+});
+const saying = (...logTail: string[]) => ({ logTail });
+const line: NodeEnd = { type: "panic", node, line: "panic: bad index" };
+const panic = { panic: { line: "panic: bad index", isCertain: true, isException: false } };
+const exception = { panic: { line: "KeyError: 3", isCertain: false, isException: true } };
+const policy: Evidence = { restartPolicy: "always", isDuringFault: true };
+const job: Evidence = { isDeclaredServer: false, hasListened: false };
+const companion = (code: number) => saying(`minos: companion 1 ended with code ${code}`);
+
+test.for<[string, NodeEnd, Evidence, string]>([
+  ["an exit with a code", exit(1), {}, "violation"],
+  ["a panic", line, {}, "violation"],
+  ["any end after an injected error", exit("SIGABRT", saying("ENOSPC")), { hasReason: true }, "expected"],
+  ["an exit after a disk was full", exit("SIGBUS"), { fullDisk: "no room", mayExit: true }, "disk-full"],
+  ["a panic after a disk was full", line, { fullDisk: "no room" }, "disk-full"],
+  ["a full disk that only the log shows", exit(1, saying("write: No space left on device")), {}, "disk-full"],
+  ["an exit after the kernel killed a child", exit(1, { outside: "out-of-memory" }), {}, "out-of-memory"],
+  ["a failed allocation", exit(2, saying("fatal error: runtime: out of memory")), {}, "out-of-memory"],
+  ["SIGKILL", exit("SIGKILL"), { mayExit: true }, "killed-from-outside"],
+  ["SIGTERM behind a shell", exit(143), {}, "killed-from-outside"],
+  ["docker stop", exit(0, { outside: "signal" }), {}, "killed-from-outside"],
+  ["a handled SIGTERM", exit(0, saying("Received SIGTERM scheduling shutdown")), {}, "killed-from-outside"],
+  ["the kill by a companion that has failed", exit("SIGKILL", companion(1)), {}, "violation"],
+  ["the kill by a companion that was killed", exit("SIGKILL", companion(137)), {}, "killed-from-outside"],
+  ["an end after a part of the test failed", line, { failure: { cause: "test-failed", why: "x" } }, "test-failed"],
+  ["a code under a restart policy during a fault", exit(3), policy, "may-exit-by-design"],
+  ["the same without a fault", exit(3), { ...policy, isDuringFault: false }, "violation"],
+  ["the same without a policy", exit(3), { isDuringFault: true }, "violation"],
+  ["code 0 under the policy on-failure", exit(0), { ...policy, restartPolicy: "on-failure" }, "violation"],
+  ["a fatal signal under a policy", exit("SIGSEGV"), policy, "violation"],
+  ["a fatal signal behind a shell under a policy", exit(139), policy, "violation"],
+  ["a panic under a policy", exit(2, panic), policy, "violation"],
+  ["an uncaught exception under a policy", exit(1, exception), policy, "violation"],
+  ["a logged exception and a code of its own under a policy", exit(3, exception), policy, "may-exit-by-design"],
+  ["a code with mayExit", exit(3), { mayExit: true }, "expected"],
+  ["an uncaught exception with mayExit", exit(1, exception), { mayExit: true }, "expected"],
+  ["a panic with mayExit", exit(2, panic), { mayExit: true }, "violation"],
+  ["a fatal signal with mayExit", exit(134), { mayExit: true }, "violation"],
+  ["a job that ends with 0", exit(0), job, "expected"],
+  ["a job that fails", exit(1), job, "violation"],
+  ["a server that ends with 0", exit(0), {}, "violation"],
+  ["a database without clients that ends with 0", exit(0), { ...job, hasListened: true }, "violation"],
+  ["a job that gets clients", exit(0), { hasListened: false }, "may-be-a-job"],
+  ["a job whose processes Minos cannot see", exit(0), { isDeclaredServer: false }, "may-be-a-job"],
+])("%s: $3", ([, end, evidence, result]) => {
+  const judged = judgeEnd(end, evidence);
+  expect(judged.is === "unknown" ? judged.unknown.cause : judged.is).toBe(result);
+});
+
+test("only a node that counts on a supervisor is started again", () => {
+  const cases = [{ mayExit: true }, policy, job, { hasReason: true }];
+  expect(cases.map((evidence) => "restarts" in judgeEnd(exit(0), evidence))).toEqual([true, true, false, false]);
+});

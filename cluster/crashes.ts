@@ -1,0 +1,109 @@
+// Decides what a crash is, for every backend. `ExpectedExits` gathers the evidence.
+import { constants } from "node:os";
+import type { Cause } from "../checker/index.js";
+import type { ClusterEvent } from "./cluster.js";
+
+/** An exit, or a line in a node's log that means a panic. */
+export type NodeEnd = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
+
+/** Why an end says nothing about the system. */
+export interface UnknownEnd {
+  readonly cause: Cause;
+  /** Follows "because". */
+  readonly why: string;
+}
+
+/** What is known beside the end itself. */
+export interface Evidence {
+  /** Minos gave this life of the node a reason to end, such as an injected error. */
+  readonly hasReason?: boolean;
+  /** What has failed earlier in the test or on the machine. */
+  readonly failure?: UnknownEnd | undefined;
+  /** A disk of the node that has lacked space or inodes. */
+  readonly fullDisk?: string | undefined;
+  /** The user has declared that the node ends by design. */
+  readonly mayExit?: boolean;
+  readonly restartPolicy?: "always" | "on-failure" | undefined;
+  /** A fault is active, or has just ended. */
+  readonly isDuringFault?: boolean;
+  /** It gets clients, or declares a port or a health check. Default: true. */
+  readonly isDeclaredServer?: boolean;
+  /** Whether it has ever listened on a TCP port. Absent if Minos cannot see its processes. */
+  readonly hasListened?: boolean | undefined;
+}
+
+/** `restarts`: the node counts on a supervisor, so Minos starts it again. */
+export type Judgement =
+  | { readonly is: "expected"; readonly as: "reason" | "design" | "job"; readonly restarts?: true }
+  | { readonly is: "unknown"; readonly unknown: UnknownEnd; readonly restarts?: true }
+  | { readonly is: "violation" };
+
+/** No mistake in a program raises these. The last two enforce limits of the machine. */
+const outsideSignals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGXCPU", "SIGXFSZ"] as const;
+const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTRAP", "SIGSYS"] as const;
+
+/** A node's log is the only witness of a disk that Minos cannot see, and of a signal that the node has handled. */
+const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exceeded/i;
+const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/i;
+const handledSignal =
+  /\b(?:received|caught|got)\b.{0,30}(?:\bSIG(?:TERM|INT)\b|signal\W+(?:terminated|interrupt|15)\b)/i;
+const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
+
+/** The codes with which runtimes end after an uncaught exception. After another code, it was only logged. */
+const codesOfPanics: ReadonlySet<number | null> = new Set([1, 2, 101]);
+
+const violation = { is: "violation" } as const;
+const unknown = (cause: Cause, why: string) => ({ is: "unknown", unknown: { cause, why } }) as const;
+
+/** Judges an end that Minos did not ask for. It is a violation only if Minos, the machine and the design are ruled out. */
+export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
+  if (evidence.hasReason === true) return { is: "expected", as: "reason" };
+  return byMachine(end, evidence) ?? byDesign(end, evidence) ?? violation;
+}
+
+function byMachine(end: NodeEnd, { failure, fullDisk }: Evidence): Judgement | null {
+  const lines = end.type === "panic" ? [end.line] : [...end.logTail, end.panic?.line ?? ""];
+  const says = (pattern: RegExp): boolean => lines.some((line) => pattern.test(line));
+  if (fullDisk !== undefined) return unknown("disk-full", fullDisk);
+  if (says(noSpace)) return unknown("disk-full", "its disk had no room, as its log says");
+  if (end.type === "exited" && end.outside === "out-of-memory")
+    return unknown("out-of-memory", "the kernel killed one of its processes for lack of memory");
+  if (says(noMemory)) return unknown("out-of-memory", "the machine gave it no more memory, as its log says");
+  if (failure !== undefined) return { is: "unknown", unknown: failure };
+  if (end.type === "panic") return null;
+  const { code, signal } = statusOf(end);
+  if (outsideSignals.some((one) => one === signal))
+    return unknown("killed-from-outside", `it got ${signal}, which Minos did not send`);
+  const isStopped = end.outside === "signal" || (code === 0 && says(handledSignal));
+  return isStopped ? unknown("killed-from-outside", "it got a stop signal that Minos did not send") : null;
+}
+
+function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
+  if (end.type === "panic")
+    return evidence.mayExit === true && end.isException === true ? { is: "expected", as: "design" } : null;
+  const { mayExit, restartPolicy, isDuringFault, isDeclaredServer = true, hasListened } = evidence;
+  const { code } = statusOf(end);
+  const panic = codesOfPanics.has(code) || end.panic?.isCertain === true ? end.panic : undefined;
+  if (code === null) return null;
+  // In Python, Java or Node.js, an uncaught exception is the usual way to give up.
+  if (mayExit === true && (panic?.isException ?? true)) return { is: "expected", as: "design", restarts: true };
+  if (panic !== undefined) return null;
+  if (restartPolicy === "always" || (restartPolicy === "on-failure" && code !== 0))
+    return isDuringFault === true
+      ? { ...unknown("may-exit-by-design", "it has a restart policy, and ended during a fault"), restarts: true }
+      : null;
+  if (code !== 0 || (hasListened ?? isDeclaredServer)) return null;
+  return hasListened === false && !isDeclaredServer
+    ? { is: "expected", as: "job" }
+    : unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");
+}
+
+/** How the program itself ended. A shell or an init reports signal n as code 128 + n, and a companion kills its node. */
+function statusOf(end: Extract<NodeEnd, { type: "exited" }>): Pick<typeof end, "code" | "signal"> {
+  const companion = end.logTail.flatMap((line) => companionEnd.exec(line)?.[1] ?? [])[0];
+  const isByCompanion = companion !== undefined && (end.signal === "SIGKILL" || end.code === 137);
+  const code = isByCompanion ? Number(companion) : end.code;
+  const signal = [...outsideSignals, ...fatalSignals].find((name) => code === 128 + constants.signals[name]);
+  if (signal !== undefined) return { code: null, signal };
+  return { code, signal: isByCompanion ? null : end.signal };
+}

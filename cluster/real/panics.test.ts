@@ -1,0 +1,71 @@
+// Shows that the default patterns find the panics of common runtimes, and nothing that a correct system logs.
+import { expect, test } from "vitest";
+import { PanicReader } from "./panics.js";
+
+/** `ended` is the program of a server that has just ended. */
+function panicIn(log: string, ended: string | null = null, reader = new PanicReader()): string | undefined {
+  for (const line of log.split("\n")) reader.take(line);
+  return reader.find((program) => ended !== null && program.test(ended))?.line;
+}
+
+const go = "panic: bad index\n\ngoroutine 7 [running]:\nmain.f()\n\t/src/main.go:3 +0x1";
+const python = 'Traceback (most recent call last):\n  File "a.py", line 1, in f\n    d[3]\nKeyError: 3';
+const java = 'Exception in thread "main" java.lang.IllegalStateException: bad\n\tat Main.main(Main.java:3)';
+
+test.for([
+  go,
+  "fatal error: concurrent map writes\n\ngoroutine 9 [running]:\nmain.f()",
+  "panic: nil\n[signal SIGSEGV: segmentation violation]\n\ngoroutine 1 [running]:\nmain.f()",
+  "thread 'main' panicked at src/main.rs:2:5:\nbad index",
+  "terminate called after throwing an instance of 'std::out_of_range'",
+  "db: log.c:12: append: Assertion `n > 0' failed.",
+  "==12==ERROR: AddressSanitizer: heap-use-after-free on address 0x1",
+  "# A fatal error has been detected by the Java Runtime Environment:",
+  "Segmentation fault",
+  "/run.sh: line 3:    12 Aborted                 (core dumped) db",
+  "2027-01-01 10:00:00,000 WARN exited: db (terminated by SIGSEGV (core dumped); not expected)",
+])("only a dying process prints this: %j", (log) => {
+  expect(panicIn(`started\n${log}\nstarted`)).toContain(log.split("\n")[0]);
+});
+
+test.for([
+  [python, "/usr/bin/python3.11", "KeyError: 3"],
+  [java, "/opt/jdk/bin/java", "IllegalStateException"],
+  ["a.js:1\nf()\n^\n\nTypeError: bad\n    at f (a.js:1:1)\n\nNode.js v20.1.0", "/bin/node", "TypeError: bad"],
+  ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
+  ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
+  ["0|db | panic: bad index", "/bin/db", "panic: bad index"],
+  ["panic: bad\ngoroutine 7 [running]:\nruntime/debug.Stack()", "/bin/db", "panic: bad"],
+  ["panic: bad\n\ngoroutine 7 [running]:\nmain.f.func1()\n\ta.go:1\npanic({0x1})", "/bin/db", "panic: bad"],
+] as const)(
+  "a helper or a living server may print this, so it counts only if the server ends: %j",
+  ([log, program, line]) => {
+    expect(panicIn(log)).toBeUndefined();
+    expect(panicIn(log, program)).toContain(line);
+  },
+);
+
+test("a traceback of Patroni is no panic of the PostgreSQL that it stops", () => {
+  expect(panicIn(python, "/usr/lib/postgresql/15/bin/postgres")).toBeUndefined();
+});
+
+test.for([
+  "2027/01/01 http: panic serving 10.0.0.1:5: bad\ngoroutine 7 [running]:\nnet/http.(*conn).serve.func1()",
+  "WARN Unexpected exception\njava.lang.IllegalStateException: bad\n\tat Main.main(Main.java:3)",
+  'put k "Segmentation fault"\nput k "panic: bad"',
+  "LOG:  server process (PID 7) was terminated by signal 9: Killed\nFATAL:  terminating connection",
+  "[Warning] Aborted connection 3 to db\nKilled\nTerminated",
+  python.replace("KeyError: 3", "psycopg2.OperationalError: server closed the connection"),
+  `${python}\n\nDuring handling of the above exception, another exception occurred:\n\n${python.replace("Key", "Connection")}`,
+])("this is no panic even if a server ends: %j", (log) => {
+  expect(panicIn(log, "python java node beam")).toBeUndefined();
+});
+
+test("a panic that is printed again counts only if a server ends again", () => {
+  const reader = new PanicReader();
+  expect([null, null, "db"].map((ended) => panicIn(go, ended, reader))).toEqual([
+    "panic: bad index",
+    undefined,
+    "panic: bad index",
+  ]);
+});

@@ -1,0 +1,88 @@
+// Shows on real nodes which ends are crashes, and that `minos check` agrees with each run.
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import type { Verdict } from "../../checker/index.js";
+import { minos, runDirectoryOf, startMinos, temporaryFolder, type Ended } from "../testing/minos.js";
+import { buildJarImage, jarClient, runJar, runJarInCompose } from "./jar.js";
+
+beforeAll(buildJarImage, 600_000);
+
+const short = (nemesis: string, limit: string) => ["--nemesis", nemesis, "--time-limit", limit, "--seed", "1"];
+const verdictOf = ({ out }: Ended): Verdict => JSON.parse(out) as Verdict;
+const causeOf = (ended: Ended) => [ended.code, verdictOf(ended).unknown[0]?.cause];
+
+/** Writes a compose file in which `db` runs this shell command. Returns the arguments that run it. */
+function project(cwd: string, command: string, more: { volumes?: string[]; services?: object } = {}): string[] {
+  const image = "minos.local/jar";
+  const db = { image, command: ["/bin/sh", "-c", command], volumes: more.volumes ?? ["/data"] };
+  const own = {
+    serve: ["db"],
+    election_timeout: "300ms",
+    recovery_bound: "3s",
+    boot_timeout: "10s",
+    allow: ["writable-binds"],
+  };
+  writeFileSync(join(cwd, "compose.yaml"), JSON.stringify({ services: { db, ...more.services }, "x-minos": own }));
+  return ["run", "--json", "--compose", "compose.yaml", ...jarClient];
+}
+
+test("a supervisor hides no panic", async () => {
+  const ended = await runJarInCompose("supervised.yaml", [...short("kill", "10s"), "--rate", "200"]);
+  expect(verdictOf(ended).summary).toMatch(/crash\. Node db panicked at .*: panic: a planted panic/);
+});
+
+test("an exit after a pause is unknown under a restart policy", async () => {
+  const ended = await runJarInCompose("three.yaml", [...short("pause", "8s"), "--set", "VARIANT=lease-exit"]);
+  expect(causeOf(ended)).toEqual([2, "may-exit-by-design"]);
+  expect(verdictOf(ended).unknown[0]?.advice).toContain("x-minos.may_exit");
+});
+
+test("the same exit is valid in a module with mayExit", async () => {
+  const ended = await runJar("lease-exit", [...short("pause", "8s"), "--nodes", "3", "--replication", "3"]);
+  expect(ended.code, ended.out).toBe(0);
+});
+
+test("a job that ends with 0 during the load is no crash", async () => {
+  const cwd = temporaryFolder();
+  const services = { init: { image: "minos.local/jar", command: ["/bin/sleep", "8"] } };
+  const ended = await minos([...project(cwd, "exec /bin/plain /data :7001", { services }), ...short("none", "10s")], {
+    cwd,
+  });
+  expect(ended.err).toContain("init is a job");
+  expect(verdictOf(ended).violations).toEqual([]);
+});
+
+test("a crash quotes the last life of its node", async () => {
+  const ended = await runJar("stale-temporary-file", short("deep", "20s"));
+  expect(verdictOf(ended).summary).toMatch(/Its log says: .*snapshot\.tmp: file exists/);
+});
+
+test("a node that runs but does not serve after its restart is named", async () => {
+  const cwd = temporaryFolder();
+  const command = "if [ -e /data/ran ]; then exec /bin/sleep 999; fi; : > /data/ran; exec /bin/plain /data :7001";
+  const ended = await minos([...project(cwd, command), ...short("kill", "7s")], { cwd });
+  expect(verdictOf(ended).summary).toContain("db did not come back after its restart");
+});
+
+test.skipIf(process.getuid?.() !== 0).each(["space", "inodes"])(
+  "a data disk without %s for a moment makes the run unknown",
+  async (lack) => {
+    const [cwd, disk] = [temporaryFolder(), temporaryFolder()];
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=8m,nr_inodes=64", "tmpfs", disk]);
+    onTestFinished(() => void execFileSync("umount", ["--lazy", disk]));
+    // The log is silent, so that only the disk itself shows the cause.
+    const args = project(cwd, "exec /bin/plain /data :7001 2>/dev/null", { volumes: [`${disk}:/data`] });
+    const started = startMinos([...args, ...short("none", "10s"), "--rate", "200"], { cwd });
+    const directory = await runDirectoryOf(started);
+    const history = join(directory, "history.jsonl");
+    await expect
+      .poll(() => (existsSync(history) ? readFileSync(history, "utf8") : ""), { timeout: 60_000 })
+      .toMatch(/"ok"/);
+    const fill = lack === "space" ? "cat /dev/zero > filler" : "i=0; while touch filler$i; do i=$((i+1)); done";
+    execFileSync("sh", ["-c", `${fill}; sleep 3; rm filler*`], { cwd: disk, stdio: "ignore" });
+    expect(causeOf(await started.ended)).toEqual([2, "disk-full"]);
+    expect(causeOf(await minos(["check", "--json", directory], { cwd }))).toEqual([2, "disk-full"]);
+  },
+);
