@@ -86,6 +86,16 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /did not succeed; \d+ ended with "no table in request …"/,
     /cause of that error/,
   ],
+  "no-write": [
+    { checker: saying({ valid: "unknown", unknown: [unknownReason("no-write", "no write was acknowledged")] }) },
+    /no write/,
+    /before it takes writes/,
+  ],
+  "faults-in-vain": [
+    { checker: saying({ valid: "unknown", unknown: [unknownReason("faults-in-vain", "no fault has tested")] }) },
+    /no fault/,
+    /its volume/,
+  ],
   "links-unused": [
     faultsEnding("confirmed-on", "unconfirmed", { unused_links: ["n1"] }),
     /no fault affected a link that the system uses/,

@@ -21,6 +21,8 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
     nodes: run.nodes,
     onlyLeaderServes: run.onlyLeaderServes,
     interrupted: run.interrupted,
+    notTested: verdict.notTested,
+    tested: verdict.tested,
     results: results.map(({ checker, valid, violations, unknown }) => ({
       checker,
       valid,
@@ -54,6 +56,16 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
       (reason) => fieldOf(reason, "code") === "interrupted" && fieldOf(reason, "cause") === "client-broke-contract",
     ),
   };
+}
+
+/** What the run has tested, and what not. Empty for an older run. A file may hold anything. */
+export function testedInFindings(findings: JsonValue): Pick<Verdict, "notTested" | "tested"> {
+  const entries = (name: string): readonly unknown[] =>
+    listOf(fieldOf(findings, name)).filter((one) =>
+      ["id", "sentence"].every((key) => typeof fieldOf(one, key) === "string"),
+    );
+  const lists = { notTested: entries("notTested"), tested: entries("tested") };
+  return lists.notTested.length === 0 ? {} : (lists as Pick<Verdict, "notTested" | "tested">);
 }
 
 /** The results of the run's checkers. Null if they are missing, or are about other operations. */

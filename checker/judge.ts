@@ -44,7 +44,7 @@ import {
   type Violation,
 } from "./common/verdict.js";
 
-export interface JudgeInput extends Omit<Observed, "events"> {
+export interface JudgeInput extends Omit<Observed, "events">, Pick<Verdict, "notTested" | "tested"> {
   readonly events: readonly HistoryEvent[] | History;
   /** The workload's checker, such as `linearizable("cas-register")`. */
   readonly checker: Checker;
@@ -66,6 +66,8 @@ export function judge({
   others = [],
   seenLive = null,
   recorded = [],
+  notTested,
+  tested = [],
   events: told,
   ...given
 }: JudgeInput): Verdict {
@@ -150,6 +152,7 @@ export function judge({
     checkers,
     strength,
     cannotSee: input.cannotSee ?? (mode === "history" ? notTestedInHistories : []),
+    ...(notTested === undefined ? {} : { notTested, tested }),
     counts: countsIn(history),
     errors: countErrors(history),
   };

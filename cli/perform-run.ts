@@ -124,7 +124,9 @@ export async function runAndPrint(
   const [exitCode, tookMs] = [exitCodeOf(verdict), performance.now() - beganMs];
   const { summary, violations } = verdict;
   const ended = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
-  terminal.results(resultsOfRun(prepared.plan, ended, endOfRun(end, createColors(false))));
+  terminal.results(
+    resultsOfRun(prepared.plan, { ...ended, not_tested: verdict.notTested ?? [] }, endOfRun(end, createColors(false))),
+  );
   return exitCode;
 }
 
@@ -134,6 +136,7 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
   let operations: readonly Operation[] | null = null;
   printExplanation(verdict, () => (operations ??= storedOperations(directory, terminal)), terminal);
   printStrength(verdict, terminal);
+  for (const { sentence } of verdict.tested ?? []) terminal.out(`  tested: ${sentence}`);
   for (const sentence of verdict.cannotSee) terminal.out(`  not tested: ${sentence}`);
   terminal.out("");
 }

@@ -2,8 +2,6 @@
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { unknownReason, reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
-import { blindSpots } from "../nemesis/index.js";
-import { spotsOfStatuses } from "../run/index.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
 import { measureRun } from "../checker/index.js";
 
@@ -30,12 +28,13 @@ const valid: Verdict = {
   counts: { operations: 1_234_567, ok: 1_200_000, fail: 34_000, info: 567 },
 };
 
-const notTestedAfter = (injected: readonly string[]) => blindSpots(injected).map(({ sentence }) => sentence);
+const entry = (topic: string) => ({ id: topic, topic, sentence: "" });
+const topics = ["missing fsyncs", "paused leaders", "clock skew", "damaged disks", "membership changes", "timing bugs"];
+const notTested = [...topics.map(entry), { id: "full-disks", sentence: "" }];
 
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
   const paths = { directory: "store/latest", report: "store/latest/report.html", again: "minos run --seed 3" };
-  const cannotSee = notTestedAfter((more.faults ?? faults).map(({ kind }) => kind));
-  const end = { verdict: { ...valid, cannotSee, ...verdict }, faults, ...paths, isSimulated: false, ...more };
+  const end = { verdict: { ...valid, notTested, ...verdict }, faults, ...paths, isSimulated: false, ...more };
   return endOfRun(end, createColors(false));
 }
 
@@ -43,7 +42,8 @@ test.each([
   ["many kinds of faults", faults],
   ["no fault", []],
 ])("a valid run with %s says it in at most eight lines of 80 columns", (_, injected) => {
-  const lines = said({}, { faults: injected });
+  const left = notTested.filter(({ id }) => injected.length === 0 || !/paused|clock/.test(id));
+  const lines = said({ notTested: left }, { faults: injected });
   expect(lines.length).toBeLessThanOrEqual(8);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
@@ -63,15 +63,14 @@ test("a valid run prints its verdict, load, blind spots, report and rerun comman
 });
 
 test("a valid run sets code that was not tested apart from code that may not have been", () => {
-  const spots = spotsOfStatuses.filter(({ sentence }) => /^No leader changed|^Snapshots and/.test(sentence));
-  const lines = said({ cannotSee: spots.map(({ sentence }) => sentence) }, { faults: faults.slice(0, 3) });
+  const entries = [{ ...entry("snapshots, compaction"), isUnknown: true } as const, entry("elections")];
+  const lines = said({ notTested: entries });
   expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain("elections; possibly also: snapshots, compaction");
 });
 
-test("a partition during another fault counts as tested", () => {
-  const removal = { kind: "member-remove", confirmedOn: 1 } as unknown as FaultSpan;
-  const lines = said({ cannotSee: notTestedAfter(["member-remove", "partition"]) }, { faults: [removal] });
-  expect(lines.join()).not.toContain("partitions");
+test("a valid run names the services on which something was not tested", () => {
+  const lines = said({ notTested: [{ ...entry("missing fsyncs"), services: ["volume", "filer"] }] });
+  expect(lines).toContain("not tested   missing fsyncs (volume, filer)");
 });
 
 test("an unknown run says what that means, why, and what to do next", () => {

@@ -1,16 +1,16 @@
-// The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
+// The closing lines of a run: verdict, load, what it has not tested, report, and how to repeat it. A valid run
 // takes about eight lines. Any other run first says what happened and what to do next.
-import { quoted, spotsOfStatuses } from "../run/index.js";
+import { quoted } from "../run/index.js";
 import {
   adviceOf,
   causeOf,
   formatErrors,
   grouped,
+  topicsOf,
   withoutSymptoms,
   type FaultSpan,
   type Verdict,
 } from "../checker/index.js";
-import { blindSpots, spotsOfFaults } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
 import type { SystemSource } from "../plan/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
@@ -30,7 +30,7 @@ export interface EndOfRun {
   readonly shrink?: string;
   readonly isSimulated: boolean;
   /** What a run can show about this system. */
-  readonly source?: Pick<SystemSource, "hasStatus" | "hasLogs" | "tracesMessages">;
+  readonly source?: Pick<SystemSource, "hasLogs" | "tracesMessages">;
 }
 
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
@@ -52,14 +52,8 @@ function checkerLines(verdict: Verdict): readonly string[] {
   ];
 }
 
-function validLines({ verdict, faults, source }: EndOfRun, label: string): readonly string[] {
-  const known = [...blindSpots([]), ...spotsOfFaults, ...spotsOfStatuses];
-  const spots = verdict.cannotSee
-    .flatMap((said) => known.filter(({ sentence }) => sentence === said))
-    .filter(({ topic }) => source?.hasStatus !== false || topic === "partitions");
-  const topics = (unknown: boolean): string =>
-    [...new Set(spots.flatMap(({ topic = [], isUnknown = false }) => (isUnknown === unknown ? topic : [])))].join(", ");
-  const notTested = topics(false) + (topics(true) === "" ? "" : `; possibly also: ${topics(true)}`);
+function validLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
+  const notTested = topicsOf(verdict.notTested ?? []);
   return [
     ...folded(label, meaningOf(verdict)),
     ...folded("stats", statsText(verdict, faults)),

@@ -103,6 +103,8 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     unknown: verdict.unknown,
     warnings: verdict.warnings,
     strength: verdict.strength,
+    not_tested: verdict.notTested ?? [],
+    tested: verdict.tested ?? [],
     coverage: result.coverage,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
     ...(canary === null ? {} : { canary }),

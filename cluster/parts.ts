@@ -94,6 +94,8 @@ export interface Disks {
 export interface Power {
   /** Kills the node and drops what it has not synced to its disk. */
   cut(node: NodeName, how: PowerCut): Promise<Marker>;
+  /** How long ago the node had last changed a file with data, before its last cut. Null: there was none. Undefined: unknown. */
+  writtenMsAgo?(node: NodeName): number | null | undefined;
 }
 
 /** The limits of a node's processors, memory and disk. */

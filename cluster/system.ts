@@ -320,6 +320,8 @@ export interface System extends Upgradable {
    * need not be a node: faults then leave it alone. Default: all nodes.
    */
   readonly servers?: readonly NodeName[];
+  /** The service of each node and server, if they differ. A fault on one service tests no other. Default: all are alike. */
+  readonly services?: Readonly<Record<string, string>> | undefined;
   /** Its clients choose a node by themselves, so the history names none. Default: false. */
   readonly clientsRoute?: boolean;
   /** All that a client which routes may reach. While they are all down, it must get no answer. Default: the servers. */

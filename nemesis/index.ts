@@ -6,7 +6,7 @@ export { compositions } from "./compositions.js";
 export { faultsDocument } from "./document.js";
 export * as fields from "./faults/fields.js";
 export * from "./faults/index.js";
-export type { BlindSpot } from "./faults/definition.js";
+export type { TestedByFault } from "./faults/definition.js";
 export * from "./executors/contract.js";
 export { defineFault, type Active } from "./faults/own.js";
 export { hasUpgrade } from "./faults/upgrade-node.js";

@@ -3,6 +3,7 @@ import type { System } from "../cluster/index.js";
 import { withCanary, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
 import { faults, readSchedule, schedule, huntNemesisName, timingOf, type Nemesis } from "../nemesis/index.js";
 import {
+  afterFirstWrite,
   copiedOptions,
   parseOption,
   prepare,
@@ -111,7 +112,7 @@ function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | und
   if (file?.faults?.length === 0 && chosen === huntNemesisName) return faults("none");
   if (file?.faults != null) {
     const [name, options] = [chosen ?? system.defaults?.nemesis ?? "standard", file.nemesisOptions ?? {}];
-    const listed = { ...schedule(file.faults), name };
+    const listed = { ...schedule(file.faults), name, keepsTimes: options[afterFirstWrite] !== true };
     if (system.parts?.nemesis === undefined || timingOf({ name, options, faults: [] }) !== "overlapping") return listed;
     return {
       ...listed,

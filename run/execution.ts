@@ -24,6 +24,7 @@ import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
+import { untilFirstWrite, waitsForWrite, watchLinks } from "./not-tested/during-run.js";
 import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
 import { servingIn } from "./prepare.js";
@@ -235,6 +236,7 @@ export class Execution {
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
     const readerOptions = { plan, driver, recorder, nodes, clientsRoute, run };
+    const noteLinks = plan.nemesis.faults.length > 0 && !this.#isVirtual ? watchLinks(this.cluster, recording) : null;
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
@@ -247,6 +249,9 @@ export class Execution {
       run,
       ...(this.#readers === 0 ? {} : { background: (over: AbortSignal) => runBackgroundReaders(readerOptions, over) }),
       nemesis,
+      ...(waitsForWrite(this.input)
+        ? { untilFaults: () => untilFirstWrite(this.input, recorder, recording, runtime) }
+        : {}),
       nowNs: () => driver.now(),
       runtime,
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
@@ -257,6 +262,7 @@ export class Execution {
       stopChecks?.();
     });
     if (end === null) return;
+    if (noteLinks !== null) await noteLinks();
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
     this.#decisions = (await this.#collector?.finish(end.groups, recording.note)) ?? [];
   }

@@ -29,7 +29,7 @@ const systemSchema = {
   ...optional(flag, "reportsClock", "electsLeaders", "onlyLeaderServes", "clientsRoute", "guaranteesRecovery"),
   ...optional(list, "faults", "documentedWeaknesses", "libraryFlaws", "dataFiles", "servers", "routesTo", "buffered"),
   ...optional(object, "defaults", "damagePromise", "adminActions", "thresholds", "watchThresholds", "snapshotLines"),
-  ...optional(object, "membership", "unsupportedFaults"),
+  ...optional(object, "membership", "unsupportedFaults", "services"),
   ...optional(method, "setUp", "decisions", "clientsAt", "wrapDriver", "deterministic"),
   ...optional(method, "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
@@ -41,7 +41,8 @@ const workloadSchema = {
   name: text, checker: anything, functions: list, problems: method, create: method,
   ...optional(text, "description"),
   ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers"),
-  ...optional(list, "reads", "ownOptions"),
+  ...optional(list, "reads", "overwrites", "ownOptions"),
+  ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "cannotSee"),
   ...optional(object, "signatures", "native", "prefers", "floorsBeyond"),
   ...optional(method, "readsOf", "ownFaults", "floors", "problemOfOperation"),
 } satisfies SchemaOf<Workload>;

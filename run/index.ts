@@ -91,7 +91,7 @@ export {
   type RunDirectory,
 } from "./stored-runs/results-folder.js";
 export type { Load, PreparedTest, Test } from "./test.js";
-export { spotsOfStatuses } from "./not-tested.js";
+export { afterFirstWrite } from "./not-tested/during-run.js";
 export { verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";

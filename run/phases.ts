@@ -28,6 +28,8 @@ export interface PhasesOptions {
   readonly runtime: Pick<Runtime, "delay" | "loadOver">;
   /** Ends the final reads. */
   readonly interrupted: AbortSignal;
+  /** Resolves when the faults may begin, or to false if they never may. It is called before the load begins. */
+  readonly untilFaults?: () => Promise<boolean>;
   /** The faults are over. Resolves when the final heal may begin. */
   readonly faultsOver?: () => Promise<void>;
   /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
@@ -122,6 +124,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   if (noMoreLoad.aborted) endLoad();
   let [isOver, isLoaded] = [false, true];
   recording.record({ type: "phase", phase: "load" });
+  const mayBegin = options.untilFaults?.();
   const loading = loop
     .drive(run.load, ended.signal, () => !isOver)
     .catch(fail)
@@ -130,7 +133,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
     });
   const backgroundOver = new AbortController();
   const background = options.background?.(backgroundOver.signal).catch(fail);
-  await nemesis.run(noMoreFaults).catch(fail);
+  if (mayBegin === undefined || (await mayBegin)) await nemesis.run(noMoreFaults).catch(fail);
   await options.faultsOver?.();
   recording.record({ type: "phase", phase: "heal" });
   // Never interrupt healing: it must not leave paused nodes or cut links.

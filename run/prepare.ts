@@ -34,6 +34,7 @@ import {
 import { formOf, hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
+import { afterFirstWrite } from "./not-tested/during-run.js";
 import { optionTable } from "./options/table.js";
 import { checkTest, type PreparedTest, type Test } from "./test.js";
 import { thresholdsOf } from "./thresholds/draw.js";
@@ -110,6 +111,7 @@ function planOf(
 ): Plan {
   const { system, on, workload, nemesis, labels = {} } = test;
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
+  const waits = on.isVirtual !== true && nemesis.keepsTimes !== true && drawn.faults.length > 0;
   return {
     version: 1,
     name: test.name ?? workload.name,
@@ -127,7 +129,10 @@ function planOf(
     ...numbers,
     workload: { name: workload.name, options },
     ...isolationOf(workload, system, test.isolation),
-    nemesis: storedSchedule(nemesis.name, drawn),
+    nemesis: storedSchedule(
+      nemesis.name,
+      waits ? { ...drawn, options: { ...drawn.options, [afterFirstWrite]: true } } : drawn,
+    ),
     ...floors,
     checker: {
       time_ms: test.budget?.timeMs ?? optionTable.checker_time_ms.default,

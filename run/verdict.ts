@@ -10,7 +10,7 @@ import { servingIn } from "./prepare.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import type { PreparedTest } from "./test.js";
 import { snapshotFigures } from "./thresholds/snapshots.js";
-import { notTestedIn } from "./not-tested.js";
+import { testedIn } from "./not-tested/list.js";
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
@@ -19,14 +19,33 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
   const events = history.others;
   const faults = effectiveFaults(events);
   const reach = reachOf(test);
-  // Faults of nodes that the clients do not talk to have tested nothing.
-  const kinds = answersOfDownNodes(history, reach) === null ? faults.map(({ kind }) => kind) : [];
-  const notTested = notTestedIn({ system, kinds, events, samples, snapshots });
+  const { tested, notTested, unknown } = testedIn({
+    history,
+    system,
+    workload: test.workload,
+    isolation: plan.isolation,
+    groups: run.groups,
+    // Faults of nodes that the clients do not talk to have tested nothing.
+    faults: answersOfDownNodes(history, reach) === null ? faults : [],
+    samples,
+    snapshots,
+    isVirtual: test.on.isVirtual === true,
+    isOpaque: test.subject?.hasStatus === false,
+  });
+  // A run that ended early has another reason, and had no chance to find its witnesses.
+  const isInVain = unknown.length > 0 && run.cutShort === null && !run.endedByViolation;
+  const witness = isInVain ? { name: "witness", check: () => ({ valid: "unknown" as const, unknown }) } : undefined;
   const verdict = judge({
     mode: "run",
     events: history,
     checker: test.workload.checker,
-    others: [system.checker, ...run.checkers, damageChecker(system, events), snapshots && snapshotFigures(snapshots)],
+    others: [
+      system.checker,
+      ...run.checkers,
+      damageChecker(system, events),
+      snapshots && snapshotFigures(snapshots),
+      witness,
+    ],
     isolation: plan.isolation,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
@@ -45,6 +64,8 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     endedByViolation: run.endedByViolation,
     seenLive: run.seenLive,
     cannotSee: notTested.map(({ sentence }) => sentence),
+    notTested,
+    tested,
     ...more,
   });
   // A client command replaces the library of the system.

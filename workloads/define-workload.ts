@@ -1,12 +1,13 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
-import { createRandom, type JsonValue, type Operation, type Random } from "../history/index.js";
+import { createRandom, transactionModels, type JsonValue, type Operation, type Random } from "../history/index.js";
 import { assertChecker, linearizable, type Checker } from "../checker/index.js";
 import type { NodeName, Signature } from "../cluster/index.js";
 import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
-import type { Workload } from "./workload.js";
+import { limitsOfTransactions } from "./transactions.js";
+import type { CannotSee, Workload } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
 export interface Choice {
@@ -61,9 +62,27 @@ export interface WorkloadDefinition {
   readonly finalReads?: (keys: readonly string[]) => readonly Chosen[];
   /** `linearizable(model)`, your own checker, or `all` of several. Default: `linearizable("cas-register")`. */
   readonly checker?: Checker;
+  /**
+   * The bugs that it cannot see, such as `{ "stale-reads": "Reads may be old." }`. Default: none if the checker
+   * has a model, and else `lost-writes`. Give `{}` if your checker notices the loss of an acknowledged write.
+   */
+  readonly cannotSee?: CannotSee;
 }
 
-const fields = ["name", "description", "functions", "reads", "effects", "buffered", "begin", "finalReads", "checker"];
+const fields = [
+  "name",
+  "description",
+  "functions",
+  "reads",
+  "effects",
+  "buffered",
+  "begin",
+  "finalReads",
+  "checker",
+  "cannotSee",
+];
+const ownChecker =
+  "The workload has a checker of its own, and its `cannotSee` does not say whether that notices a lost write.";
 const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 /**
@@ -91,7 +110,24 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     ? {}
     : { exposing_read_share: onlyRegisters, exposing_reads_near_faults: onlyRegisters };
   const signatures = new Map(functions.map((one) => [one, signatureOf(one, definition)]));
-  const about = { name, description, functions, reads, signatures, checker, readsOf, floorsBeyond };
+  const hasModel = checker.model !== undefined || checker.functions !== undefined;
+  const model = transactionModels.find((one) => one === checker.model);
+  const ofModel = model === undefined ? {} : limitsOfTransactions(model, model === "list-append").cannotSee;
+  const cannotSee = definition.cannotSee ?? (hasModel ? ofModel : { "lost-writes": ownChecker });
+  // Minos does not know what the other functions leave of an earlier write.
+  const overwrites = functions.filter((one) => !reads.includes(one) && one !== "cas");
+  const about = {
+    name,
+    description,
+    functions,
+    reads,
+    overwrites,
+    signatures,
+    checker,
+    cannotSee,
+    readsOf,
+    floorsBeyond,
+  };
   return generatedWorkload(about, [...shapeOptions, burstOption], (beginning) => ({
     load: loadOf(definition, beginning),
     declared: { functions, reads, finalReads: readsOf(beginning.keys) },

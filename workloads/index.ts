@@ -12,6 +12,6 @@ export { checkOffsetLog, offsetLog } from "./log/checker.js";
 export { formOf } from "./native/form.js";
 export { wholeNumber, type OwnOption } from "./options.js";
 export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
-export { stepOptions, Transactions } from "./transactions.js";
+export { limitsOfTransactions, stepOptions, Transactions } from "./transactions.js";
 export * from "./workload.js";
 export * from "./registry.js";

@@ -15,7 +15,7 @@ import { chainsOf, keySuccessors } from "./keys.js";
 import { burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber } from "./options.js";
 import { TaskLoad, type Task } from "./task-load.js";
-import type { Workload, WorkloadOptions } from "./workload.js";
+import type { CannotSee, Workload, WorkloadOptions } from "./workload.js";
 
 const maxSteps = 64;
 const keysInFinalRead = 16;
@@ -152,6 +152,21 @@ export class Transactions {
 
 const replaced = "transactions must meet contended_transactions instead";
 
+const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
+
+/** What transactions cannot see. `checksDurability`: the final reads must show each acknowledged write, at any level. */
+export function limitsOfTransactions(model: TransactionModel, checksDurability: boolean) {
+  const cannotSee = (level = "strict-serializable"): CannotSee => {
+    if (levelsWithRealTime.includes(level)) return {};
+    const lost = { "lost-writes": `${level} may order a lost write after all reads, so its loss is no violation.` };
+    return {
+      ...(checksDurability ? {} : lost),
+      "stale-reads": `${level} ignores real time, so a stale read is no violation.`,
+    };
+  };
+  return { cannotSee, overwrites: model === "rw-register" ? [transactionFunction] : [] };
+}
+
 function transactionWorkload(name: TransactionModel, action: "append" | "w", description: string): Workload {
   return generatedWorkload(
     {
@@ -159,6 +174,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
       description,
       checker: isolation("planned", name),
       functions: [transactionFunction],
+      ...limitsOfTransactions(name, name === "list-append"),
       createsKeys: true,
       readsOf,
       floorsBeyond: { mean_concurrency: replaced, exposing_read_share: replaced, exposing_reads_near_faults: replaced },

@@ -39,6 +39,12 @@ export interface WorkloadFloors {
   readonly operationsPerNode: number;
 }
 
+/**
+ * A sentence for each id, which every run lists as not tested. With `lost-writes`, no fault tests recovery, fsyncs
+ * or disks either. docs/verdict.md#what-a-run-has-tested has the other ids of Minos, and you may add your own.
+ */
+export type CannotSee = Readonly<Record<string, string>>;
+
 export interface Workload {
   readonly name: string;
   readonly description: string;
@@ -47,6 +53,10 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that change nothing. Default: `get`. */
   readonly reads?: readonly string[];
+  /** The functions that replace a value without showing it, and so hide the loss of an earlier write. Default: `put`. */
+  readonly overwrites?: readonly string[];
+  /** The bugs that its checker cannot see. A function gets the isolation level of the run. Default: none. */
+  readonly cannotSee?: CannotSee | ((isolation: string | undefined) => CannotSee);
   /** What its own functions store and answer, and what counts as their effect. `declareFunctions` gives this, `functions` and `reads`. */
   readonly signatures?: Signatures;
   /**

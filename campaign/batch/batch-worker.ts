@@ -89,7 +89,7 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };
-    return { ...about(), exit_code: exitCodeOf(verdict), ...judged, ...more };
+    return { ...about(), exit_code: exitCodeOf(verdict), ...judged, not_tested: verdict.notTested ?? [], ...more };
   } catch (thrown) {
     return { ...about(), ...summaryOfError(thrown) };
   }

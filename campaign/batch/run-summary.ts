@@ -1,5 +1,5 @@
 // What a batch knows about one run. A process and a thread give the same fields.
-import type { Cause, UnknownReason, Validity } from "../../checker/index.js";
+import type { Cause, NotTested, UnknownReason, Validity } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { failureOf, moduleErrorOf, type Coverage, type ExitCode } from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
@@ -23,6 +23,7 @@ export interface RunSummary {
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly violations?: readonly SeenViolation[];
   readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly sentence: string }[];
+  readonly not_tested?: readonly Untested[];
   /** Only a run in a process has these. */
   readonly report?: string;
   readonly coverage?: Coverage;
@@ -41,6 +42,8 @@ export interface RunSummary {
   readonly first_ok_ms?: number;
   readonly [more: string]: unknown;
 }
+
+export type Untested = Omit<NotTested, "sentence">;
 
 export interface SeenViolation {
   readonly class: string;

@@ -1,6 +1,6 @@
 // Tests the coverage and the violation bound of many runs.
 import { expect, test } from "vitest";
-import { coverageLines, sumCoverage } from "./coverage.js";
+import { coverageLines, sumCoverage, untestedInBoth } from "./coverage.js";
 import { violationBound } from "../../run/coverage.js";
 
 test("a campaign counts each pair once and names those never seen", () => {
@@ -20,4 +20,13 @@ test("at the bound's rate, n runs are all clean with a probability of 5 %", () =
   expect(violationBound(0)).toBeNull();
   expect(violationBound(1)).toBeCloseTo(0.95, 12);
   for (const runs of [2, 59, 200]) expect((1 - (violationBound(runs) ?? 0)) ** runs).toBeCloseTo(0.05, 12);
+});
+
+test("a campaign has not tested what none of its runs has, service by service", () => {
+  const one = [{ id: "partitions" }, { id: "missing-fsyncs" }, { id: "paused-leaders", services: ["app"] }];
+  const other = [
+    { id: "missing-fsyncs", services: ["volume"] },
+    { id: "paused-leaders", services: ["db"] },
+  ];
+  expect(untestedInBoth(untestedInBoth(null, one), other)).toEqual([{ id: "missing-fsyncs", services: ["volume"] }]);
 });

@@ -1,5 +1,6 @@
 // The fault coverage of a campaign, and the bound on its violation rate.
 import { violationBound, type Coverage } from "../../run/index.js";
+import type { Untested } from "../batch/run-summary.js";
 
 export type CampaignCoverage = Readonly<ReturnType<typeof sumCoverage>>;
 
@@ -7,6 +8,23 @@ export function sumCoverage(runs: readonly Coverage[]) {
   const seen = new Set(runs.flatMap((run) => run.seen));
   const possible = new Set(runs.flatMap((run) => [...run.possible, ...run.seen]));
   return { seen: seen.size, possible: possible.size, never_seen: [...possible].filter((pair) => !seen.has(pair)) };
+}
+
+/** What neither of two lists has tested. Null stands for no run so far. */
+export function untestedInBoth(one: readonly Untested[] | null, other: readonly Untested[]): readonly Untested[] {
+  return (one ?? other).flatMap(({ id, topic, isUnknown, services }) => {
+    const same = other.find((entry) => entry.id === id);
+    const left = services?.filter((service) => same?.services?.includes(service) ?? true) ?? same?.services;
+    if (same === undefined || left?.length === 0) return [];
+    const shown = topic ?? same.topic;
+    const unsure = isUnknown ?? same.isUnknown;
+    return {
+      id,
+      ...(shown && { topic: shown }),
+      ...(unsure && { isUnknown: unsure }),
+      ...(left && { services: left }),
+    };
+  });
 }
 
 /** Terminal lines for the coverage, if the runs know any, and the bound, if they have no violation. */

@@ -12,7 +12,8 @@ import {
   validitySchema,
   withKnownMeasures,
 } from "../../run/index.js";
-import { sizeNames, type RunSummary, type Sizes } from "../batch/run-summary.js";
+import { sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
+import { untestedInBoth } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
 import { isJob, runNumber, type Header } from "./header.js";
 import { keptOf } from "./large-campaign.js";
@@ -20,6 +21,9 @@ import type { Shard } from "./shards.js";
 import { bareRun, Tally } from "./tally.js";
 
 const [text, number] = [v.string(), v.number()];
+const untested = v.optional(
+  v.array(v.looseObject({ id: text, topic: v.optional(text), services: v.optional(v.array(text)) })),
+);
 const staleness = v.object({ bins: v.array(v.object({ told: number, caught: number })) });
 
 /** The fields of a run's verdict or output that summaries rely on. */
@@ -39,6 +43,7 @@ export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
       canary: v.optional(v.object({ caught: v.boolean(), told: number, staleness: v.nullish(staleness) })),
       sizes: v.optional(v.object(v.entriesFromList(sizeNames, number))),
       states: v.optional(v.array(text)),
+      not_tested: untested,
       ...more,
     }),
     v.check((document) => v.is(withKnownMeasures, document)),
@@ -54,9 +59,12 @@ const lineSchema = v.object({
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /** The valid runs of a hunt: number, sizes, and the protocol states that were still rare. */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
+  /** What none of these valid runs, or of those before them, has tested. */
+  not_tested: untested,
 });
 
-type Line = Omit<v.InferOutput<typeof lineSchema>, "ended"> & {
+type Line = Omit<v.InferOutput<typeof lineSchema>, "ended" | "not_tested"> & {
+  readonly not_tested?: readonly Untested[];
   readonly ended: { readonly run: number; readonly final: boolean; readonly result: RunSummary }[];
 };
 
@@ -90,6 +98,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
         tally.spent.processorMs += line.processor_ms;
         for (const { run, pid } of line.started) tally.started(run, pid);
         for (const { run, final, result } of line.ended) tally.ended(run, movedTo(folder.directory, result), final);
+        if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
         for (const [run, figures, states] of line.valid) {
           const sizes = Object.fromEntries(sizeNames.map((name, at) => [name, figures[at]])) as Sizes;
           tally.ended(run, { ...bareRun(exitCodes.valid), sizes, states }, true);
@@ -176,7 +185,8 @@ export class BatchRecord {
     this.#counted = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.tally.spent.elapsedMs += times.elapsed_ms;
     this.tally.spent.processorMs += times.processor_ms;
-    const line = `${JSON.stringify({ ...this.#line, ...times })}\n`;
+    const notTested = this.#line.valid.length === 0 ? undefined : (this.tally.notTested ?? undefined);
+    const line = `${JSON.stringify({ ...this.#line, ...times, not_tested: notTested })}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
     // A full disk can tear the line. Nothing may follow it in this file.

@@ -1,4 +1,5 @@
 // The text of a summary, for the terminal and the page.
+import { topicsOf } from "../../checker/index.js";
 import { plural } from "../../history/index.js";
 import { coverageLines } from "./coverage.js";
 import { isMostlyBlind, type Summary } from "./summary.js";
@@ -61,7 +62,12 @@ export function confidenceLines(summary: Summary): readonly string[] {
   const { hunt, pairs, runs, damaged } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
   const clean = valid - (hunt?.void ?? 0);
-  const covered = [...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation), ...damageLines(summary)];
+  const untested = violation > 0 ? "" : topicsOf(summary.not_tested);
+  const covered = [
+    ...(untested === "" ? [] : [`untested ${untested}`]),
+    ...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation),
+    ...damageLines(summary),
+  ];
   if (hunt?.per_run == null) return covered;
   const { per_run: perRun } = hunt;
   const sizeLines = sizeTitles.map(([name, title, unit]) => {

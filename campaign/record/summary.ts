@@ -135,6 +135,8 @@ export function summarise(tally: Tally, stopped: string | null) {
     /** Null unless it is a large campaign. */
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     pairs: sumCoverage(rows.flatMap(({ coverage }) => coverage ?? [])),
+    /** What none of the valid runs has tested. */
+    not_tested: tally.notTested ?? [],
     violation_rate_below: counts[exitCodes.violation] > 0 || tally.damaged.length > 0 ? null : violationBound(clean),
     canary,
     /** The working time of all sessions and workers together. */

@@ -2,7 +2,8 @@
 // so it keeps only the sizes of a valid one, and the details of only some others.
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
-import { sizeNames, type RunSummary, type Sizes } from "../batch/run-summary.js";
+import { sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
+import { untestedInBoth } from "./coverage.js";
 import { shardsOf, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
@@ -32,6 +33,8 @@ export class Tally {
   readonly spent = { elapsedMs: 0, processorMs: 0 };
   /** A sentence for each record that could not be read in full. */
   readonly damaged: string[] = [];
+  /** What no valid run has tested. Null before the first. */
+  notTested: readonly Untested[] | null = null;
   readonly #states = new Map<number, RunState>();
   readonly #listed = new Map<ExitCode, number[]>();
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
@@ -79,6 +82,8 @@ export class Tally {
     else this.#states.set(run, starvedBefore === null ? state : { ...state, starvedBefore });
     if (stays || !this.#isCounted(run)) return;
     this.counts[last.exit_code] += 1;
+    if (last.exit_code === exitCodes.valid && last.not_tested !== undefined)
+      this.notTested = untestedInBoth(this.notTested, last.not_tested);
     if (before.last === null) this.#measure(last, states);
     else this.counts[before.last.exit_code] -= 1;
     if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last.exit_code);

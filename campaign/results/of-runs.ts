@@ -1,5 +1,6 @@
 // The results of one run, and of a campaign or a hunt.
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
+import { topicsOf } from "../../checker/index.js";
 import { formatDuration } from "../../cluster/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { exitLabels } from "../batch/run-summary.js";
@@ -9,11 +10,17 @@ import { confidenceLines, describeSummary } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";
 import { stateOf, wholeCase, type Case, type Results } from "./results.js";
 
-type Ended = Pick<SummaryRow, "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error">;
+type Ended = Pick<
+  SummaryRow,
+  "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error" | "not_tested"
+>;
 
 function caseOf(name: string, file: string | null, run: Ended): Case {
   const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
-  const more = Object.entries({ report, again }).flatMap(([name, text]) => (text ? [`${name}: ${text}`] : []));
+  const notTested = code === exitCodes.valid ? topicsOf(run.not_tested ?? []) : "";
+  const more = Object.entries({ "not tested": notTested, report, again }).flatMap(([name, text]) =>
+    text ? [`${name}: ${text}`] : [],
+  );
   const common = { group: "runs", name, file, tookMs: run.duration_ms ?? 0, more };
   if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
   const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);

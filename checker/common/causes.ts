@@ -110,6 +110,12 @@ export const causes = {
     "remove the cause of that error, in the client or in the system's set-up; minos logs --errors shows " +
       "what the nodes say",
   ],
+  "no-write": [
+    "vacuous",
+    "the faults waited for the first acknowledged write, and none came",
+    "remove the cause of that error, in the client or in the system's set-up; if the system only needs more time " +
+      "before it takes writes, raise --recovery-bound",
+  ],
   "links-unused": [
     "vacuous",
     "the nodes sent nothing over the links that the faults targeted",
@@ -155,6 +161,12 @@ export const causes = {
     "vacuous",
     "one function of the workload never succeeded, or never had an effect",
     "correct that function in the client or in the system, or choose a workload without it",
+  ],
+  "faults-in-vain": [
+    "vacuous",
+    "each fault came before the first write or after the last read, or hit a node, link or disk that did no work",
+    "let the node keep its data in its volume or data directory, and aim the faults at nodes that do the work, " +
+      "between a write and a read (docs/verdict.md#what-a-run-has-tested)",
   ],
   "node-serves-little": [
     "weak",

@@ -251,6 +251,42 @@ export function resultOf(
   return { checker, valid, violations, unknown, ...(details === undefined ? {} : { details }) };
 }
 
+/** Something that a run has not tested, whatever its verdict. */
+export interface NotTested {
+  /** It stays the same from release to release, such as `missing-fsyncs` (docs/verdict.md#what-a-run-has-tested). */
+  readonly id: string;
+  /** Its short form, if the terminal shows it. */
+  readonly topic?: string;
+  /** The code may have run, but nothing shows that. */
+  readonly isUnknown?: true;
+  /** It was tested on other services, but not on these. Absent: on none. */
+  readonly services?: readonly string[];
+  readonly sentence: string;
+}
+
+/** Why an entry has left the list of what is not tested. */
+export interface Witness extends Pick<NotTested, "id" | "sentence"> {
+  /** Only where the services differ. */
+  readonly service?: string;
+  /** The fault's place in the schedule, and a node on which it took effect. */
+  readonly fault: number;
+  readonly node: string;
+  /** The `index` of an acknowledged write, and of a later read that could have shown the damage. Null: the workload has no writes. */
+  readonly write: number | null;
+  readonly read: number;
+}
+
+/** The entries in a few words each, for a terminal. Empty if it shows none. */
+export function topicsOf(entries: readonly Omit<NotTested, "sentence">[]): string {
+  const [sure, unsure] = [undefined, true].map((wanted) => {
+    const topics = entries.flatMap(({ topic, isUnknown, services }) =>
+      topic === undefined || isUnknown !== wanted ? [] : topic + (services ? ` (${services.join(", ")})` : ""),
+    );
+    return [...new Set(topics)].join(", ");
+  });
+  return [sure, unsure && `possibly also: ${unsure}`].filter(Boolean).join("; ");
+}
+
 /** The format version of `verdict.json`. */
 export const verdictVersion = 2;
 
@@ -267,6 +303,9 @@ export interface Verdict {
   readonly strength: readonly Measure[];
   /** What the run did not test. */
   readonly cannotSee: readonly string[];
+  /** The same with ids, and the witness of each entry that is not among them. Only the verdict of a run has these. */
+  readonly notTested?: readonly NotTested[];
+  readonly tested?: readonly Witness[];
   readonly counts: { readonly operations: number; readonly ok: number; readonly fail: number; readonly info: number };
   /** Why operations failed or are indeterminate. Absent if the history is malformed. */
   readonly errors?: readonly ErrorCount[];

@@ -13,6 +13,8 @@ import { starvedNodes } from "./starved-nodes.js";
 /** What a lack of answers can bring about. */
 const symptoms: ReadonlySet<Cause> = new Set([
   "not-settled",
+  "no-write",
+  "faults-in-vain",
   "function-fails",
   "node-serves-little",
   "unknown-outcomes",

@@ -6,7 +6,16 @@ import { findProgram } from "./programs.js";
 export const diskHolderPrograms = ["perl", "mkfs.ext4", "mknod", "mount", "umount", "sync", "find"] as const;
 
 /** The disk holder reads one request per line, and answers `ok RESULT` or `error REASON`. */
-export type DiskHolderRequest = "create" | "check" | "flush" | "empty" | "hang" | "thaw" | "cut" | "flush-and-cut";
+export type DiskHolderRequest =
+  | "create"
+  | "check"
+  | "flush"
+  | "empty"
+  | "hang"
+  | "thaw"
+  | "age"
+  | "cut"
+  | "flush-and-cut";
 
 /** The image is sparse: it takes only the room that the node uses. */
 const diskBytes = 8 * 2 ** 30;

@@ -32,6 +32,8 @@ export class LoopDisk {
   /** The disk holds files from Minos that may not be durable yet. */
   #isTouched = true;
   #isClosed = false;
+  /** When a file with data had last changed before the last cut, by `performance.now`. Null: there was none. */
+  #writtenMs: number | null | undefined;
 
   constructor(private readonly options: LoopDiskOptions) {
     // A disk holder that has ended shows by its missing answer.
@@ -86,7 +88,15 @@ export class LoopDisk {
       await elapse(exitPollMs);
     }
     this.touch();
+    // The disk may be on another machine, so its holder gives an age and no time.
+    const age = await this.#ask("age");
+    this.#writtenMs = age === "none" ? null : /^\d+$/.test(age) ? performance.now() - Number(age) : undefined;
     return (await this.#ask(flush ? "flush-and-cut" : "cut")) === "lost" ? "lost" : "kept";
+  }
+
+  /** See `Power.writtenMsAgo`. */
+  writtenMsAgo(): number | null | undefined {
+    return typeof this.#writtenMs === "number" ? Math.round(performance.now() - this.#writtenMs) : this.#writtenMs;
   }
 
   /** Ends the disk holder, which thaws the disk first. */

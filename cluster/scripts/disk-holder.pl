@@ -20,6 +20,7 @@ sub run {
   if (!$pid) { open STDERR, ">&", STDOUT; exec(@_) or print $!; kill KILL => $$ }
   my $said = join "", <$output>;
   close $output or die "$_[0] failed: $said\n";
+  $said;
 }
 
 # No process can give our loop device another file while $loop is open.
@@ -79,6 +80,17 @@ sub create {
   empty();
 }
 
+# The milliseconds since a file with data last changed. The counters of the device would miss what is not synced.
+# Perl's own times are whole seconds, so find reads them, and a new pipe gives the present.
+sub age {
+  root();
+  my $times = eval { run("find", $folder, "-xdev", "-type", "f", "-size", "+0", "-printf", '%T@ ') } // return "unknown";
+  my ($newest) = sort { $b <=> $a } split " ", $times;
+  defined $newest or return "none";
+  my $now = eval { run("find", "-L", "/proc/self/fd/1", "-printf", '%T@') } // return "unknown";
+  $now > $newest ? int(1000 * ($now - $newest)) : 0;
+}
+
 sub cut {
   my ($flag) = @_;
   my ($root, $path, $text) = (root(), "$folder/.minos-marker", "" . rand);
@@ -99,10 +111,11 @@ sub cut {
 my %requests = (
   create => \&create,
   check => sub { root(); "" },
-  flush => sub { root(); run("sync", "-f", $folder) },
+  flush => sub { root(); run("sync", "-f", $folder); "" },
   empty => \&empty,
   hang => sub { control($frozen = root(), $FIFREEZE, 0) },
   thaw => \&thaw,
+  age => \&age,
   cut => sub { cut($FLUSH_NOTHING) },
   "flush-and-cut" => sub { cut($FLUSH_ALL) },
 );

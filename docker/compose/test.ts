@@ -17,6 +17,7 @@ import {
 import { abandonedRuns } from "../index.js";
 import { withLoneClient } from "./client-service.js";
 import { ComposeCluster } from "./cluster.js";
+import { servicesOf } from "./file/model.js";
 import { readProject, type Project } from "./file/project.js";
 import type { ServiceChoice } from "./file/roles.js";
 import { clientPartition } from "./links/client-partition.js";
@@ -115,6 +116,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     servers,
     routesTo: withReplicas(servers, project),
     crashPatterns: [...system.crashPatterns, ...project.roles.crashPatterns],
+    services: servicesOf(project.model, [...nodes, ...servers]),
     // The file decides the settings, so only it can say that they are durable.
     claimsDurability: claimsDurability ?? false,
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),

@@ -144,6 +144,8 @@ export const kafka = programWorkload(
     checker: offsetLog,
     calls: calls.kafka,
     effects: { commit: anyAnswer, "list-committed": showsCommit },
+    reads: ["poll", "list-committed"],
+    cannotSee: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },
     options: [retireAfter],
     dependsOnAnswers: true,
     converges: true,

@@ -44,7 +44,8 @@ export interface ProgramWorkload extends Workload {
 interface About
   extends
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
-    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">> {
+    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">>,
+    Pick<Workload, "reads" | "overwrites" | "cannotSee"> {
   readonly options?: readonly OwnOption[];
   /** What counts as the effect of each function that no other workload has. */
   readonly effects?: Readonly<Record<string, Effect>>;

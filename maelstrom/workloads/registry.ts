@@ -24,6 +24,8 @@ const echo = programWorkload(
     checker: programCheckers.echo,
     calls: calls.echo,
     effects: { echo: anyAnswer },
+    reads: ["echo"],
+    cannotSee: { "lost-writes": "An echo stores nothing." },
   },
   // The texts repeat, as in Maelstrom.
   only((count) => once("echo", `Please echo ${count % 128}`)),
@@ -35,10 +37,13 @@ const uniqueIds = programWorkload(
     description: "Clients ask for ids, which must all differ.",
     checker: programCheckers.uniqueIds,
     calls: calls.uniqueIds,
+    reads: [],
     overlaps: true,
   },
   only(() => once("generate")),
 );
+
+const eventual = { "stale-reads": "The nodes must agree only in the end, so a stale read is no violation." };
 
 /** Each read returns the whole set. Beyond this size reads become rarer, or the history would not fit. */
 const fullyReadElements = 2_000;
@@ -53,6 +58,7 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
       checker: programCheckers.eventualSet,
       converges: true,
       effects: { [add]: anyAnswer },
+      cannotSee: eventual,
       ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
     },
     ({ options }) => {
@@ -79,6 +85,7 @@ const counterFrom = (min: number, name: string, description: string) =>
       calls: calls.counter,
       effects: { add: anyAnswer },
       converges: true,
+      cannotSee: eventual,
     },
     ({ options }) => ({
       source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(min, 4)) }),

@@ -1,7 +1,7 @@
 // Transactions over lists or registers, with whole numbers as keys.
 import { isolation } from "../../checker/index.js";
 import type { Random, TransactionModel } from "../../history/index.js";
-import { stepOptions, Transactions, type Beginning, type Task } from "../../workloads/index.js";
+import { limitsOfTransactions, stepOptions, Transactions, type Beginning, type Task } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { atOnce, inTurn, programWorkload, retireAfter, type ProgramLoad } from "./load.js";
 
@@ -50,6 +50,8 @@ const transactionsOver = (model: TransactionModel, action: "append" | "w", descr
       name: `txn-${model}`,
       description,
       checker: isolation("planned", model),
+      // Few loads of a program end with reads.
+      ...limitsOfTransactions(model, false),
       calls: calls[model],
       options: stepOptions.map((option) => (option.name === retireAfter.name ? retireAfter : option)),
       overlaps: true,

@@ -16,10 +16,7 @@ const common = {
   needs: ["clock"],
   needsOfSystem: "nothing, but `varied` draws it only with `reportsClock`",
   confirmedOff: "the time of day has moved as far as the monotonic clock since before the fault, to within 20 ms",
-  notTestedWithout: {
-    topic: "clock skew",
-    sentence: "No clock was moved, so leases and timeouts that trust clocks were not tested.",
-  },
+  tests: ["clock-skew"],
 } as const;
 
 export const clockFaults = [

@@ -1,6 +1,14 @@
 // Injects a fault into a node just before it changes a file or writes a log line. Its interceptor confirms the point.
 import * as v from "valibot";
-import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
+import {
+  allOrFirstError,
+  partOf,
+  pointCalls,
+  type Marker,
+  type NodeName,
+  type Point,
+  type Power,
+} from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
 import { PointWait, heldMs, isNamed, defaultReleaseMs, type PointSpec } from "./points/wait-at-point.js";
@@ -8,7 +16,8 @@ import { confirmAll, confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
-import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
+import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
+import { lastWrites } from "./power-cut.js";
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 
 const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
@@ -47,11 +56,7 @@ export const crashPointFaults = [
     title: (spec) => `crash-point: ${momentOf(spec)}`,
     begins: (spec, [node, ...others]) =>
       `${node} ${spec.power_cut === true ? "loses power" : "is killed"} (${momentOf(spec)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
-    notTestedWithout: recoveryFromDisk,
-    notTestedWith: {
-      topic: "crashes at mmap or io_uring writes",
-      sentence: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
-    },
+    tests: ["crash-points"],
     countsAs: ({ power_cut: cutsPower }) => ["crash-point", cutsPower === true ? "power-cut" : "kill"],
     layer: "processes",
     needs: ["crash-points", "kill"],
@@ -89,6 +94,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
   const nodes = [...targeted, ...behind, ...upToDate];
   const reached = new Map<NodeName, Point | null>();
   const markers = new Map<NodeName, Marker>();
+  let power: Power | undefined;
   const interceptors = confirmNodes(targeted, {}, (node) => {
     const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
     const isAtPoint = evidence.point !== null || !isNamed(spec.point);
@@ -96,6 +102,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
   });
   return {
     async begin(cluster, control) {
+      if (spec.power_cut === true) power = cluster.power;
       const [first, second] = spec.starting === true ? [targeted, behind] : [behind, []];
       await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
       await control.wait(spec.behind_ms ?? 0);
@@ -120,7 +127,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
     hasSteps: true,
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
-      const all = confirmAll({ interceptors, processes: confirmStopped(nodes, last) });
+      const all = confirmAll({ interceptors, processes: confirmStopped(nodes, last), ...lastWrites(targeted, power) });
       return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !interceptors.see(sample).confirmed }) };
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),

@@ -37,14 +37,17 @@ export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, unde
 /** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
 
-/** Something that a run has not tested, whatever its verdict. */
-export interface BlindSpot {
-  /** A short form for the terminal. Without it, only the report mentions the blind spot. */
-  readonly topic?: string;
-  /** The code may have run, but nothing shows that. */
-  readonly isUnknown?: true;
-  readonly sentence: string;
-}
+/** The ids of what only a fault can test. run/not-tested/ describes them, and decides whether a fault has. */
+export type TestedByFault =
+  | "recovery-from-disk"
+  | "missing-fsyncs"
+  | "paused-leaders"
+  | "partitions"
+  | "clock-skew"
+  | "full-disks"
+  | "damaged-disks"
+  | "membership-changes"
+  | "crash-points";
 
 /** The fields of a fault other than its kind and times. */
 type FieldsOf<F> = F extends unknown ? Omit<F, "kind" | keyof Timed> : never;
@@ -62,13 +65,9 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   begins?(fault: F, targets: readonly string[]): string;
   /** Describes the end. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
-  /** The blind spot of a run without this fault. Any kind that shares it removes it. */
-  readonly notTestedWithout?: BlindSpot;
-  /** What even a run with such a fault has not tested. */
-  readonly notTestedWith?: BlindSpot;
-  /** The blind spot of other kinds that such a fault removes. */
-  readonly reveals?: BlindSpot;
-  /** The kinds whose blind spots and documented weaknesses apply to this fault. Default: its own. */
+  /** What such a fault can test. It does so only with a witness in the run's record. */
+  readonly tests?: readonly TestedByFault[];
+  /** The kinds whose `tests` and documented weaknesses apply to this fault. Default: its own. */
   countsAs?(fault: F): readonly string[];
   readonly layer: Layer;
 

@@ -11,10 +11,7 @@ export type DiskDamage = "damage-file" | "latent-error" | "wipe-disk";
 
 export const corrupting = {
   layer: "processes",
-  notTestedWithout: {
-    topic: "damaged disks",
-    sentence: "Disks returned what was written to them, so corruption and misdirected writes were not tested.",
-  },
+  tests: ["damaged-disks"],
 } as const;
 
 export const diskDamageFaults = [

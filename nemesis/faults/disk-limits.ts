@@ -17,7 +17,7 @@ export const diskLimitFaults = [
         "Fills the target's disk. Nodes that end because of this start again afterwards, when the disk has room.",
       confirmedOn: "the file system of the node's data has less than one free page",
       confirmedOff: "the file system has room, and the node runs and reports that it is ready",
-      notTestedWithout: { sentence: "No disk was full, so failing writes were not tested." },
+      tests: ["full-disks"],
       layer: "processes",
       needs: ["disk-full"],
       // Such a disk outlives its container, but wiping needs a new container.

@@ -7,7 +7,7 @@ import { planProcessFault } from "./planning.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
-import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
+import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll } from "./peers.js";
 
 /** The writes rest if none was acknowledged for this long. */
@@ -26,7 +26,6 @@ export const killAfterFaults = [
       title: ({ operation }) => `kill after ${operation}`,
       begins: ({ operation }, targets) =>
         `Killed just after the admin action ${operation}: ${targets.slice(0, 4).join(", ")}`,
-      notTestedWithout: recoveryFromDisk,
       countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
       layer: "processes",
       needs: ["admin-actions", "kill"],

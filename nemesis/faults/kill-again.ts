@@ -7,7 +7,7 @@ import { planOnNodes } from "./planning.js";
 import { confirmAll } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
-import { endsWithRestart, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
+import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 
 /** All lives together must fit into the time limit of one call. */
 export const maxUpMs = 5_000;
@@ -28,7 +28,6 @@ export const killAgainFaults = [
         "Kills the target, starts it, and kills it again while it recovers. With all nodes as the target and `up_ms` below an election, no leader is elected in between. Afterwards it starts again.",
       confirmedOn: "each process exited before the next start, and the last one has exited",
       begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${targets.slice(0, 4).join(", ")}`,
-      notTestedWithout: recoveryFromDisk,
       countsAs: () => ["kill-again", "kill"],
       layer: "processes",
       needs: ["kill"],

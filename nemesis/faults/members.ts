@@ -55,10 +55,7 @@ const common = {
   layer: "processes",
   onlyByName: true,
   needsOfSystem: "`membership`",
-  notTestedWithout: {
-    topic: "membership changes",
-    sentence: "No member was added or removed, so reconfiguration was not tested.",
-  },
+  tests: ["membership-changes"],
 } as const;
 const needsOfAmid = { kill: ["kill"], partition: ["cut-drop", "cut-stall"] } as const;
 /** Shared by the kinds with `amidFields`. */

@@ -68,10 +68,7 @@ const partition: FaultDefinition<Partition> = {
   confirmedOn:
     "`drop` and `stall`: bytes went into each cut link for a while, and none came out; `reset`: the old connections of each cut link ended, and a new one was refused",
   confirmedOff: "each cut link delivers bytes again",
-  notTestedWithout: {
-    topic: "partitions",
-    sentence: "No link was cut, so partitions and resets were not tested.",
-  },
+  tests: ["partitions"],
   begins: ({ shape, mode }, targets) =>
     `a partition (${shape === "custom" ? cutOf(targets) : shape.replaceAll("-", " ") + sidesOf(targets)}), ${modes[mode].description}`,
   ends: ({ mode }) => `The partition ends${mode === "stall" ? ": what it held back arrives now, late" : ""}`,

@@ -6,7 +6,6 @@ import { drawn as drawSchedule, problemsOf, systemWith } from "../testing/schedu
 import { builtInKinds } from "./index.js";
 import { allCapabilities } from "../testing/fake-cluster.js";
 import { fourStages, n1, n2, never, setUp, timed } from "../testing/fake-executor.js";
-import { blindSpots } from "./describe.js";
 
 const members = nodeNames(3);
 const timing = { electionTimeoutMs: 5_000, bootTimeoutMs: 25_000 };
@@ -83,10 +82,4 @@ test("only the preset all cuts the power", () => {
     drawSchedule({ ...input, nemesis: preset }).some(({ kind }) => kind === "power-cut"),
   );
   expect(cutting).toEqual(["all"]);
-});
-
-test("a power cut removes the blind spot that kills leave", () => {
-  const topics = (...kinds: string[]) => blindSpots(kinds).map(({ topic }) => topic);
-  expect(topics("kill")).toContain("missing fsyncs");
-  expect(topics("kill", "power-cut")).not.toContain("missing fsyncs");
 });

@@ -1,11 +1,11 @@
 // Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
-import { allOrFirstError, partOf, type Marker, type NodeName, type PowerCut } from "../../cluster/index.js";
+import { allOrFirstError, partOf, type Marker, type NodeName, type Power, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { confirmAll, confirmNodes } from "./confirmation.js";
+import { confirmAll, confirmNodes, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { flag, optional, whole } from "./fields.js";
-import { endsWithRestart, missingFsyncs, recoveryFromDisk, confirmRestarted, confirmStopped } from "./processes.js";
+import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 
 export const powerCutFaults = [
@@ -30,14 +30,8 @@ export const powerCutFaults = [
         const what = flush === true ? "Power cut after a flush" : "Power cut";
         return `${what}${behind_ms === undefined ? ":" : ", and kills around it:"} ${targets.slice(0, 4).join(", ")}`;
       },
-      notTestedWithout: recoveryFromDisk,
       countsAs: ({ flush }) => [flush === true ? "kill" : "power-cut"],
-      reveals: missingFsyncs,
-      notTestedWith: {
-        topic: "torn writes",
-        sentence:
-          "A power cut drops only what is still in the page cache, and a control drops nothing. Torn sectors and a disk's own cache were not tested.",
-      },
+      tests: ["recovery-from-disk", "missing-fsyncs"],
       layer: "processes",
       needs: ["power-cut"],
       excludes: {
@@ -54,6 +48,13 @@ export const powerCutFaults = [
   ),
 ] as const;
 
+/** Adds to the evidence of a power cut when each node had last written to its disk. Null: never. */
+export function lastWrites(cut: readonly NodeName[], power: Power | undefined): Record<string, Confirmation> {
+  const known = cut.filter((node) => power?.writtenMsAgo?.(node) !== undefined);
+  const ago = confirmNodes(known, {}, (node) => ({ confirmed: true, evidence: power?.writtenMsAgo?.(node) ?? null }));
+  return known.length === 0 ? {} : { disk_written_ms_ago: ago };
+}
+
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
 function powerCut(
   cut: readonly NodeName[],
@@ -64,8 +65,10 @@ function powerCut(
   const nodes = [...cut, ...behind, ...upToDate];
   /** What each disk showed after the cut. */
   const markers = new Map<NodeName, Marker>();
+  let power: Power | undefined;
   return {
     async begin(cluster, control) {
+      power = cluster.power;
       await killAll(cluster, behind);
       if (behindMs > 0) await control.wait(behindMs);
       await allOrFirstError(
@@ -83,7 +86,12 @@ function powerCut(
       }));
       const killed = { confirmed: true, evidence: { before: behind, after: upToDate } };
       const processes = confirmStopped(nodes, last);
-      return confirmAll({ markers: disks, killed: { probes: () => ({}), see: () => killed }, processes });
+      return confirmAll({
+        markers: disks,
+        killed: { probes: () => ({}), see: () => killed },
+        processes,
+        ...lastWrites(cut, power),
+      });
     },
     confirmOff: ({ last }) => confirmRestarted(nodes, last),
   };

@@ -6,7 +6,7 @@ import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, type Observation, type Confirmation } from "./confirmation.js";
-import { defineKind, type BlindSpot, type Draw } from "./definition.js";
+import { defineKind, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 
 /** SIGKILL, or the system's own stop signal. */
@@ -19,22 +19,11 @@ export const endsWithRestart = {
   ends: (_: unknown, targets: readonly string[]) => `Started again: ${targets.slice(0, 4).join(", ")}`,
 } as const;
 
-export const recoveryFromDisk: BlindSpot = {
-  topic: "recovery from disk",
-  sentence: "No node was killed, so recovery from disk and missing fsyncs were not tested.",
-};
-export const missingFsyncs: BlindSpot = {
-  topic: "missing fsyncs",
-  sentence:
-    "A killed process leaves the page cache behind, so a missing or misplaced fsync cannot show: only a power cut or a simulated disk shows it.",
-};
-
 const stopping = {
   ...endsWithRestart,
   confirmedOn: "the old process has exited, and no child process is left",
   layer: "processes",
-  notTestedWithout: recoveryFromDisk,
-  notTestedWith: missingFsyncs,
+  tests: ["recovery-from-disk"],
 } as const;
 
 /** Shared by faults that may last or flap. */
@@ -95,10 +84,7 @@ export const processFaults = [
       confirmedOn: "all processes of the node are stopped, and their CPU time does not grow",
       confirmedOff: "the process runs and has used CPU time since, and the node reports that it is ready",
       ends: (_, targets) => `Resumed: ${targets.slice(0, 4).join(", ")}`,
-      notTestedWithout: {
-        topic: "paused leaders",
-        sentence: "No process was paused, so leaders that wake up late were not tested.",
-      },
+      tests: ["paused-leaders"],
       layer: "processes",
       needs: ["pause"],
       plan: planOnNodes((nodes) => ({

@@ -6,7 +6,7 @@ import { planOnNodes } from "./planning.js";
 import { notYet, type Observation, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { name } from "./fields.js";
-import { missingFsyncs, recoveryFromDisk, confirmRecovered, confirmStopped } from "./processes.js";
+import { confirmRecovered, confirmStopped } from "./processes.js";
 
 export const upgradeNode = defineKind(
   "upgrade-node",
@@ -21,8 +21,6 @@ export const upgradeNode = defineKind(
     begins: ({ to }, targets) => `Stopped for the upgrade to ${to}: ${targets.join(", ")}`,
     ends: ({ to }, targets) => `Started in ${to}: ${targets.join(", ")}`,
     countsAs: () => ["upgrade-node", "terminate"],
-    reveals: recoveryFromDisk,
-    notTestedWith: missingFsyncs,
     layer: "processes",
     needs: ["upgrade"],
     needsOfSystem: "`upgradeTo` and `runningVersion`",

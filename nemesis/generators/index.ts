@@ -23,6 +23,7 @@ export const presetNames = presets.map(({ name }) => name);
  */
 export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDefinition[]): Nemesis => ({
   name: "listed",
+  keepsTimes: true,
   kinds,
   draw(_, limits) {
     const listed = parseListed(list, limits);

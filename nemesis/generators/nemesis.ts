@@ -23,6 +23,8 @@ export interface Nemesis<Limits = ScheduleLimits> {
   readonly floorsBeyond?: FloorsBeyond;
   /** The seed also draws a value for each of the system's `thresholds`. Default: false. */
   readonly drawsThresholds?: boolean;
+  /** Its times count from the start of the load. Default: on real nodes, from the first acknowledged write. */
+  readonly keepsTimes?: boolean;
 }
 
 /** The nemesis of a hunt needs only these limits, so no cluster is made to draw the plan of a seed. */

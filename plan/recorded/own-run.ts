@@ -5,6 +5,7 @@ import {
   keysOf,
   resultsIn,
   show,
+  testedInFindings,
   type Checker,
   type JudgeInput,
   type UnknownReason,
@@ -14,7 +15,7 @@ import { checkerOfModel } from "../checkers.js";
 import { ownChecker } from "../../run/index.js";
 import type { Asked } from "./check-command.js";
 
-type OfRun = Partial<Pick<JudgeInput, "checker" | "others" | "recorded" | "cannotSee">> &
+type OfRun = Partial<Pick<JudgeInput, "checker" | "others" | "recorded" | "cannotSee" | "notTested" | "tested">> &
   ReturnType<typeof circumstancesIn>;
 
 const unknownChecker = (reason: UnknownReason): Checker => ({
@@ -40,13 +41,16 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): OfRun {
   const recorded = resultsIn(findings, operations);
   if (recorded === null) return { others: asked.model === undefined ? [changed] : [], ...circumstances };
   const names = [...new Set(recorded.map(({ checker }) => checker))].join(", ");
+  const lists = testedInFindings(findings);
   return {
     ...circumstances,
+    ...lists,
     recorded,
     ...(header.model === ownChecker ? { checker: notRepeated } : {}),
     ...(isOwn ? { others: [notRepeated] } : {}),
     cannotSee: [
       `Statuses, logs, test strength and your own checkers were not judged again. The file's last line has what the run found with: ${names}.`,
+      ...(lists.notTested ?? []).map(({ sentence }) => sentence),
     ],
   };
 }

@@ -56,6 +56,8 @@ const verdictFields = {
   warnings: v.array(text),
   checkers: v.array(v.object({ checker: text, keys: v.optional(v.array(keySchema)) })),
   cannotSee: v.array(text),
+  notTested: v.optional(v.array(v.object({ id: text, sentence: text }))),
+  tested: v.optional(v.array(v.object({ id: text, sentence: text }))),
   counts: v.object({ operations: number, ok: number, fail: number, info: number }),
   historySha256: v.optional(text),
 };

@@ -17,7 +17,10 @@ interface Context extends Beginning {
   readonly finalKeys: Set<string>;
 }
 
-interface Specification extends Pick<Workload, "name" | "description" | "checker" | "prefers" | "createsKeys"> {
+interface Specification extends Pick<
+  Workload,
+  "name" | "description" | "checker" | "cannotSee" | "prefers" | "createsKeys"
+> {
   readonly functions: DeclaredFunctions;
   readonly options: readonly OwnOption[];
   /** What each node must answer for each key in the end. */

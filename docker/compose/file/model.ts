@@ -77,6 +77,27 @@ export function restartPolicyOf({ restart = "no", deploy }: Service): "always" |
   return policy.startsWith("on-failure") ? "on-failure" : "always";
 }
 
+/**
+ * The service that each of these containers stands for. Undefined if all are alike. Containers of one image are alike
+ * if only a number tells their names apart, as with `etcd-1` and `etcd-2`, or if they start in the same way.
+ */
+export function servicesOf({ services }: Model, names: readonly string[]): Record<string, string> | undefined {
+  const stemOf = (name: string): string => name.replace(/(?<=[^-_.\d])[-_.]?\d+$/, "");
+  // Replicas differ in their ids, and in the addresses of their peers.
+  const startOf = (name: string): string =>
+    JSON.stringify(["entrypoint", "command", "environment", "configs"].map((field) => services[name]?.[field]))
+      .replaceAll(/[\w.-]+:\d+/g, "")
+      .replaceAll(/\d+/g, "");
+  const imageOf = (name: string): string => JSON.stringify([services[name]?.["image"], services[name]?.["build"]]);
+  const isAlike = (one: string, other: string): boolean =>
+    imageOf(one) === imageOf(other) && (stemOf(one) === stemOf(other) || startOf(one) === startOf(other));
+  const firsts = names.map((name) => names.find((other) => isAlike(name, other)) ?? name);
+  if (new Set(firsts).size === 1) return undefined;
+  const labelOf = (first: string): string =>
+    firsts.some((other) => other !== first && stemOf(other) === stemOf(first)) ? first : stemOf(first);
+  return Object.fromEntries(names.map((name, at) => [name, labelOf(firsts[at] ?? name)]));
+}
+
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
 /** How long `docker stop` waits for a service before it kills it. Compose writes this as `1m30s`. */

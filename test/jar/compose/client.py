@@ -1,5 +1,6 @@
-"""A client of Jar. With MISTAKE=localhost it dials localhost, as many libraries do by default."""
-import json, os, socket, sys
+"""A client of Jar. With MISTAKE=localhost it dials localhost, as many libraries do by default.
+With SLOW_START=FILE it refuses writes until that file, which the first write makes, is three seconds old."""
+import json, os, socket, sys, time
 
 line = None
 
@@ -11,6 +12,13 @@ def ask(request):
     if word != "ok":
         raise OSError(rest or "the connection has ended")
     return json.loads(rest)
+
+
+def is_starting():
+    path = os.environ.get("SLOW_START")
+    if path:
+        open(path, "a").close()
+    return bool(path) and time.time() < os.path.getmtime(path) + 3
 
 
 def bank(f, key, x):
@@ -43,6 +51,8 @@ for text in sys.stdin:
                 answer = {"id": request["id"], "fail": str(error)}
         if line and request["f"] == "get":
             answer["ok"] = ask(f"get {request['key']}")
+        elif request["f"] == "put" and is_starting():
+            answer = {"id": request["id"], "fail": "no writes yet"}
         elif line and request["f"] == "put":
             ask(f"put {request['key']} {json.dumps(request['input'])}")
         elif line and request["f"] in ("transfer", "balances"):

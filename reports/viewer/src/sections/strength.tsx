@@ -1,4 +1,4 @@
-// The section about test strength: measures against their requirements, and the run's blind spots.
+// The section about test strength: measures against their requirements, and what the run has not tested.
 import type { PayloadMeasure } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { measure } from "../format.js";
@@ -94,7 +94,7 @@ function OfRun({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
 }
 
 export function Strength({ run }: { readonly run: Run }) {
-  const { strength, cannotSee, checkers, errors = [] } = run.payload.verdict;
+  const { strength, cannotSee, tested = [], checkers, errors = [] } = run.payload.verdict;
   const { ofRun, byFault, byNode } = sortMeasures(strength);
   const faultName = (index: string): string => {
     const record = run.payload.faults.find((fault) => String(fault.fault) === index);
@@ -116,6 +116,16 @@ export function Strength({ run }: { readonly run: Run }) {
               <li key={line}>{line}</li>
             ))}
           </ul>
+          {tested.length > 0 && (
+            <>
+              <h3>What its faults tested</h3>
+              <ul>
+                {tested.map(({ sentence }) => (
+                  <li key={sentence}>{sentence}</li>
+                ))}
+              </ul>
+            </>
+          )}
           <h3>Checkers</h3>
           <ul class="checkers">
             {checkers.map(({ checker, valid }) => (

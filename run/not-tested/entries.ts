@@ -1,0 +1,102 @@
+// Everything that a run lists as not tested until it has a witness. The ids are stored values: do not rename them.
+import type { TestedByFault } from "../../nemesis/index.js";
+
+export interface Entry {
+  /** Its short form for the terminal. Without it, only the verdict and the report have the entry. */
+  readonly topic?: string;
+  /** The terminal shows it only once this more basic entry is tested. */
+  readonly after?: TestedByFault;
+  readonly sentence: string;
+  /** Its bugs show as the loss of a write. So a witness needs a workload that sees one, and a key that is not overwritten. */
+  readonly isLoss?: true;
+}
+
+/** The kinds of faults name these in their `tests`. */
+export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
+  "recovery-from-disk": {
+    topic: "recovery from disk",
+    sentence: "Recovery from disk was not tested. That takes a node that is killed after it has stored a write.",
+    isLoss: true,
+  },
+  "missing-fsyncs": {
+    topic: "missing fsyncs",
+    sentence:
+      "A missing or misplaced fsync was not tested. A killed process leaves the page cache behind, so that takes a power cut.",
+    isLoss: true,
+  },
+  "paused-leaders": {
+    topic: "paused leaders",
+    sentence: "Leaders that wake up late were not tested. That takes a pause.",
+  },
+  partitions: {
+    topic: "partitions",
+    sentence: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
+  },
+  "clock-skew": {
+    topic: "clock skew",
+    sentence: "Leases and timeouts that trust clocks were not tested. That takes a clock that is moved.",
+  },
+  "full-disks": { sentence: "Full disks were not tested. That takes a write that finds no room.", isLoss: true },
+  "damaged-disks": {
+    topic: "damaged disks",
+    sentence: "Corruption and misdirected writes were not tested. That takes damage to data that a node reads.",
+    isLoss: true,
+  },
+  "membership-changes": {
+    topic: "membership changes",
+    sentence: "Reconfiguration was not tested. That takes a member that is added or removed.",
+  },
+  "crash-points": {
+    sentence: "Crashes between two changes of a file were not tested. That takes a node that reaches a crash point.",
+    isLoss: true,
+  },
+};
+
+/** No fault of Minos gives a witness for these, so every run lists them. */
+export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
+  "torn-writes": {
+    topic: "torn writes",
+    after: "missing-fsyncs",
+    sentence: "Torn writes and a disk's own cache were not tested. A power cut drops only what is in the page cache.",
+  },
+  "unsynced-renames": {
+    topic: "unsynced renames",
+    after: "missing-fsyncs",
+    sentence:
+      "A rename of a file that is not synced, and a folder that is never synced, were not tested. ext4 hides both mistakes.",
+  },
+  "failed-syncs": {
+    topic: "disk errors",
+    after: "missing-fsyncs",
+    sentence:
+      "A failed fsync that drops its pages, as on Linux, was not tested. After an injected error, a second fsync saves them.",
+  },
+  "failed-writes": {
+    topic: "disk errors",
+    after: "missing-fsyncs",
+    sentence:
+      "A failed write that the node lives through was not tested. A crash point kills the node soon after the error, and a later write may repair the loss.",
+  },
+  "old-data": {
+    topic: "old data",
+    after: "missing-fsyncs",
+    sentence:
+      "Data that is written once, and then lives only in a snapshot, may not have been tested. A load that writes its keys again keeps them in the newest log.",
+  },
+  "unnoticed-damage": {
+    topic: "unnoticed damage",
+    after: "damaged-disks",
+    sentence:
+      "Damage that a node does not notice was not tested. Nothing shows that a read depended on the damaged bytes: a later write or another replica may hide them.",
+  },
+  "mmap-crashes": {
+    topic: "crashes at mmap or io_uring writes",
+    after: "crash-points",
+    sentence: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
+  },
+  "timing-bugs": {
+    topic: "timing bugs",
+    sentence:
+      "The seed chose the times of the faults. A bug that needs exact timing may take many seeds, or a simulation.",
+  },
+};

@@ -1,0 +1,114 @@
+// Finds the acknowledged writes before a fault, and the reads after it. It makes only the operations that it looks at.
+import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../checker/index.js";
+import type { History, JsonValue, Operation, TimeNs } from "../../history/index.js";
+import type { Workload } from "../../workloads/index.js";
+
+export type Functions = Pick<Workload, "functions" | "reads" | "overwrites">;
+
+/** The keys that an acknowledged operation has changed. */
+export const keysChanged = (one: Pick<Operation, "function" | "key" | "input" | "output">, { reads }: Functions) =>
+  isRefusedCas(one) ? [] : keysWritten(one, reads);
+
+export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
+  functions.some((name) => !reads.includes(name));
+
+export class Operations {
+  constructor(
+    private readonly history: History,
+    private readonly workload: Functions,
+  ) {}
+
+  /** The first acknowledged write that lies between these times. */
+  firstWrite(fromNs: TimeNs, untilNs: TimeNs): Operation | undefined {
+    for (const one of this.#acknowledged(fromNs, untilNs))
+      if (this.history.completedNs(one.index) <= untilNs && keysChanged(one, this.workload).length > 0) return one;
+    return undefined;
+  }
+
+  /** The last write that was acknowledged by then. */
+  lastWrite(untilNs: TimeNs): Operation | undefined {
+    return this.#writesBack(untilNs).next().value;
+  }
+
+  *#writesBack(untilNs: TimeNs): Generator<Operation, undefined> {
+    const { history, workload } = this;
+    for (let index = history.calledBy(untilNs) - 1; index >= 0; index--) {
+      const one = history.outcome(index) === "ok" && history.completedNs(index) <= untilNs ? history.at(index) : null;
+      if (one != null && keysChanged(one, workload).length > 0) yield one;
+    }
+  }
+
+  /** Gives the last write of each key by then, in one pass over the history. A read without a key may show any. */
+  #lastWrites(untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
+    const [writes, last] = [this.#writesBack(untilNs), new Map<string, Operation>()];
+    return (wanted) => {
+      for (let one; !last.has(canonical(wanted)) && (one = writes.next().value) !== undefined;)
+        for (const key of [null, ...keysChanged(one, this.workload)].map(canonical))
+          if (!last.has(key)) last.set(key, one);
+      return last.get(canonical(wanted));
+    };
+  }
+
+  /** The first answered read that was called from then on. */
+  firstRead(fromNs: TimeNs): Operation | undefined {
+    for (const one of this.#acknowledged(fromNs, Infinity)) if (this.#keysShown(one).length > 0) return one;
+    return undefined;
+  }
+
+  /**
+   * A write, and a read that would have shown its loss at a fault. The read ends after the nodes begin to return
+   * at `backNs`, and no write since then can have replaced the value.
+   */
+  readOfSurvivor(fromNs: TimeNs, backNs: TimeNs, counts: (write: Operation, key: JsonValue) => boolean) {
+    const { history } = this;
+    const [spent, lastWriteOf] = [new Set<string>(), this.#lastWrites(backNs)];
+    let ahead = history.calledBy(fromNs);
+    for (const read of this.#acknowledged(fromNs, Infinity)) {
+      const endNs = history.completedNs(read.index);
+      if (endNs < backNs) continue;
+      for (; ahead < history.length && history.callNs(ahead) < endNs; ahead++) {
+        const other =
+          history.outcome(ahead) === "fail" || history.completedNs(ahead) < backNs ? null : history.at(ahead);
+        // A transaction reads a key before it replaces the value.
+        if (other != null && other.index !== read.index)
+          for (const key of this.#keysReplaced(other)) spent.add(canonical(key));
+      }
+      for (const key of this.#keysShown(read)) {
+        if (spent.has(canonical(key))) continue;
+        const write = lastWriteOf(key);
+        if (write !== undefined && counts(write, key)) return { write, read };
+        spent.add(canonical(key));
+      }
+      for (const key of this.#keysReplaced(read)) spent.add(canonical(key));
+      if (read.key !== null && spent.size >= history.keys.length) break;
+    }
+    return undefined;
+  }
+
+  /** Whether an operation that was called between these times did not succeed. */
+  hasUnanswered(fromNs: TimeNs, untilNs: TimeNs, counts: (index: number) => boolean = () => true): boolean {
+    const { history } = this;
+    for (let [index, end] = [history.calledBy(fromNs), history.calledBy(untilNs)]; index < end; index++)
+      if (history.outcome(index) !== "ok" && counts(index)) return true;
+    return false;
+  }
+
+  *#acknowledged(fromNs: TimeNs, untilNs: TimeNs): Generator<Operation> {
+    const { history } = this;
+    for (let [index, end] = [history.calledBy(fromNs - 1), history.calledBy(untilNs)]; index < end; index++) {
+      const one = history.outcome(index) === "ok" ? history.at(index) : undefined;
+      if (one !== undefined) yield one;
+    }
+  }
+
+  /** A cas shows the value that it finds. In a workload without reads, each write shows the state, as a new id does. */
+  #keysShown(one: Operation): readonly JsonValue[] {
+    if (isTransaction(one)) return keysRead(one);
+    const { reads } = this.workload;
+    return one.function === "cas" || reads?.length === 0 || keysWritten(one, reads).length === 0 ? [one.key] : [];
+  }
+
+  #keysReplaced(one: Operation): readonly JsonValue[] {
+    return (this.workload.overwrites ?? ["put"]).includes(one.function) ? keysWritten(one) : [];
+  }
+}

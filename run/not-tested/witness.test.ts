@@ -1,0 +1,257 @@
+// Writes small records of runs by hand, and checks which entries leave the list, and when a run was in vain.
+import { describe, expect, test } from "vitest";
+import { nodeName } from "../../cluster/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
+import { builtInWorkloads, defineWorkload, formOf } from "../../workloads/index.js";
+import { effectiveFaults } from "../documented.js";
+import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
+import { testedIn, type Evidence } from "./list.js";
+
+/** A step makes its events at a time in nanoseconds. Steps follow each other at 100 ms. */
+type Step = (time: number, place: number) => readonly HistoryEvent[];
+const ms = 1e6;
+
+const operation =
+  (name: string, { key = "k" as JsonValue, node = "n1", input = null as JsonValue, isOk = true } = {}): Step =>
+  (time, process) => [
+    { type: "invoke", time, process, thread: 0, node, function: name, key, input },
+    { type: isOk ? "ok" : "fail", time: time + ms, process, function: name, key, output: input },
+  ];
+const [put, get] = [operation("put", { input: 1 }), operation("get")];
+
+const stopping = ["kill", "power-cut", "crash-point", "damage-file"];
+const fault =
+  (kind: string, targets = ["n1"], on: JsonValue = null, off: JsonValue = null, during: Step = () => []): Step =>
+  (time, place) => {
+    const stage = (
+      name: "requested" | "confirmed-on" | "heal-requested" | "confirmed-off",
+      atMs: number,
+      evidence: JsonValue = null,
+    ) =>
+      ({
+        type: "fault",
+        time: time + atMs * ms,
+        fault: place,
+        stage: name,
+        kind,
+        spec: { kind },
+        targets,
+        evidence,
+      }) as const;
+    const nodes = (what: "exited" | "started", atMs: number) =>
+      (stopping.includes(kind) ? targets : []).map(
+        (node) => ({ type: "node", time: time + atMs * ms, node, what, expected: true, detail: null }) as const,
+      );
+    return [
+      stage("requested", 0),
+      ...nodes("exited", 5),
+      stage("confirmed-on", 10, on),
+      ...during(time + 20 * ms, place),
+      stage("heal-requested", 30),
+      ...nodes("started", 40),
+      stage("confirmed-off", 50, off),
+    ];
+  };
+/** A node that stored the step before the cut has written less than 110 ms before its confirmation. */
+const cut = (ago: Record<string, number | null> = { n1: 109 }, targets = Object.keys(ago)) =>
+  fault("power-cut", targets, { disk_written_ms_ago: ago });
+const note =
+  (detail: JsonValue): Step =>
+  (time) => [{ type: "runner", time, what: "note", detail }];
+
+type Change = Partial<Omit<Evidence, "system">> & { system?: Partial<Evidence["system"]>; nodes?: string[] };
+function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more }: Change = {}) {
+  const history = History.of(steps.flatMap((step, place) => step((place + 1) * 100 * ms, place)));
+  const { tested, notTested, unknown } = testedIn({
+    history,
+    system: { groupOfKey: () => 0, ...system },
+    workload: builtInWorkloads.register,
+    groups: [{ group: 0, members: nodes.map(nodeName) }],
+    faults: effectiveFaults(history.others),
+    samples: [],
+    isVirtual: false,
+    ...more,
+  });
+  const entry = (id: string) => notTested.find((one) => one.id === id);
+  return { tested, notTested, entry, ids: tested.map(({ id }) => id), why: unknown[0]?.sentence ?? null };
+}
+
+test("a run without faults lists everything, and is not in vain", () => {
+  const { notTested, tested, why } = judged([put, get]);
+  const all = Object.keys({ ...entriesOfFaults, ...entriesWithoutFault });
+  expect(notTested.map(({ id }) => id)).toEqual(expect.arrayContaining(all));
+  expect([tested, why]).toEqual([[], null]);
+});
+
+test("a witness names the fault, the node, the write and the read", () => {
+  const { tested, entry } = judged([put, cut(), get]);
+  expect(tested[1]).toEqual({
+    id: "missing-fsyncs",
+    fault: 1,
+    node: "n1",
+    write: 0,
+    read: 1,
+    sentence:
+      "missing fsyncs: the put at 0.100 s was acknowledged, fault 1 (power-cut) took effect on n1, and the get at 0.300 s could have shown the damage.",
+  });
+  expect([entry("missing-fsyncs"), entry("torn-writes")?.topic]).toEqual([undefined, "torn writes"]);
+});
+
+test.each([
+  ["kill", fault("kill"), ["recovery-from-disk"]],
+  ["pause", fault("pause"), ["paused-leaders"]],
+  ["clock-jump", fault("clock-jump"), ["clock-skew"]],
+  ["partition", fault("partition", ["n1>n2"]), ["partitions"]],
+  ["member-add", fault("member-add"), ["membership-changes"]],
+  ["fault of one's own", fault("flood"), []],
+  ["power cut without evidence of its disk", fault("power-cut"), ["recovery-from-disk"]],
+  [
+    "crash point that a call met",
+    fault("crash-point", ["n1"], { interceptors: { n1: { point: "write log" } } }),
+    ["recovery-from-disk", "crash-points"],
+  ],
+  [
+    "crash point that no call met",
+    fault("crash-point", ["n1"], { interceptors: { n1: { point: null } } }),
+    ["recovery-from-disk"],
+  ],
+  [
+    "damage that the node refused",
+    fault("damage-file", ["n1"], null, { n1: { refused: true } }),
+    ["recovery-from-disk", "damaged-disks"],
+  ],
+  [
+    "damage that the node may never have read",
+    fault("damage-file", ["n1"], null, { n1: { refused: false } }),
+    ["recovery-from-disk"],
+  ],
+  [
+    "full disk that failed a write",
+    fault("disk-full", ["n1"], null, null, operation("put", { isOk: false })),
+    ["full-disks"],
+  ],
+])("a %s tests only what it has shown", (_, step, ids) => {
+  expect(judged([put, step, get])).toMatchObject({ ids, why: null });
+});
+
+test.each([...builtInKinds.keys(), "flood"])("a %s needs a write before it and a read after it", (kind) => {
+  expect(judged([get, fault(kind), put, get])).toMatchObject({
+    ids: [],
+    why: expect.stringMatching(/before the first ack/),
+  });
+  expect(judged([put, get, fault(kind), put])).toMatchObject({
+    ids: [],
+    why: expect.stringMatching(/no read was answered/),
+  });
+});
+
+test.each([
+  ["a power cut of an empty disk", [put, cut({ n1: null }), get], /n1 had written nothing to the disk/],
+  ["a power cut of a disk with a file from the boot", [put, cut({ n1: 200 }), get], /n1 had written nothing/],
+  ["a full disk that no write met", [put, fault("disk-full"), get], /found its disk full/],
+  [
+    "a cut of a link without traffic",
+    [put, fault("partition", ["n1>n2"]), get, note({ used_links: ["n1>n3"] })],
+    /carried nothing/,
+  ],
+  [
+    "a run whose faults never got their write",
+    [get, note({ no_write_within_ms: 5000 })],
+    /no write was acknowledged in 5 s/,
+  ],
+])("%s is in vain", (_, steps, why) => {
+  expect(judged(steps)).toMatchObject({ ids: [], why: expect.stringMatching(why) });
+});
+
+test("a lock file that each start writes again is no data", () => {
+  const { entry, why } = judged([put, fault("kill"), put, cut({ n1: 165 }), get]);
+  expect([entry("missing-fsyncs")?.sentence, why]).toEqual([
+    expect.stringMatching(/Fault 3 does not count: n1 had/),
+    null,
+  ]);
+});
+
+test("a fault that began before the first write and met later ones earns nothing, but is not in vain", () => {
+  expect(judged([fault("pause", ["n1"], null, null, put), get])).toMatchObject({ ids: [], why: null });
+});
+
+test("a key that is overwritten before its next read shows no loss, but any other key does", () => {
+  expect(judged([put, cut(), put, get])).toMatchObject({ ids: [], why: null });
+  const other = (name: string) => operation(name, { key: "other" });
+  expect(judged([other("put"), put, cut(), put, get, other("get")]).tested[1]).toMatchObject({ write: 0, read: 4 });
+  expect(judged([put, cut(), operation("cas"), get]).ids).toContain("missing-fsyncs");
+});
+
+test("replicas that keep running hide a missing fsync", () => {
+  const nodes = ["n1", "n2", "n3"];
+  expect(judged([put, cut(), get], { nodes }).ids).toEqual(["recovery-from-disk"]);
+  expect(judged([put, cut({ n1: 109 }, nodes), get], { nodes }).ids).toContain("missing-fsyncs");
+});
+
+describe("where services differ", () => {
+  const nodes = ["n1", "volume", "idle"];
+  const services = { n1: "master", volume: "volume", idle: "idle" };
+  const differing = { nodes, system: { services, servers: [nodeName("n1")] } };
+  const links = note({ used_links: ["n1>volume"] });
+
+  test("a cut of one tests no other, and neither does a cut of an unused volume", () => {
+    for (const step of [cut(), cut({ n1: 109, volume: null })])
+      expect(judged([put, step, get, links], differing).entry("missing-fsyncs")?.services).toEqual(["volume", "idle"]);
+  });
+
+  test.each(["kill", "pause"])("a %s of one that serves nothing and talks to nobody is in vain", (kind) => {
+    expect(judged([put, fault(kind, ["idle"]), get, links], differing).why).toMatch(/idle answered no client/);
+    expect(judged([put, fault(kind, ["volume"]), get, links], differing).tested).toMatchObject([{ service: "volume" }]);
+  });
+
+  test("a service that routing clients may have asked earns nothing, but is not in vain", () => {
+    const routing = { nodes, system: { services, clientsRoute: true } };
+    expect(judged([put, fault("kill", ["idle"]), get, links], routing)).toMatchObject({ ids: [], why: null });
+  });
+});
+
+describe("a workload", () => {
+  const { bank, queue, log, rwRegister, listAppend, uniqueIds } = builtInWorkloads;
+  const transaction = (...step: JsonValue[]) => operation("transaction", { key: null, input: [step] });
+
+  test("that cannot see a loss keeps missing fsyncs on the list", () => {
+    const { entry, why } = judged([operation("transfer"), cut(), operation("balances")], { workload: bank });
+    expect(entry("missing-fsyncs")).toMatchObject({
+      topic: "missing fsyncs",
+      sentence: expect.stringMatching(/cannot see/),
+    });
+    expect([entry("lost-writes")?.topic, why]).toEqual(["lost writes", null]);
+  });
+
+  test.each([
+    [queue, "enqueue", "dequeue"],
+    [log, "send", "poll"],
+    [formOf(uniqueIds, { functions: ["generate"] }), "generate", "generate"],
+  ])("whose writes replace nothing shows a loss after further writes (%#)", (workload, write, read) => {
+    expect(judged([operation(write), cut(), operation(write), operation(read)], { workload }).ids).toContain(
+      "missing-fsyncs",
+    );
+  });
+
+  test.each([
+    ["rw-register", "strict-serializable", true, rwRegister, "w"],
+    ["rw-register", "serializable", false, rwRegister, "w"],
+    ["list-append", "serializable", true, listAppend, "append"],
+  ])("%s at %s sees a loss: %s", (_, isolation, sees, workload, action) => {
+    const { ids } = judged([transaction(action, "k", 1), cut(), transaction("r", "k", 1)], { workload, isolation });
+    expect(ids.includes("missing-fsyncs")).toBe(sees);
+  });
+
+  test("with a checker of its own sees a loss only if it says so", () => {
+    const checker = { name: "own", check: () => ({ valid: true }) };
+    const own = {
+      name: "own",
+      functions: ["get", "put"],
+      checker,
+      begin: () => ({ next: () => ({ function: "get" }) }),
+    };
+    expect(judged([put, cut(), get], { workload: defineWorkload(own) }).ids).toEqual([]);
+    expect(judged([put, cut(), get], { workload: defineWorkload({ ...own, cannotSee: {} }) }).ids).toHaveLength(2);
+  });
+});

@@ -1,0 +1,197 @@
+// The one rule for what a fault has tested: it took effect, on a node that did the work, after an acknowledged
+// write, and a later read could have shown the damage. Every kind of fault passes through here.
+import { fieldOf, type History, type HistoryEvent, type JsonValue, type Operation } from "../../history/index.js";
+import { listOf, numberIn, type FaultSpan } from "../../checker/index.js";
+import type { GroupLayout, System } from "../../cluster/index.js";
+import type { TestedByFault } from "../../nemesis/index.js";
+import { entriesOfFaults } from "./entries.js";
+import { hasWrites, Operations, type Functions } from "./operations.js";
+
+export interface WitnessInput {
+  readonly history: History;
+  readonly system: Pick<System, "services" | "servers" | "clientsRoute" | "groupOfKey">;
+  readonly workload: Functions;
+  readonly groups: readonly GroupLayout[];
+  /** A node in virtual time has no file beside its disk. */
+  readonly isVirtual: boolean;
+}
+
+/** Why a fault is no witness. `isInVain`: the record shows that it has tested nothing at all. */
+export interface Miss {
+  readonly why: string;
+  readonly isInVain?: true;
+}
+
+export type Finding = Miss | { readonly write: Operation | null; readonly read: Operation };
+
+/** The nodes that a fault has hit, or between which it has hit a link. */
+export const nodesOf = ({ targets }: FaultSpan): readonly string[] => [
+  ...new Set(targets.flatMap((target) => target.split(">"))),
+];
+
+const inVain = (why: string): Miss => ({ why, isInVain: true });
+
+/** A node without a service of its own is like all others. */
+export const serviceOf = ({ services }: WitnessInput["system"], node: string): string => services?.[node] ?? "";
+
+export class Witnesses {
+  readonly #operations: Operations;
+  readonly #events: readonly HistoryEvent[];
+  /** The links that carried bytes during the load. Null if the cluster has not counted them. */
+  readonly #usedLinks: readonly JsonValue[] | null;
+  readonly #hasAnswered = new Map<string, boolean>();
+
+  /** `faults` are the confirmed ones, once for each kind that they count as. */
+  constructor(
+    private readonly input: WitnessInput,
+    private readonly faults: readonly FaultSpan[],
+  ) {
+    this.#operations = new Operations(input.history, input.workload);
+    this.#events = input.history.others;
+    const used = this.#noted("used_links");
+    this.#usedLinks = used === undefined ? null : listOf(used);
+  }
+
+  /** What this fault shows at this node: of one entry, or without `id` of anything. */
+  find(fault: FaultSpan, node: string, id?: TestedByFault): Finding {
+    const { workload } = this.input;
+    const { hitNs, backNs } = this.#timesOf(fault);
+    const write = hasWrites(workload) ? this.#operations.lastWrite(hitNs) : null;
+    if (write === undefined) {
+      const why = "it came before the first acknowledged write";
+      // A fault that leaves its nodes running still meets the writes of its time.
+      const hasStopped = this.#hasNodeEvent(node, "exited", fault);
+      return hasStopped || this.#operations.lastWrite(backNs) === undefined ? inVain(why) : { why };
+    }
+    const read = this.#operations.firstRead(fault.confirmedOn ?? hitNs);
+    if (read === undefined) return inVain("no read was answered after it");
+    const miss = this.#whyIdle(fault, node) ?? this.#whyNoEffect(fault, node, id);
+    if (miss !== null) return miss;
+    if (id === undefined || entriesOfFaults[id].isLoss !== true) return { write, read };
+    // Whatever a node has written before its last start may be durable for other reasons.
+    const sinceNs = id === "missing-fsyncs" ? this.#readyNs(fault, node) : 0;
+    const { system, groups } = this.input;
+    const own = groups.find(({ members }) => members.some((member) => member === node))?.group;
+    const counts = ({ callNs }: Operation, key: JsonValue): boolean =>
+      callNs >= sinceNs && (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
+    const why = "no read after it asked for a value from before it: each was overwritten first, or never read";
+    return this.#operations.readOfSurvivor(fault.requested ?? hitNs, backNs, counts) ?? { why };
+  }
+
+  /** Why the node, its links or its disk took no part in the work. */
+  #whyIdle(fault: FaultSpan, node: string): Miss | null {
+    const { system, groups } = this.input;
+    const used = this.#usedLinks;
+    const links = fault.targets.filter((target) => target.includes(">") && target.split(">").includes(node));
+    if (links.length > 0) {
+      // Some workloads of programs need no messages, and their faults show just that.
+      if (numberIn(this.#noted("messages") ?? null, "sent") === 0) return { why: "the nodes sent each other nothing" };
+      const isUsed = links.some((link) => used?.includes(link) ?? true);
+      return isUsed ? null : inVain(`its links of ${node} carried nothing during the load`);
+    }
+    const disks = this.#evidence(fault, "confirmed-on", "disk_written_ms_ago");
+    const cut = nodesOf(fault).filter((one) => fieldOf(disks, one) !== undefined);
+    const unused = cut.filter((one) => !this.#hasWritten(fault, one));
+    // The nodes that are killed around a power cut only serve that cut.
+    if (unused.includes(node) || (cut.length > 0 && unused.length === cut.length))
+      return inVain(`${unused.join(", ")} had written nothing to the disk that lost its power while clients wrote`);
+    if (system.services === undefined || cut.includes(node) || this.#answered(node)) return null;
+    if (used?.some((link) => typeof link === "string" && link.split(">").includes(node)) === true) return null;
+    const { hitNs, backNs } = this.#timesOf(fault);
+    if (nodesOf(fault).length === 1 && this.#operations.hasUnanswered(hitNs, backNs)) return null;
+    const nodes = groups.flatMap(({ members }) => members);
+    const { servers = nodes, clientsRoute = false } = system;
+    // Nothing counts what a node gets from clients that route, or from a server that is no node.
+    const mayBeAsked = servers.some((server) => (clientsRoute && server === node) || !nodes.includes(server));
+    return mayBeAsked || (used === null && nodes.length > 1)
+      ? { why: `nothing shows that ${node} took part in the work` }
+      : inVain(`${node} answered no client, and exchanged nothing with another node`);
+  }
+
+  /** Why the node has not met the fault in the way that this entry needs. */
+  #whyNoEffect(fault: FaultSpan, node: string, id: TestedByFault | undefined): Miss | null {
+    const on = (name: string) => fieldOf(this.#evidence(fault, "confirmed-on", name), node) ?? null;
+    if (id === "crash-points" && (fieldOf(on("interceptors"), "point") ?? null) === null)
+      return { why: `${node} did not reach its crash point` };
+    if (id === "damaged-disks") {
+      const hasRefused = fieldOf(this.#evidence(fault, "confirmed-off", node), "refused") === true;
+      const isLost = this.#hasNodeEvent(node, "refused", { ...fault, confirmedOff: null });
+      return hasRefused || isLost ? null : { why: `nothing shows that ${node} read the damaged bytes` };
+    }
+    if (id === "full-disks") {
+      const { history } = this.input;
+      const { hitNs, backNs } = this.#timesOf(fault);
+      const hasFailed = this.#operations.hasUnanswered(hitNs, backNs, (at) => (history.node(at) ?? node) === node);
+      const hasEnded = this.#hasNodeEvent(node, "exited", fault);
+      return hasFailed || hasEnded ? null : inVain(`nothing shows that a write of ${node} found its disk full`);
+    }
+    if (id !== "missing-fsyncs") return null;
+    if (
+      !this.input.isVirtual &&
+      fieldOf(this.#evidence(fault, "confirmed-on", "disk_written_ms_ago"), node) === undefined
+    )
+      return { why: `nothing shows that ${node} lost a disk that it had written to` };
+    const { system, groups } = this.input;
+    const members: readonly string[] = groups.find((one) => one.members.some((name) => name === node))?.members ?? [];
+    const copies = members.filter((member) => serviceOf(system, member) === serviceOf(system, node));
+    const isHidden = 2 * copies.filter((member) => !fault.targets.includes(member)).length >= copies.length;
+    return isHidden ? { why: `other replicas of ${node} kept running, and they hide what it lost` } : null;
+  }
+
+  /** A lock file changes at the start. Data also changes after a client has sent a write to the ready node. */
+  #hasWritten(fault: FaultSpan, node: string): boolean {
+    const agoMs = numberIn(this.#evidence(fault, "confirmed-on", "disk_written_ms_ago"), node);
+    const first = this.#operations.firstWrite(this.#readyNs(fault, node), this.#timesOf(fault).hitNs);
+    // Without a write since its start, a node has had nothing to store.
+    return agoMs !== null && (first === undefined || (fault.confirmedOn ?? 0) - agoMs * 1e6 >= first.callNs);
+  }
+
+  /** When the node was last seen to be back from an earlier fault, or else when it started. */
+  #readyNs(fault: FaultSpan, node: string): number {
+    const starts = this.#events.flatMap((one) =>
+      one.type === "node" && one.what === "started" && one.node === node ? one.time : [],
+    );
+    const ends = this.faults.flatMap(({ targets, confirmedOff }) =>
+      targets.includes(node) ? (confirmedOff ?? []) : [],
+    );
+    const startNs = starts.findLast((timeNs) => timeNs <= (fault.confirmedOn ?? 0));
+    if (startNs === undefined) return 0;
+    return ends.find((timeNs) => timeNs >= startNs && timeNs <= (fault.requested ?? 0)) ?? startNs;
+  }
+
+  /** A fault at a crash point waits for it, so the node serves until the confirmation. */
+  #timesOf(fault: FaultSpan) {
+    const confirmedNs = fault.confirmedOn ?? 0;
+    const waits = this.#evidence(fault, "confirmed-on", "interceptors") !== null;
+    return {
+      hitNs: waits ? confirmedNs : (fault.requested ?? confirmedNs),
+      backNs: fault.healRequested ?? confirmedNs,
+    };
+  }
+
+  #hasNodeEvent(node: string, what: "exited" | "refused", { requested, confirmedOff }: FaultSpan): boolean {
+    const isDuring = (timeNs: number): boolean => timeNs >= (requested ?? 0) && timeNs <= (confirmedOff ?? Infinity);
+    return this.#events.some(
+      (one) => one.type === "node" && one.node === node && one.what === what && isDuring(one.time),
+    );
+  }
+
+  #answered(node: string): boolean {
+    const { history } = this.input;
+    const isOwn = (index: number): boolean => history.node(index) === node && history.outcome(index) === "ok";
+    if (!this.#hasAnswered.has(node)) this.#hasAnswered.set(node, history.where(isOwn).next().done !== true);
+    return this.#hasAnswered.get(node) === true;
+  }
+
+  /** A field of what was seen at this stage of the fault, also behind the error of a call. */
+  #evidence({ fault }: FaultSpan, stage: "confirmed-on" | "confirmed-off", name: string): JsonValue {
+    const event = this.#events.find((one) => one.type === "fault" && one.fault === fault && one.stage === stage);
+    const evidence = event?.type === "fault" ? event.evidence : null;
+    return fieldOf(fieldOf(evidence, "seen") ?? evidence, name) ?? null;
+  }
+
+  #noted(name: string): JsonValue | undefined {
+    const note = this.#events.findLast((one) => one.type === "runner" && fieldOf(one.detail, name) !== undefined);
+    return note?.type === "runner" ? fieldOf(note.detail, name) : undefined;
+  }
+}
