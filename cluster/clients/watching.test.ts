@@ -25,6 +25,16 @@ test("a watcher gives the events before its error, and none after it", async () 
   await expect(call("events", 1)).rejects.toThrow("lost");
 });
 
+test("an answer ends at a progress notification, so that later events stay behind it", async () => {
+  const { sinks, call } = scene();
+  await call("watch", 1);
+  sinks[0]?.event([1, "a", 1]);
+  sinks[0]?.progress(2);
+  sinks[0]?.event([2, "a", 2]);
+  expect(await call("events", 1)).toEqual({ events: [[1, "a", 1]], progress: 2 });
+  expect(await call("events", 1)).toEqual({ events: [[2, "a", 2]] });
+});
+
 test("a new watcher closes the old one, and gets none of its events", async () => {
   const { sinks, call } = scene();
   await call("watch", 1);

@@ -6,16 +6,30 @@ import { storedValue } from "./stored-value.js";
 export const watchReads = ["watch", "events"];
 export const watchFunctions = ["put-entry", "delete-entry", ...watchReads];
 
+/** What an event may say about its entry before the change. Null or absent: it does not say. */
+export type EntryBefore = {
+  readonly previous?: readonly [revision: number, value: JsonValue] | null;
+  readonly created?: boolean | null;
+};
 /** The value of a delete is null. */
-export type WatchEvent = readonly [revision: number, name: string, value: JsonValue];
+export type WatchEvent =
+  | readonly [revision: number, name: string, value: JsonValue]
+  | readonly [revision: number, name: string, value: JsonValue, before: EntryBefore];
 export type EntryInput = { readonly name: string; readonly value?: JsonValue };
 export type WatchInput = { readonly watcher: number; readonly from: number };
-/** With `oldest`, a compaction has ended the watcher. That is the oldest revision at which one can start. */
-export type Events = { readonly events: readonly WatchEvent[]; readonly oldest?: number | null };
+export type Events = {
+  readonly events: readonly WatchEvent[];
+  /** After these events, the node said that it has sent all events up to this revision. */
+  readonly progress?: number | null;
+  /** A compaction has ended the watcher. This is the oldest revision at which one can start. */
+  readonly oldest?: number | null;
+};
 
 /** Gets what a stream delivers. It ignores all that follows the first end. */
 export interface EventSink {
   event(event: WatchEvent): void;
+  /** The node has sent all events up to this revision. */
+  progress(revision: number): void;
   end(why: Error | { readonly oldest: number }): void;
   /** Aborts when the stream is to be closed. */
   readonly closed: AbortSignal;
@@ -35,7 +49,8 @@ const maxUnfetched = 200_000;
 class Inbox implements EventSink {
   readonly #closing = new AbortController();
   readonly closed = this.#closing.signal;
-  readonly #events: WatchEvent[] = [];
+  /** A number is a progress notification. */
+  readonly #events: (WatchEvent | number)[] = [];
   #end: Error | { readonly oldest: number } | null = null;
 
   constructor(readonly watcher: number) {}
@@ -44,7 +59,11 @@ class Inbox implements EventSink {
     return this.#events.length > 0;
   }
 
-  event(event: WatchEvent): void {
+  progress(revision: number): void {
+    this.event(revision);
+  }
+
+  event(event: WatchEvent | number): void {
     if (this.#end === null && this.#events.push(event) >= maxUnfetched)
       this.end(new Error("too many unfetched events"));
   }
@@ -56,7 +75,9 @@ class Inbox implements EventSink {
 
   /** The events come before the end, because the last ones before a crash matter most. */
   fetch(): Events {
-    const events = this.#events.splice(0, maxInAnswer);
+    const notice = this.#events.slice(0, maxInAnswer).findIndex((one) => typeof one === "number");
+    const events = this.#events.splice(0, notice < 0 ? maxInAnswer : notice) as WatchEvent[];
+    if (notice >= 0) return { events, progress: this.#events.shift() as number };
     if (events.length > 0 || this.#end === null) return { events };
     if (this.#end instanceof Error) throw this.#end;
     return { events, ...this.#end };
@@ -95,7 +116,14 @@ export function withWatches(connection: Connection, directories: Directories): C
 }
 
 /** Decodes an event; `json` is null for a delete. A foreign path stays as it is, so that the checker sees it. */
-export function eventOf(revision: number, path: string, prefix: string, json: string | null): WatchEvent {
+export function eventOf(
+  revision: number,
+  path: string,
+  prefix: string,
+  json: string | null,
+  before?: EntryBefore,
+): WatchEvent {
   const name = path.startsWith(prefix) ? path.slice(prefix.length) : path;
-  return [revision, name, storedValue(json ?? "null")];
+  const value = storedValue(json ?? "null");
+  return before === undefined ? [revision, name, value] : [revision, name, value, before];
 }

@@ -29,7 +29,7 @@ export function keysApart(entries: readonly Entry[], requested: boolean | undefi
 
 /** The functions that can be judged per key. For others, the meaning of a pair is unknown. */
 const judgedByKey =
-  /^(?:get|put|put-entry|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
+  /^(?:get|put|put-entry|change-entries|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
 /** The functions of native objects never take a pair, so a pair has a key. */
 const ofNativeObjects = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
@@ -80,7 +80,7 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
   // A read's argument can only be its key. A read without any :value may have lost it.
   if (pair === null) return name === "get" && value?.kind !== "nil" ? "either" : "plain";
   // Its own input is a map.
-  if (name === "put-entry") return "keyed";
+  if (name === "put-entry" || name === "change-entries") return "keyed";
   const isEmpty = pair[1].kind === "nil" || pairOf(pair[1])?.every(({ kind }) => kind === "nil") === true;
   return name !== "put" && isEmpty ? "keyed" : "either";
 }

@@ -70,6 +70,7 @@ function answerIn(form: Edn, name: string, model: string): JsonValue {
 const withFields: ReadonlySet<string> = new Set([
   "put-entry",
   "delete-entry",
+  "change-entries",
   "watch",
   "events",
   "lease-acquire",
@@ -78,14 +79,22 @@ const withFields: ReadonlySet<string> = new Set([
 
 function valueIn(form: Edn, name: string): JsonValue {
   if (form.kind !== "map" || !withFields.has(name)) return ednToJson(form);
-  return objectOf(form.entries, (field) => printEdn(field, true).replace(/^:/, ""));
+  // An event may end with fields of its own.
+  const inner = (item: Edn): JsonValue => (item.kind === "vector" ? item.items.map(inner) : valueIn(item, name));
+  return objectOf(
+    form.entries,
+    (field) => printEdn(field, true).replace(/^:/, ""),
+    name === "events" ? inner : ednToJson,
+  );
 }
 
 /** `nameOf` names each key that is no string. */
-const objectOf = (entries: readonly (readonly [Edn, Edn])[], nameOf: (key: Edn) => string): JsonValue =>
-  Object.fromEntries(
-    entries.map(([key, value]) => [key.kind === "string" ? key.value : nameOf(key), ednToJson(value)]),
-  );
+const objectOf = (
+  entries: readonly (readonly [Edn, Edn])[],
+  nameOf: (key: Edn) => string,
+  valueOf = ednToJson,
+): JsonValue =>
+  Object.fromEntries(entries.map(([key, value]) => [key.kind === "string" ? key.value : nameOf(key), valueOf(value)]));
 
 function comparisonIn(form: Edn): JsonValue | undefined {
   const pair = pairOf(form);

@@ -105,7 +105,8 @@ function messages(facts: HistoryFacts): ObjectKind | null {
   const [example] = facts.operations;
   if (example === undefined) return null;
   if (within(facts, "generate")) return certain("the operations generate ids", "unique-ids");
-  if (facts.names.has("put-entry")) return certain("the operations change and watch entries", "watch");
+  if (facts.names.has("put-entry") || facts.names.has("change-entries"))
+    return certain("the operations change and watch entries", "watch");
   if (within(facts, "echo")) return certain("the operations are echoes", "echo");
   if (facts.names.has("broadcast") && within(facts, "broadcast", "get"))
     return open("the operations broadcast messages", example, eventualSet);

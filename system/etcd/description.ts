@@ -22,7 +22,7 @@ import { nativeFunctions } from "./native.js";
 import { membership } from "./membership.js";
 import { adminActions } from "./admin-actions.js";
 import { statusReader } from "./status.js";
-import { snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
+import { progressVariables, snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
 
 export async function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): Promise<System> {
@@ -73,7 +73,12 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     snapshotLines,
     ...upgrades,
     refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
-    launch: (context) => ({ program, args: argsOf(context, release, settings), environment: {}, files: [] }),
+    launch: (context) => ({
+      program,
+      args: argsOf(context, release, settings),
+      environment: progressVariables(release.version),
+      files: [],
+    }),
     status: statusReader(),
     connect: async (address) => clientOf(address, settings),
   };

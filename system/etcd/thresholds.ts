@@ -27,4 +27,9 @@ export const thresholdArgs = (version: string, { thresholds }: NodeContext): rea
       : [`--${name}=${value}`, "--compaction-sleep-interval=1ms"];
   });
 
+/** By default, an idle watcher gets a progress notification every ten minutes. A version without the option ignores it. */
+export const progressVariables = (version: string): Readonly<Record<string, string>> => ({
+  [`ETCD_${isOld(version) ? "EXPERIMENTAL_" : ""}WATCH_PROGRESS_NOTIFY_INTERVAL`]: "100ms",
+});
+
 export const snapshotLines = { taken: /"msg":"saved snapshot(?: to disk)?"/, received: /"msg":"applied snapshot"/ };

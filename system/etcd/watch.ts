@@ -1,6 +1,7 @@
 // The lean client's watches. A directory is a prefix of keys.
 import {
   eventOf,
+  storedValue,
   type Address,
   type Directories,
   type EventSink,
@@ -8,7 +9,7 @@ import {
   type WatchEvent,
 } from "../../cluster/index.js";
 import { Channel } from "./grpc/channel.js";
-import { deletion, event, header, pair, put, watching } from "./grpc/fields.js";
+import { deletion, event, header, pair, put, watching, watchOptions } from "./grpc/fields.js";
 import { eachMessage } from "./grpc/messages.js";
 import { Message, type Fields } from "./grpc/protobuf.js";
 
@@ -39,6 +40,8 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
     [watching.key, prefix],
     [watching.end, `${prefix.slice(0, -1)}0`],
     [watching.from, from],
+    [watchOptions.progress, 1],
+    [watchOptions.previous, 1],
   ];
   await new Promise<void>((resolve, reject) => {
     const fail = (error: Error): void => {
@@ -47,10 +50,13 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
     };
     const receive = eachMessage((message) => {
       resolve();
-      for (const bytes of message.all(watching.events)) sink.event(eventIn(new Message(bytes), prefix));
+      const events = message.all(watching.events);
+      for (const bytes of events) sink.event(eventIn(new Message(bytes), prefix));
       const oldest = message.integer(watching.oldest);
       if (oldest > 0) sink.end({ oldest });
       else if (message.integer(watching.canceled) === 1) fail(new Error(`canceled: ${message.text(watching.reason)}`));
+      else if (events.length === 0 && message.integer(watching.created) === 0)
+        sink.progress(message.message(header.field)?.integer(header.revision) ?? 0);
     });
     channel
       .call("/etcdserverpb.Watch/Watch", [[watching.create, range]], receive)
@@ -62,5 +68,11 @@ function eventIn(message: Message, prefix: string): WatchEvent {
   const entry = message.message(event.pair);
   if (entry === null) throw new Error("etcd's event has no key");
   const text = message.integer(event.isDelete) === 1 ? null : entry.text(pair.value);
-  return eventOf(entry.integer(pair.revision), entry.text(pair.key), prefix, text);
+  const [revision, old] = [entry.integer(pair.revision), message.message(event.previous)];
+  // After a compaction, the previous value may be gone.
+  const before = {
+    created: entry.integer(pair.creation) === revision,
+    ...(old === null ? {} : { previous: [old.integer(pair.revision), storedValue(old.text(pair.value))] as const }),
+  };
+  return eventOf(revision, entry.text(pair.key), prefix, text, before);
 }

@@ -1,58 +1,38 @@
 // Joins all that writers and watchers have learnt about one key into one sequence of changes.
 // It takes calls and answers in the order of the history, and no later answer can undo a mistake that it finds.
-import { grouped } from "../../checker/index.js";
-import type { EntryInput, Events, WatchEvent, WatchInput } from "../../cluster/index.js";
+//
+// Each answer of a watcher covers a range of revisions, and must show each change in it. So a change is missed if
+// an answer goes past it, or if it becomes known only after an answer has covered its revision.
+import { getOrCreate } from "../../checker/index.js";
+import type { EntryBefore, Events, WatchEvent } from "../../cluster/index.js";
 import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
+import { changesOf, type EntryChange, type WatcherInput } from "./calls.js";
+import type { Mistake, Observation, Progress, Received } from "./mistakes.js";
 
-/** What an answer has said about a revision. Operations are named by their index. */
-export interface Observation {
-  readonly revision: number;
-  readonly name: string;
-  /** Null: the entry was deleted. */
-  readonly value: JsonValue;
-  readonly by: number;
-}
-
-/** A watcher receives an event. `before` is the event that it received last. */
-export interface Delivery {
-  readonly opened: number;
-  readonly before: Observation | null;
-  readonly event: Observation;
-  /** The lowest revision that the watcher still had to receive. */
-  readonly nextRevision: number;
-}
-
-export type Mistake =
-  | { readonly kind: "missed event"; readonly delivery: Delivery; readonly missed: Observation }
-  | { readonly kind: "watch goes back" | "early event"; readonly delivery: Delivery }
-  | {
-      readonly kind: "revision conflict" | "duplicated write";
-      readonly first: Observation;
-      readonly second: Observation;
-    }
-  | {
-      readonly kind: "revision falls";
-      readonly first: Observation;
-      readonly second: Observation;
-      readonly write: number;
-    }
-  | { readonly kind: "read of a failed write"; readonly event: Observation; readonly write: number }
-  | { readonly kind: "value from nowhere"; readonly event: Observation };
-
-interface Change {
+interface Entry {
   /** The answer to its write, or else its first event. */
   seen: Observation;
+  isDelivered: boolean;
+  /** The different things that events have said about the entry before this change. */
+  claims: readonly { readonly told: EntryBefore; readonly by: number }[];
+}
+
+/** One revision. */
+export interface Change {
+  readonly revision: number;
   readonly firstSeenNs: number;
   readonly firstSeen: Observation;
+  /** Those that certainly changed. A transaction may also ask to delete an entry that does not exist. */
+  readonly entries: Entry[];
+  /** Null while only events of deletes have shown the revision. */
+  write: Write | null;
   isAcknowledged: boolean;
-  isDelivered: boolean;
-  /** Of all deliveries of this change, the one that passed over the most revisions. */
-  widest: Delivery | null;
 }
 
 interface Write {
   readonly index: number;
-  readonly name: string;
+  readonly callNs: number;
+  readonly changes: readonly EntryChange[];
   /** The newest change that was known before its call. */
   readonly after: Observation | null;
   seen: Observation | null;
@@ -61,15 +41,40 @@ interface Write {
 
 export interface Watcher {
   readonly opened: Operation;
+  /** Its last event. */
   last: Observation | null;
+  /** Its last progress notification, unless an event has followed. */
+  progress: Progress | null;
   nextRevision: number;
-  /** An answer with events may have been lost, or the watcher was told of a compaction. */
+  /** It has covered all revisions from this one to before `nextRevision`. Infinity while its start is open. */
+  unbrokenFrom: number;
+  /** Its next event may have any revision: an answer may be lost, or it was told of a compaction. */
   isBroken: boolean;
   askedNs: number;
+  /** Each answer that has covered revisions, from `from` to before `to`. */
+  readonly answers: {
+    readonly from: number;
+    readonly to: number;
+    readonly by: number;
+    readonly before: Received | null;
+  }[];
 }
 
 /** The history breaks a rule of the workload, so it says nothing about the system. */
 export class Unjudgeable extends Error {}
+
+export function covers({ opened }: Watcher, entry: string): boolean {
+  const { name, prefix } = opened.input as WatcherInput;
+  return entry === (name ?? entry) && entry.startsWith(prefix ?? "");
+}
+
+export const isDelivered = ({ entries }: Change): boolean =>
+  entries.length > 0 && entries.every((one) => one.isDelivered);
+
+const asksFor = ({ changes }: Write, { name, value }: Observation): boolean =>
+  changes.some((change) => change[0] === name && change[1] === value);
+
+const noClaims: Entry["claims"] = [];
 
 export class ChangeLog {
   /** Ascending by revision. */
@@ -80,19 +85,24 @@ export class ChangeLog {
   oldest = 1;
   /** The first one. Later ones mostly follow from it. */
   mistake: Mistake | null = null;
-  readonly #puts = new Map<JsonValue, Write>();
-  /** Deletes without a definite answer, by their index. */
-  readonly #deletes = new Map<number, Write>();
+  /** The write of each value. */
+  readonly puts = new Map<JsonValue, Write>();
+  /** By their index: writes without a definite answer, and transactions whose deletes may have found nothing. */
+  readonly unsure = new Map<number, Write>();
+  /** No watcher has covered this revision, or a higher one. */
+  #frontier = 0;
 
   /** Throws Unjudgeable. */
-  called({ function: called, input, index, callNs }: Operation): void {
-    if (called !== "put-entry" && called !== "delete-entry") return;
-    const { name, value = null } = input as EntryInput;
+  called(operation: Operation): void {
+    const [{ index, callNs }, changes] = [operation, changesOf(operation)];
+    if (changes.length === 0) return;
     const after = this.changes.findLast(({ firstSeenNs }) => firstSeenNs < callNs)?.firstSeen ?? null;
-    const write = { index, name, after, seen: null, hasFailed: false };
-    if (called === "delete-entry") this.#deletes.set(index, write);
-    else if (this.#puts.has(value)) throw new Unjudgeable("each put-entry of a key needs a value of its own");
-    else this.#puts.set(value, write);
+    const write = { index, callNs, changes, after, seen: null, hasFailed: false };
+    this.unsure.set(index, write);
+    for (const [, value] of changes) {
+      if (this.puts.has(value)) throw new Unjudgeable("each put-entry of a key needs a value of its own");
+      if (value !== null) this.puts.set(value, write);
+    }
   }
 
   /** Throws Unjudgeable. */
@@ -103,11 +113,11 @@ export class ChangeLog {
 
   /** A delete has no value that tells it from others. So each unacknowledged one needs an indeterminate call. */
   finish(): void {
-    const calls = new Map(
-      [...grouped([...this.#deletes.values()], ({ name }) => name)].map(([name, own]) => [name, own.toReversed()]),
-    );
-    for (const { seen, isAcknowledged } of this.changes) {
-      if (isAcknowledged || seen.value !== null) continue;
+    const calls = new Map<string, Write[]>();
+    for (const write of [...this.unsure.values()].reverse())
+      for (const [name, value] of write.changes)
+        if (value === null && write.seen === null) getOrCreate(calls, name, () => []).push(write);
+    for (const { seen } of this.changes.flatMap(({ write, entries }) => (write === null ? entries : []))) {
       const earliest = calls.get(seen.name)?.pop();
       if (earliest === undefined || (earliest.after?.revision ?? 0) >= seen.revision)
         this.mistake ??= { kind: "value from nowhere", event: seen };
@@ -116,119 +126,209 @@ export class ChangeLog {
 
   #opened(opened: Operation): void {
     if (opened.outcome !== "ok") return;
-    const { watcher, from } = opened.input as WatchInput;
+    const { watcher, from = null } = opened.input as WatcherInput;
     if (this.watchers.has(watcher)) throw new Unjudgeable("each watch of a key needs a watcher number of its own");
-    this.watchers.set(watcher, { opened, last: null, nextRevision: from, isBroken: false, askedNs: opened.callNs });
+    const start = { nextRevision: from ?? 1, unbrokenFrom: from ?? Infinity, isBroken: false };
+    this.watchers.set(watcher, { opened, last: null, progress: null, ...start, askedNs: opened.callNs, answers: [] });
   }
 
-  #written({ function: called, input, outcome, output, index, returnNs }: Operation): Mistake | null {
-    const { name, value: put = null } = input as EntryInput;
-    const value = called === "put-entry" ? put : null;
-    const write = value === null ? this.#deletes.get(index) : this.#puts.get(value);
-    if (write === undefined || returnNs === null) return null;
-    this.#deletes.delete(index);
+  #written({ outcome, output, index, returnNs }: Operation): Mistake | null {
+    const write = this.unsure.get(index);
+    const [name, value] = write?.changes[0] ?? [];
+    if (write === undefined || name === undefined || returnNs === null) return null;
     write.hasFailed = outcome === "fail";
-    if (write.hasFailed || typeof output !== "number")
+    const revision = !write.hasFailed && typeof output === "number" ? output : null;
+    if (revision === null || write.changes.every((one) => isCertain(write, one))) this.unsure.delete(index);
+    if (revision === null)
       return write.seen === null ? null : { kind: "read of a failed write", event: write.seen, write: index };
-    const seen = { revision: output, name, value, by: index };
-    return this.#enter(seen, returnNs, null) ?? place(write, seen);
+    return this.#enter({ revision, name, value: value ?? null, by: index }, returnNs, write, true);
   }
 
   #received({ input, outcome, output, index, process, callNs, returnNs }: Operation): Mistake | null {
-    const watcher = this.watchers.get((input as WatchInput).watcher);
+    const watcher = this.watchers.get((input as WatcherInput).watcher);
     if (outcome !== "ok" || returnNs === null) {
       if (watcher !== undefined) watcher.isBroken = true;
       return null;
     }
     if (watcher?.opened.process !== process) throw new Unjudgeable("its process has not opened this watcher");
     watcher.askedNs = callNs;
-    const { events, oldest = null } = output as Events;
-    for (const event of events.slice(this.#passKnown(watcher, events, index))) {
-      const mistake = this.#deliver(watcher, event, index, returnNs);
-      if (mistake !== null) return mistake;
-    }
+    const { events, oldest = null, progress = null } = output as Events;
     this.counts.events += events.length;
+    const mistake =
+      events.length === 0 && progress === null ? null : this.#cover(watcher, events, progress, index, returnNs);
     if (oldest !== null) {
       watcher.isBroken = true;
       this.counts.compacted += 1;
       this.oldest = Math.max(this.oldest, oldest);
     }
+    return mistake;
+  }
+
+  /** Takes the events of one answer, and the progress notification that follows them. */
+  #cover(
+    watcher: Watcher,
+    events: readonly WatchEvent[],
+    progress: number | null,
+    by: number,
+    timeNs: number,
+  ): Mistake | null {
+    const [opened, before] = [watcher.opened.index, watcher.progress ?? watcher.last];
+    if (watcher.isBroken || watcher.unbrokenFrom === Infinity)
+      this.#resume(watcher, events[0]?.[0] ?? Number(progress) + 1);
+    const from = watcher.nextRevision;
+    /** The names in the newest revision of this answer. */
+    let names: string[] = [];
+    /** Moves the watcher to a revision, and finds a change that it has passed over. */
+    const pass = (to: number): Mistake | null => {
+      const open = watcher.nextRevision - Math.sign(names.length);
+      for (
+        let at = this.#placeOf(open), change;
+        (change = this.changes[at]) !== undefined && change.revision < to;
+        at++
+      )
+        for (const { seen } of change.entries)
+          if (!(seen.revision === open && names.includes(seen.name)) && covers(watcher, seen.name))
+            return { kind: "missed event", opened, before, by, missed: seen };
+      names = [];
+      watcher.nextRevision = Math.max(watcher.nextRevision, to);
+      return null;
+    };
+    for (const [revision, name, value, told] of events) {
+      const [event, { last }] = [{ revision, name, value, by }, watcher];
+      const previous = watcher.progress ?? last;
+      const isFurther = names.length > 0 && revision === last?.revision && !names.includes(name);
+      if (!covers(watcher, name)) return { kind: "unwatched event", opened, before: previous, received: event };
+      // The rest of a revision that an earlier answer has begun. Its delivery finds that answer.
+      const isRest =
+        revision === last?.revision && revision >= watcher.unbrokenFrom && this.#entryOf(event) === undefined;
+      if (revision < watcher.nextRevision && !isFurther && !isRest)
+        return {
+          kind: previous === null ? "early event" : "watch goes back",
+          opened,
+          before: previous,
+          received: event,
+        };
+      const mistake = this.#deliver(event, told, timeNs) ?? (isFurther ? null : pass(revision));
+      if (mistake !== null) return mistake;
+      names.push(name);
+      [watcher.last, watcher.progress, watcher.nextRevision] = [event, null, revision + 1];
+    }
+    const newest = watcher.progress ?? watcher.last;
+    if (progress !== null && progress < (newest?.revision ?? 0))
+      return { kind: "watch goes back", opened, before: newest, received: { revision: progress, by } };
+    const mistake = pass(Math.max(watcher.nextRevision, (progress ?? 0) + 1));
+    if (progress !== null) watcher.progress = { revision: progress, by };
+    if (from < watcher.nextRevision) {
+      watcher.answers.push({ from, to: watcher.nextRevision, by, before });
+      this.#frontier = Math.max(this.#frontier, watcher.nextRevision);
+    }
+    return mistake;
+  }
+
+  /** Takes the word of a watcher for its place. But one without a start must get each write that began after it was open. */
+  #resume(watcher: Watcher, revision: number): void {
+    const openNs = watcher.opened.returnNs ?? Infinity;
+    const due = watcher.isBroken ? undefined : this.changes.find(({ write }) => (write?.callNs ?? -Infinity) > openNs);
+    watcher.nextRevision = Math.max(watcher.nextRevision, Math.min(revision, due?.revision ?? Infinity));
+    [watcher.unbrokenFrom, watcher.isBroken] = [watcher.nextRevision, false];
+  }
+
+  #deliver(event: Observation, told: EntryBefore | undefined, timeNs: number): Mistake | null {
+    let entry = this.#entryOf(event);
+    // Most events only repeat what other watchers have received.
+    if (entry?.isDelivered !== true || entry.seen.value !== event.value) {
+      const { value } = event;
+      const write = this.puts.get(value) ?? null;
+      if (write === null && typeof value === "string" && this.puts.has(Number(value)))
+        throw new Unjudgeable("the client has turned a number into a text; decode each value as JSON");
+      if (value !== null && (write === null || !asksFor(write, event))) return { kind: "value from nowhere", event };
+      if (write?.hasFailed === true) return { kind: "read of a failed write", event, write: write.index };
+      const mistake = this.#enter(event, timeNs, write, false);
+      entry = this.#entryOf(event);
+      if (mistake !== null || entry === undefined) return mistake;
+      entry.isDelivered = true;
+    }
+    if (told !== undefined && !entry.claims.some((claim) => isSame(claim.told, told)))
+      entry.claims = [...entry.claims, { told, by: event.by }];
     return null;
   }
 
-  /** Most events only repeat what other watchers have received. Moves the watcher past these, and counts them. */
-  #passKnown(watcher: Watcher, events: readonly WatchEvent[], by: number): number {
-    const first = this.#placeOf(watcher.nextRevision);
-    let count = 0;
-    for (const event of events) {
-      const change = this.changes[first + count];
-      if (change?.isDelivered !== true || event[0] !== watcher.nextRevision + count) break;
-      const { revision, name, value } = change.seen;
-      if (event[0] !== revision || event[1] !== name || event[2] !== value) break;
-      count += 1;
-    }
-    const last = count === 0 ? undefined : this.changes[first + count - 1]?.seen;
-    if (last !== undefined) advance(watcher, { revision: last.revision, name: last.name, value: last.value, by });
-    return count;
-  }
-
-  #deliver(watcher: Watcher, [revision, name, value]: WatchEvent, by: number, timeNs: number): Mistake | null {
-    const event = { revision, name, value, by };
-    const nextRevision = watcher.isBroken ? Math.max(watcher.nextRevision, revision) : watcher.nextRevision;
-    const delivery = { opened: watcher.opened.index, before: watcher.last, event, nextRevision };
-    if (revision < nextRevision) return { kind: watcher.last === null ? "early event" : "watch goes back", delivery };
-    advance(watcher, event);
-    if (value === null) return this.#enter(event, timeNs, delivery);
-    const write = this.#puts.get(value);
-    if (write === undefined && typeof value === "string" && this.#puts.has(Number(value)))
-      throw new Unjudgeable("the client has turned a number into a text; decode each value as JSON");
-    if (write?.name !== name) return { kind: "value from nowhere", event };
-    if (write.hasFailed) return { kind: "read of a failed write", event, write: write.index };
-    return this.#enter(event, timeNs, delivery) ?? place(write, event);
-  }
-
-  /** Adds what an event says, or without `delivery` the answer to a write. */
-  #enter(seen: Observation, timeNs: number, delivery: Delivery | null): Mistake | null {
+  /** Adds what an event or the answer to a write says. `write` is null for the event of a delete. */
+  #enter(seen: Observation, timeNs: number, write: Write | null, isAnswer: boolean): Mistake | null {
     const [{ changes }, { revision }] = [this, seen];
     const at = this.#placeOf(revision);
     let change = changes[at];
-    if (change?.seen.revision !== revision) {
-      const over = change?.widest ?? null;
-      if (over !== null && over.nextRevision <= revision) return { kind: "missed event", delivery: over, missed: seen };
-      change = { seen, firstSeen: seen, firstSeenNs: timeNs, isAcknowledged: false, isDelivered: false, widest: null };
+    if (change?.revision !== revision) {
+      change = { revision, firstSeen: seen, firstSeenNs: timeNs, entries: [], write, isAcknowledged: false };
       changes.splice(at, 0, change);
+    } else if (!this.#isOneWrite(change, seen, write))
+      return { kind: "revision conflict", first: change.entries[0]?.seen ?? change.firstSeen, second: seen };
+    change.write ??= write;
+    change.isAcknowledged ||= isAnswer;
+    // One put of a transaction shows all of its puts.
+    const shown = (isAnswer ? [] : [seen]).concat(
+      (write?.changes ?? []).flatMap((one) => (isCertain(write, one) ? { ...seen, name: one[0], value: one[1] } : [])),
+    );
+    for (const one of shown) {
+      const known = change.entries.find((entry) => entry.seen.name === one.name);
+      if (known === undefined) change.entries.push({ seen: one, isDelivered: false, claims: noClaims });
+      else if (isAnswer) known.seen = one;
+      const mistake = known === undefined ? this.#coveredWithout(one) : null;
+      if (mistake !== null) return mistake;
     }
-    const first = change.seen;
-    if (first.name !== seen.name || first.value !== seen.value || (delivery === null && change.isAcknowledged))
-      return { kind: "revision conflict", first, second: seen };
-    if (delivery === null) {
-      [change.seen, change.isAcknowledged] = [seen, true];
-      return null;
+    return write === null ? null : place(write, seen);
+  }
+
+  /** Whether one write can have made all that is known of a revision. */
+  #isOneWrite({ write: known, entries }: Change, seen: Observation, write: Write | null): boolean {
+    if (known !== null) return write === null ? asksFor(known, seen) : write === known;
+    const candidates = write === null ? [...this.unsure.values()] : [write];
+    return candidates.some((one) => asksFor(one, seen) && entries.every((entry) => asksFor(one, entry.seen)));
+  }
+
+  /** Finds an earlier answer that should have shown a change of which nobody knew then. */
+  #coveredWithout(seen: Observation): Mistake | null {
+    if (seen.revision >= this.#frontier) return null;
+    for (const watcher of this.watchers.values()) {
+      const { answers } = watcher;
+      const answer = answers[countWhile(answers.length, (at) => (answers[at]?.to ?? 0) <= seen.revision)];
+      if (answer !== undefined && answer.from <= seen.revision && covers(watcher, seen.name))
+        return {
+          kind: "missed event",
+          opened: watcher.opened.index,
+          before: answer.before,
+          by: answer.by,
+          missed: seen,
+        };
     }
-    change.isDelivered = true;
-    if (delivery.nextRevision >= (change.widest?.nextRevision ?? revision)) return null;
-    change.widest = delivery;
-    const missed = changes[this.#placeOf(delivery.nextRevision)] ?? change;
-    return missed === change ? null : { kind: "missed event", delivery, missed: missed.seen };
+    return null;
+  }
+
+  #entryOf({ revision, name }: Observation): Entry | undefined {
+    const change = this.changes[this.#placeOf(revision)];
+    return change?.revision === revision ? change.entries.find(({ seen }) => seen.name === name) : undefined;
   }
 
   /** The place of the first change at or above a revision. Without holes, its distance from the newest one tells. */
   #placeOf(revision: number): number {
     const { changes } = this;
-    const guess = changes.length - 1 - ((changes.at(-1)?.seen.revision ?? 0) - revision);
+    const guess = changes.length - 1 - ((changes.at(-1)?.revision ?? 0) - revision);
     if (guess >= changes.length) return changes.length;
-    if (guess >= 0 && changes[guess]?.seen.revision === revision) return guess;
+    if (guess >= 0 && changes[guess]?.revision === revision) return guess;
     // Holes only move the place towards the end.
     const min = Math.max(0, guess);
-    return min + countWhile(changes.length - min, (at) => (changes[min + at]?.seen.revision ?? revision) < revision);
+    return min + countWhile(changes.length - min, (at) => (changes[min + at]?.revision ?? revision) < revision);
   }
 }
 
-function advance(watcher: Watcher, event: Observation): void {
-  watcher.last = event;
-  watcher.nextRevision = event.revision + 1;
-  watcher.isBroken = false;
-}
+/** Whether an entry has changed if its write got a revision. */
+const isCertain = (write: Write | null, [, value]: EntryChange): boolean =>
+  value !== null || write?.changes.length === 1;
+
+const isSame = (one: EntryBefore, other: EntryBefore): boolean =>
+  one.created === other.created &&
+  one.previous?.[0] === other.previous?.[0] &&
+  one.previous?.[1] === other.previous?.[1];
 
 /** Gives a write its revision. */
 function place(write: Write, second: Observation): Mistake | null {

@@ -12,6 +12,7 @@ import {
 } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { orderedWatches } from "./checker.js";
+import { verdictOfSteps, type Step } from "./testing/listed.js";
 
 const revisions = [1, 2, 3, 4, 5];
 
@@ -36,11 +37,14 @@ function historyOf(random: Random): readonly HistoryEvent[] {
   });
   const watchers = [3, 4].map((watcher) => {
     const from = random.pick(revisions);
-    const events = log.filter(([at]) => at >= from && !random.chance(0.1)).map(([at, ...rest]) => [blur(at), ...rest]);
+    const only = random.pick([null, null, "a"]);
+    const isShown = ([at, name]: WatchEvent): boolean => at >= from && name === (only ?? name) && !random.chance(0.1);
+    const progress = () => (random.chance(0.15) ? random.pick(revisions) : null);
+    const events = log.filter(isShown).map(([at, ...rest]) => [blur(at), ...rest]);
     const answers = [events.splice(0, random.integer(0, 2)), events];
     return [
-      ...call(watcher, "watch", { watcher, from }, "ok", null),
-      ...answers.flatMap((part) => call(watcher, "events", { watcher }, "ok", { events: part })),
+      ...call(watcher, "watch", { watcher, from, name: only }, "ok", null),
+      ...answers.flatMap((part) => call(watcher, "events", { watcher }, "ok", { events: part, progress: progress() })),
     ];
   });
   const events: HistoryEvent[] = [];
@@ -56,9 +60,13 @@ function explains(log: Log, operations: readonly Operation[]): boolean {
   const effectNs = (upTo: number): number => Math.max(...log.flatMap(([at, { callNs }]) => (at <= upTo ? callNs : [])));
   if (log.some(([at, { returnNs }]) => effectNs(at) > (returnNs ?? Infinity))) return false;
   const expected = new Map<number, WatchEvent[]>();
+  const reached = new Map<number, number>();
   return operations.every(({ function: name, process, input, output, returnNs }) => {
     if (name === "watch") {
-      const own = log.filter(([at]) => at >= (input as WatchInput).from).toSorted(([one], [other]) => one - other);
+      const { from, name: only } = input as WatchInput & { name: string | null };
+      const own = log
+        .filter(([at, write]) => at >= from && (only === null || only === (write.input as EntryInput).name))
+        .toSorted(([one], [other]) => one - other);
       expected.set(
         process,
         own.map(([at, write]) => [at, (write.input as EntryInput).name, (write.input as EntryInput).value ?? null]),
@@ -66,7 +74,12 @@ function explains(log: Log, operations: readonly Operation[]): boolean {
     }
     const isNext = (event: WatchEvent): boolean =>
       JSON.stringify(expected.get(process)?.shift()) === JSON.stringify(event) && effectNs(event[0]) < Number(returnNs);
-    return name !== "events" || (output as Events).events.every(isNext);
+    if (name !== "events") return true;
+    const { events, progress = null } = output as Events;
+    const last = events.at(-1)?.[0] ?? reached.get(process) ?? 0;
+    reached.set(process, progress ?? last);
+    if (!events.every(isNext)) return false;
+    return progress === null || (last <= progress && progress < (expected.get(process)?.[0]?.[0] ?? Infinity));
   });
 }
 
@@ -96,4 +109,43 @@ test("the checker finds a violation exactly if no sequence of changes explains t
   }
   // Eight classes, and none.
   expect(classes.size).toBe(9);
+}, 120_000);
+
+/** A correct system with transactions. Some writes are indeterminate, and its watchers see only a part. */
+function correctSteps(random: Random): readonly Step[] {
+  const [steps, log]: [Step[], WatchEvent[]] = [[], []];
+  const entries = new Map<string, readonly [number, JsonValue]>();
+  for (let revision = 1, value = 0; revision <= 6; revision++) {
+    const names = random.shuffle(["a", "ab", "b"]).slice(0, random.integer(1, 3));
+    const changes = names.map((name) => [name, random.chance(0.4) ? null : ++value] as const);
+    const isLost = random.chance(0.4);
+    for (const [name, put] of isLost && random.chance(0.3) ? [] : changes) {
+      const previous = entries.get(name) ?? null;
+      if (put === null && previous === null) continue;
+      log.push([revision, name, put, { created: previous === null, previous: random.chance(0.5) ? previous : null }]);
+      if (put === null) entries.delete(name);
+      else entries.set(name, [revision, put]);
+    }
+    const answer = log.at(-1)?.[0] === revision ? revision : null;
+    steps.push(isLost ? ["change-entries", { changes }, null, "info"] : ["change-entries", { changes }, answer]);
+  }
+  for (const watcher of [1, 2]) {
+    const [from, prefix] = [random.integer(1, 6), random.pick(["", "a", "b"])];
+    steps.push(["watch", { watcher, from: random.chance(0.7) ? from : null, prefix }]);
+    for (let low = from, high; low <= 6; low = high + 1) {
+      const upTo = (high = random.integer(low, 6));
+      const events = log.filter(([at, name]) => at >= low && at <= upTo && name.startsWith(prefix));
+      const output = { events, progress: random.chance(0.4) ? upTo : null };
+      steps.push(random.chance(0.1) ? ["events", { watcher }, null, "fail"] : ["events", { watcher }, output]);
+    }
+  }
+  return steps;
+}
+
+test("transactions, previous values and partial watchers of a correct system are never a violation", () => {
+  for (let seed = 0; seed < cases(5_000, 200); seed += 1) {
+    const { violations, unknown } = verdictOfSteps(correctSteps(createRandom(seed, "correct")));
+    const errors = unknown.filter(({ code }) => code === "malformed" || code === "checker-threw");
+    expect([...violations, ...errors], `seed ${seed}`).toEqual([]);
+  }
 }, 120_000);

@@ -1,4 +1,5 @@
-// Judges watches: events are ordered, unique and complete, and all clients see the same rising revisions.
+// Judges watches: events are ordered, unique, complete and atomic, progress notifications are true, and
+// all clients see the same rising revisions.
 // Source of the promises: https://etcd.io/docs/v3.5/learning/api_guarantees/#watch-apis
 import {
   unknownReason,
@@ -11,13 +12,13 @@ import {
   type Result,
   type UnknownReason,
 } from "../../checker/index.js";
-import { watchFunctions } from "../../cluster/index.js";
 import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 import { ByValue } from "../by-value.js";
-import { problemOfInput, problemOfAnswer } from "./calls.js";
+import { judgedFunctions, problemOfInput, problemOfAnswer } from "./calls.js";
 import { reach } from "./directory.js";
 import { explain } from "./explain.js";
-import { ChangeLog, Unjudgeable } from "./change-log.js";
+import { ChangeLog, isDelivered, Unjudgeable } from "./change-log.js";
+import { wrongPrevious } from "./previous.js";
 
 /** Hands each call and each answer of a growing history to the change log of its key, once. */
 class Reading {
@@ -87,7 +88,7 @@ function unknownReasonOf(
   const finalNs = startOfPhase(sequencesOf(run).others, "final-read") ?? Infinity;
   const ofKey = key === null ? "" : ` of key ${show(key)}`;
   const underLoad = changes.filter((one) => one.isAcknowledged && one.firstSeenNs < finalNs);
-  const newest = underLoad.at(-1)?.seen.revision;
+  const newest = underLoad.at(-1)?.revision;
   if (newest === undefined) return unknownReason("no-observation", `no change${ofKey} was acknowledged`, "vacuous");
   const lacks = (who: string): UnknownReason =>
     unknownReason("final-reads-missing", `${who} reached revision ${newest}, the last change${ofKey} under load`);
@@ -103,31 +104,35 @@ function unknownReasonOf(
   const silent = requiredNodes.filter((node) => !arrived.some(({ opened }) => opened.node === node));
   if (silent.length > 0) return lacks(`in the end, no watcher on ${silent.join(", ")}`);
   if (arrived.length === 0) return lacks("in the end, no watcher");
-  if (!underLoad.some(({ isDelivered }) => isDelivered))
+  if (!underLoad.some(isDelivered))
     return unknownReason(
       "no-observation",
       `no watcher received an acknowledged change${ofKey} from the load`,
       "vacuous",
     );
-  const replayedFrom = Math.max(oldest, (changes.at(-1)?.seen.revision ?? 0) - reach.final);
-  const unseen = underLoad.find(({ isDelivered, seen }) => !isDelivered && seen.revision >= replayedFrom);
+  const replayedFrom = Math.max(oldest, (changes.at(-1)?.revision ?? 0) - reach.final);
+  const unseen = underLoad.find((change) => !isDelivered(change) && change.revision >= replayedFrom);
   if (unseen === undefined) return null;
   return unknownReason(
     "final-reads-missing",
-    `no watcher covered revision ${unseen.seen.revision}${ofKey}, so its loss could not show`,
+    `no watcher covered revision ${unseen.revision}${ofKey}, so its loss could not show`,
   );
 }
 
 function check(run: Recorded): Result {
   const reading = new Reading(sequencesOf(run).operations).readOn();
   const keys = reading.keys.values();
-  if (reading.problem === null) for (const { changeLog } of keys) changeLog.finish();
+  if (reading.problem === null)
+    for (const { changeLog } of keys) {
+      changeLog.finish();
+      changeLog.mistake ??= wrongPrevious(changeLog);
+    }
   const { failure } = reading;
   if (failure !== null) return failure;
   const unknown = keys.flatMap(({ key, changeLog }) => unknownReasonOf(key, changeLog, run) ?? []);
   const sum = (of: (changeLog: ChangeLog) => number): number =>
     keys.reduce((all, { changeLog }) => all + of(changeLog), 0);
-  const delivered = sum(({ changes }) => changes.filter(({ isDelivered }) => isDelivered).length);
+  const delivered = sum(({ changes }) => changes.filter(isDelivered).length);
   const sentence =
     `${sum(({ watchers }) => watchers.size)} watchers received ${sum(({ counts }) => counts.events)} events, ` +
     `which show ${delivered} of ${sum(({ changes }) => changes.length)} changes; ` +
@@ -137,11 +142,11 @@ function check(run: Recorded): Result {
 
 const growing = new WeakMap<object, Reading>();
 
-/** Checks histories of `put-entry`, `delete-entry`, `watch` and `events` (docs/models.md). It reports the first violation of each key. */
+/** Checks histories of changes to entries, and of their watchers (docs/models.md). It reports the first violation of each key. */
 export const orderedWatches = withModel("watch", {
   name: "watch",
   question: "whether events are ordered, unique and complete, and all nodes give the same rising revisions",
-  functions: watchFunctions,
+  functions: judgedFunctions,
   check,
   checkPrefix(run) {
     const { operations } = sequencesOf(run);

@@ -9,13 +9,16 @@ import {
   type SideBySide,
   type Violation,
 } from "../../checker/index.js";
-import type { WatchInput } from "../../cluster/index.js";
+import type { Events } from "../../cluster/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
-import type { Delivery, Mistake, Observation } from "./change-log.js";
+import type { WatcherInput } from "./calls.js";
+import type { Mistake, Observation, Received } from "./mistakes.js";
 
 type Row = SideBySide["rows"][number];
 
 interface Description {
+  /** Default: the kind of the mistake. */
+  readonly kind?: string;
   readonly sentence: string;
   readonly operations: readonly number[];
   readonly rows: readonly Row[];
@@ -23,11 +26,18 @@ interface Description {
 
 const changeOf = ({ name, value }: Observation): string =>
   value === null ? `delete of ${name}` : `put of ${name} = ${show(value)}`;
-const cellOf = (seen: Observation, mark?: Cell["mark"]): Cell => ({
+const nameOf = (one: Received): string =>
+  `${"name" in one ? "" : "a progress notification for "}revision ${one.revision}`;
+const cellOf = (seen: Received, mark?: Cell["mark"]): Cell => ({
   title: `revision ${seen.revision}`,
-  text: seen.value === null ? `delete ${seen.name}` : `${seen.name} = ${show(seen.value)}`,
+  text: !("name" in seen)
+    ? "progress"
+    : seen.value === null
+      ? `delete ${seen.name}`
+      : `${seen.name} = ${show(seen.value)}`,
   ...(mark === undefined ? {} : { mark }),
 });
+const missingCell = (missed: Observation): Cell => ({ ...cellOf(missed, "missing"), text: "not received" });
 
 class Narrator {
   constructor(private readonly operations: Sequence<Operation>) {}
@@ -39,7 +49,9 @@ class Narrator {
   }
 
   tell(mistake: Mistake): Description {
-    if ("delivery" in mistake) return this.#ofWatcher(mistake.delivery, "missed" in mistake ? mistake.missed : null);
+    if (mistake.kind === "missed event") return this.#ofMissed(mistake);
+    if (mistake.kind === "wrong previous value") return this.#ofPrevious(mistake);
+    if ("received" in mistake) return this.#ofWatcher(mistake.opened, mistake.before, mistake.received, null);
     if ("event" in mistake) {
       const { event } = mistake;
       const refused = "write" in mistake ? [mistake.write] : [];
@@ -64,11 +76,30 @@ class Narrator {
     };
   }
 
-  #ofWatcher({ opened, before, event }: Delivery, missed: Observation | null): Description {
-    const { from } = this.at(opened).input as WatchInput;
-    const label = `${this.#who(event)} that started at revision ${from}`;
-    const place = before === null ? "as its first event" : `directly after revision ${before.revision}`;
-    const received = `${label} received revision ${event.revision} at ${endOf(this.at(event.by))} ${place}`;
+  /** Finds what the answer showed on both sides of the missed change. */
+  #ofMissed({ opened, before, by, missed }: Mistake & { kind: "missed event" }): Description {
+    const { events, progress } = this.at(by).output as Events;
+    const shown = events.map(([revision, name, value]) => ({ revision, name, value, by }));
+    const next = shown.findIndex(({ revision }) => revision > missed.revision);
+    const part = shown[(next < 0 ? shown.length : next) - 1];
+    if (part?.revision === missed.revision)
+      return {
+        kind: "split revision",
+        sentence: `${this.#fact(part)}, in an answer without the ${changeOf(missed)} of the same revision.`,
+        operations: [opened, missed.by, by],
+        rows: [this.#row(missed, 0), { label: this.#who(part), cells: [cellOf(part), missingCell(missed)] }],
+      };
+    return this.#ofWatcher(opened, part ?? before, shown[next] ?? { revision: Number(progress), by }, missed);
+  }
+
+  #ofWatcher(opened: number, before: Received | null, event: Received, missed: Observation | null): Description {
+    const { from = null, name = null, prefix = null } = this.at(opened).input as WatcherInput;
+    const limit = name !== null ? ` of ${name}` : prefix === null ? "" : ` of the prefix ${show(prefix)}`;
+    const label = `${this.#who(event)}${limit}${from === null ? "" : ` that started at revision ${from}`}`;
+    const place =
+      before === null ? `as its first ${"name" in event ? "event" : "message"}` : `directly after ${nameOf(before)}`;
+    const entry = limit !== "" && "name" in event ? ` (the ${changeOf(event)})` : "";
+    const received = `${label} received ${nameOf(event)}${entry} at ${endOf(this.at(event.by))} ${place}`;
     const earlier = before === null ? [] : [cellOf(before)];
     const operations = [opened, before?.by ?? [], missed?.by ?? [], event.by].flat();
     if (missed === null)
@@ -76,14 +107,29 @@ class Narrator {
     return {
       sentence: `${received}, but ${this.#fact(missed)}.`,
       operations,
-      rows: [
-        this.#row(missed, earlier.length),
-        { label, cells: [...earlier, { ...cellOf(missed, "missing"), text: "not received" }, cellOf(event)] },
-      ],
+      rows: [this.#row(missed, earlier.length), { label, cells: [...earlier, missingCell(missed), cellOf(event)] }],
     };
   }
 
-  #who({ by }: Observation): string {
+  #ofPrevious({
+    event,
+    told: { previous, created },
+    against,
+  }: Mistake & { kind: "wrong previous value" }): Description {
+    const claims = [
+      ...(previous == null ? [] : [`replaced ${show(previous[1])} of revision ${previous[0]}`]),
+      ...(created == null ? [] : [created ? "created the entry" : "found the entry"]),
+    ];
+    const truth =
+      against === null ? "no earlier put explains that" : `the change before it was another: ${this.#fact(against)}`;
+    return {
+      sentence: `${this.#fact(event)}, and was told that it ${claims.join(" and ")}, but ${truth}.`,
+      operations: [against?.by ?? [], event.by].flat(),
+      rows: [...(against === null ? [] : [this.#row(against, 0)]), this.#row(event, 1, "wrong")],
+    };
+  }
+
+  #who({ by }: Received): string {
     return `a ${this.at(by).function === "events" ? "watcher" : "writer"} on ${nodeOf(this.at(by))}`;
   }
 
@@ -98,12 +144,12 @@ class Narrator {
 
 export function explain(mistake: Mistake, history: Sequence<Operation>): Violation {
   const narrator = new Narrator(history);
-  const { sentence, operations, rows } = narrator.tell(mistake);
+  const { kind = mistake.kind, sentence, operations, rows } = narrator.tell(mistake);
   const shown = operations
     .map((index) => narrator.at(index))
     .toSorted((one, other) => (one.returnNs ?? 0) - (other.returnNs ?? 0));
   return {
-    ...violationAt(mistake.kind, ["watch", "events"], shown, sentence.charAt(0).toUpperCase() + sentence.slice(1)),
+    ...violationAt(kind, ["watch", "events"], shown, sentence.charAt(0).toUpperCase() + sentence.slice(1)),
     sideBySide: { caption: "What each client saw, from left to right", rows },
   };
 }

@@ -1,0 +1,54 @@
+// Judges what events say about their entry before the change: its value and revision, and whether it existed.
+// An indeterminate write may fill a hole in the change log, so this waits for the end of the history.
+import type { EntryBefore } from "../../cluster/index.js";
+import { covers, type ChangeLog } from "./change-log.js";
+import type { Mistake, Observation } from "./mistakes.js";
+
+/** The first event that is wrong about the state before it, or null. */
+export function wrongPrevious(changeLog: ChangeLog): Mistake | null {
+  const lastOf = new Map<string, Observation>();
+  for (const { entries } of changeLog.changes)
+    for (const { seen, claims } of entries) {
+      for (const { told, by } of claims) {
+        const event = { ...seen, by };
+        const against = contradiction(changeLog, event, told, lastOf.get(seen.name) ?? null);
+        if (against !== undefined) return { kind: "wrong previous value", event, told, against };
+      }
+      lastOf.set(seen.name, seen);
+    }
+  return null;
+}
+
+/** `last` is the newest known change of the entry before the event. Undefined: the event may be right. */
+function contradiction(
+  changeLog: ChangeLog,
+  { name, revision }: Observation,
+  { previous = null, created = null }: EntryBefore,
+  last: Observation | null,
+): Observation | null | undefined {
+  const since = last?.revision ?? 0;
+  /** Whether a change of the entry may lie between `last` and the event, which nobody has seen. */
+  const hasHole = (): boolean =>
+    since + 1 < revision &&
+    ![...changeLog.watchers.values()].some(
+      (one) => covers(one, name) && one.unbrokenFrom <= since + 1 && one.nextRevision >= revision,
+    );
+  if (previous !== null) {
+    const [at, value] = previous;
+    const put = changeLog.puts.get(value);
+    const isUnseen =
+      put?.seen === null && !put.hasFailed && put.changes.some((one) => one[0] === name && one[1] === value);
+    const fits = at === since ? last?.value === value : since < at && at < revision && isUnseen && hasHole();
+    return fits && created !== true ? undefined : last;
+  }
+  if (created === null || created === ((last?.value ?? null) === null)) return undefined;
+  const isPending = [...changeLog.unsure.values()].some(({ changes, seen }) =>
+    changes.some(
+      ([other, value]) =>
+        other === name &&
+        (value === null) === created &&
+        (seen === null || (since < seen.revision && seen.revision < revision)),
+    ),
+  );
+  return isPending && hasHole() ? undefined : last;
+}

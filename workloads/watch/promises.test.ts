@@ -1,0 +1,126 @@
+// Each promise of a watch, kept and broken, in a few operations.
+import { expect, test } from "vitest";
+import { readHistory, type JsonValue } from "../../history/index.js";
+import { judgeDocument } from "../../plan/index.js";
+import { verdictOfSteps, type Step } from "./testing/listed.js";
+
+/** Without a revision, a write is indeterminate. */
+const write = (called: string, input: JsonValue, revision?: number): Step =>
+  revision === undefined ? [called, input, null, "info"] : [called, input, revision];
+const put = (name: string, value: number, revision?: number) => write("put-entry", { name, value }, revision);
+const remove = (name: string, revision?: number) => write("delete-entry", { name }, revision);
+const both = (changes: Record<string, JsonValue>, revision?: number) =>
+  write("change-entries", { changes: Object.entries(changes) }, revision);
+const watch = (more: object = { from: 1 }, watcher = 1): Step => ["watch", { watcher, ...more }];
+const got = (...events: JsonValue[]): Step => ["events", { watcher: 1 }, { events }];
+const progress = (revision: number): Step => ["events", { watcher: 1 }, { events: [], progress: revision }];
+const lost: Step = ["events", { watcher: 1 }, null, "fail"];
+
+const [x, y, z] = [
+  [2, "x", 7],
+  [3, "y", 8],
+  [4, "x", 9],
+] as const;
+const puts = [put("x", 7, 2), put("y", 8, 3), put("x", 9, 4)];
+const [u, v, gone] = [
+  [2, "u", 1],
+  [2, "v", 2],
+  [2, "v", null],
+] as const;
+const zAfter = (told: JsonValue): JsonValue => [4, "x", 9, told];
+
+test.each<readonly [string, string, readonly Step[]]>([
+  ["progress between events", "valid", [...puts, watch(), got(x), progress(2), progress(2), got(y, z), progress(9)]],
+  ["progress below the start", "unknown", [...puts, watch({ from: 4 }), progress(2), got(z)]],
+  ["progress past a change", "missed event", [...puts, watch(), got(x), progress(3)]],
+  ["progress past a later write", "missed event", [watch(), progress(2), put("x", 7, 2)]],
+  ["progress after a lost answer", "unknown", [...puts, watch(), lost, progress(3), got(z)]],
+  ["progress below an event", "watch goes back", [...puts, watch(), got(x, y), progress(2)]],
+  ["progress that falls", "watch goes back", [watch(), progress(3), progress(2)]],
+  ["an event below progress", "watch goes back", [put("x", 7), watch(), progress(2), got(x)]],
+
+  ["a whole transaction, in any order", "valid", [both({ u: 1, v: 2 }, 2), watch(), got(v, u)]],
+  ["a transaction that deletes nothing", "valid", [both({ u: 1, v: null }, 2), watch(), got(u)]],
+  ["a transaction of deletes", "valid", [both({ u: null, v: null }, 2), watch(), got([2, "u", null], gone)]],
+  ["half of a transaction", "split revision", [both({ u: 1, v: 2 }, 2), watch(), got(u)]],
+  ["half of an indeterminate one", "split revision", [both({ u: 1, v: 2 }), watch(), got(v)]],
+  ["its delete in a later answer", "split revision", [both({ u: 1, v: null }, 2), watch(), got(u), got(gone)]],
+  ["a transaction in two revisions", "split revision", [both({ u: 1, v: 2 }), watch(), got(u), got([3, "v", 2])]],
+  ["one of its events twice", "watch goes back", [both({ u: 1, v: 2 }, 2), watch(), got(u, v, u)]],
+  ["two writes in one revision", "revision conflict", [put("u", 1), put("v", 2), watch(), got(u, v)]],
+  ["two deletes in one revision", "revision conflict", [remove("u"), remove("v"), watch(), got([2, "u", null], gone)]],
+
+  ["one entry", "valid", [put("x", 7, 2), put("xy", 8), put("x", 9, 4), watch({ from: 1, name: "x" }), got(x, z)]],
+  ["its part of a transaction", "unknown", [both({ u: 1, v: 2 }, 2), watch({ name: "u" }), got(u)]],
+  ["another entry", "unwatched event", [...puts, watch({ name: "x" }), got(x, y)]],
+  ["another prefix", "unwatched event", [...puts, watch({ prefix: "y" }), got(x)]],
+  ["a gap in its prefix", "missed event", [put("xy", 7, 2), put("x", 9, 4), watch({ from: 1, prefix: "x" }), got(z)]],
+  ["no start, and no old events", "unknown", [...puts, watch({}), got(y, z)]],
+  ["no start, and a gap", "missed event", [...puts, watch({}), got(x, z)]],
+  ["no start, and not the next write", "missed event", [watch({}), ...puts, got(y, z)]],
+
+  [
+    "the previous value",
+    "valid",
+    [...puts, watch(), got([...x, { created: true }], y, zAfter({ previous: [2, 7], created: false }))],
+  ],
+  ["another previous value", "wrong previous value", [...puts, watch(), got(x, y, zAfter({ previous: [2, 8] }))]],
+  ["another previous revision", "wrong previous value", [...puts, watch(), got(x, y, zAfter({ previous: [3, 7] }))]],
+  ["a second creation", "wrong previous value", [...puts, watch(), got(x, y, zAfter({ created: true }))]],
+  ["no first creation", "wrong previous value", [...puts, watch(), got([...x, { created: false }])]],
+  [
+    "an unseen previous put",
+    "unknown",
+    [put("x", 7, 2), put("x", 5), put("x", 9, 4), watch({ from: 4 }), got(zAfter({ previous: [3, 5] }))],
+  ],
+  [
+    "a creation after an unseen delete",
+    "unknown",
+    [put("x", 7, 2), remove("x"), put("x", 9, 4), watch({ from: 4 }), got(zAfter({ created: true }))],
+  ],
+  [
+    "a creation, though it saw no delete",
+    "wrong previous value",
+    [put("x", 7, 2), remove("x"), put("x", 9, 4), watch(), got(x, zAfter({ created: true }))],
+  ],
+])("a watcher with %s: %s", (_, expected, steps) => {
+  const { valid, violations, unknown } = verdictOfSteps(steps);
+  expect(violations[0]?.class ?? (valid === true ? "valid" : valid)).toBe(expected);
+  expect(unknown.filter(({ code }) => code === "malformed" || code === "checker-threw")).toEqual([]);
+});
+
+test.each<readonly [string, Step]>([
+  ["until", watch({ from: 1, until: 3 }, 2)],
+  ["lease", ["put-entry", { name: "x", value: 1, lease: 5 }, 9]],
+  ["fragment", ["events", { watcher: 1 }, { events: [], fragment: true }]],
+])("the unknown field %s is refused by its name", (name, step) => {
+  const { summary } = verdictOfSteps([...puts, watch(), got(x, y, z), step]);
+  expect(summary).toMatch(new RegExp(`^Unknown.*it has no field "${name}"`));
+});
+
+test("the sentences name the notification and the previous value", () => {
+  const sentenceOf = (...steps: Step[]) => verdictOfSteps([...puts, watch(), ...steps]).violations[0]?.sentence;
+  expect(sentenceOf(got(x), progress(3))).toMatch(
+    /a progress notification for revision 3 .* after revision 2, but .* put of y = 8/,
+  );
+  expect(sentenceOf(got(x, y, zAfter({ previous: [2, 8] })))).toMatch(
+    /replaced 8 of revision 2, but .* put of x = 7 as revision 2/,
+  );
+});
+
+test.each([
+  [true, true],
+  [false, false],
+])("a file in EDN may name all fields with keywords, :created %s", (created, valid) => {
+  const calls = [
+    ["change-entries", '{:changes [["u" 1] ["v" nil]]}', "2"],
+    ["watch", '{:watcher 1 :prefix "u"}', "nil"],
+    ["events", "{:watcher 1}", `{:events [[2 "u" 1 {:created ${created}}]] :progress 2}`],
+  ];
+  const lines = calls.flatMap(([called, ...values]) =>
+    values.map((value, at) => `{:process 0 :type ${at === 0 ? ":invoke" : ":ok"} :f :${called} :value ${value}}`),
+  );
+  const file = readHistory(lines.join("\n"));
+  if (file instanceof Error) throw file;
+  expect(judgeDocument(file, { asked: {}, budget: {} }).verdict.valid).toBe(valid);
+});
