@@ -73,7 +73,13 @@ function explainPart(
   const last =
     first?.operation ?? focus.operations.find(({ position, required }) => required && position === known.stuck);
   if (last === undefined) return null;
-  const few = coreOfRegister(focus, last.return, Math.max(200, time.leftMs), (first?.trouble ?? known).conflict);
+  // The searches may have used up the time, but only a small core can be read and verified.
+  const few = coreOfRegister(
+    focus,
+    last.return,
+    Math.max(200, time.leftMs, input.timeMs / 4),
+    (first?.trouble ?? known).conflict,
+  );
   if (first === null && few?.positions.includes(last.position) !== true) return null;
   const core = few ?? allOf(operations);
   const witness = witnessOf(last, core, focus.operations);

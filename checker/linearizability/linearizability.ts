@@ -184,7 +184,8 @@ function judgeKey(
       if (history !== given) linearizationCheck(givenModel, options.initial)(given, order);
       return result(order, null);
     }
-    const timeMs = Math.min(timeLeftMs(), explain ? (options.explainMs ?? 5_000) : 300);
+    // The verifier needs time after the explanation.
+    const timeMs = Math.min(timeLeftMs() / 2, explain ? (options.explainMs ?? 5_000) : 300);
     const loosely = explainLoosely(given, model, options, timeMs);
     return result(
       null,
