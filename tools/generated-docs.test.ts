@@ -3,6 +3,9 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { generatedDocs } from "./generated-docs.js";
 
-test.each(Object.entries(generatedDocs))("%s is up to date (npx tsx tools/generated-docs.ts)", (path, make) => {
+// The conformance suite compares its own page, so that it runs only once.
+const pages = Object.entries(generatedDocs).filter(([path]) => path !== "docs/models.md");
+
+test.each(pages)("%s is up to date (npx tsx tools/generated-docs.ts)", (path, make) => {
   expect(readFileSync(path, "utf8")).toBe(make());
 });

@@ -14,6 +14,7 @@ import { commandsDocument } from "./commands-document.js";
 import { compositionSchemaText, faultSchemaText } from "./fault-schema.js";
 import { faultTableSection } from "./fault-table.js";
 import { filled } from "./filled.js";
+import { modelsDocument } from "./models-document.js";
 import { realRateCells, realRatesFile, realRatesHead, type RealRates } from "./real-rates.js";
 import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard } from "./scoreboard.js";
 import { faultsJson } from "./systems/faults.js";
@@ -121,6 +122,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/commands.md": commandsDocument,
   "docs/plans.md": plansDocument,
   "docs/verdict.md": verdictDocument,
+  "docs/models.md": modelsDocument,
   "docs/test-strength.md": strengthDocument,
   "docs/schemas/verdict.schema.json": verdictSchemaText,
   "docs/api.md": apiDocument,

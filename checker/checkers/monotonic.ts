@@ -1,7 +1,7 @@
 // Monotonic reads for grow-only counters and sets: a process never sees less than it saw before.
 // This needs no search and no clock, only the order within each process. For registers, see the
 // session guarantees.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { wrongAnswer } from "../explain/describe-violation.js";
 import { splitByKey, type KeyHistory } from "../common/keys.js";
 import { canonical, numberIn } from "../common/values.js";
@@ -34,9 +34,8 @@ export function validateMonotonicOperation(operation: Operation): string | null 
   const { function: name, outcome, output } = operation;
   if (!["add", "inc", "increment", "get"].includes(name)) return `function "${name}" is not one of add, inc, get`;
   if (shrinks(operation)) return "the value must only grow, but this operation subtracts";
-  return name !== "get" || outcome !== "ok" || output === null || sizeOf(output) !== null
-    ? null
-    : "a get answers a number or a list";
+  if (outcome !== "ok" || output === null || sizeOf(output) !== null) return null;
+  return name === "get" ? "a get answers a number or a list" : refusedAnswer(operation);
 }
 
 function compare(keys: readonly KeyHistory[]): CheckerResult {

@@ -63,7 +63,8 @@ function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number,
   }
   if (event.type === "invoke") {
     const node = event.node === null ? "" : `, :node ${jsonToEdn(event.node)}`;
-    return `${lead(event, "invoke")}, :value ${valueOf(event, event.input, null, keyed)}${node}`;
+    const final = event.phase === "final-read" && event.function === "get" ? ", :final? true" : "";
+    return `${lead(event, "invoke")}, :value ${valueOf(event, event.input, null, keyed)}${node}${final}`;
   }
   if (event.type !== "ok" && event.type !== "fail" && event.type !== "info") return null;
   const status = fieldOf(event.output, "status");

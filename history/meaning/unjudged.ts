@@ -15,6 +15,9 @@ const maxNamed = 8;
 
 const has = (name: string, kind: RegExp): boolean => wordsOf(name).some((word) => kind.test(word));
 
+/** Whether the name of a field suggests a promise, or an excuse, that no model knows. */
+export const bearsOnMeaning = (name: string): boolean => has(name, excusing) || has(name, promising);
+
 /** Collects the fields that no model judges. */
 export class Unjudged {
   /** By name: the place of its first use, or null if the field does not matter. */
@@ -46,7 +49,7 @@ export class Unjudged {
   #field([name, value]: Extra, isInValue: boolean, isWrite: boolean, place: string): void {
     if (value === null || this.#fields.has(name) || this.told.has(plainName(name))) return;
     const isUnknown = [null, "value", "condition"].includes(roleOf(name)) && !ordinary.test(plainName(name));
-    const matters = has(name, excusing) || has(name, promising) || (isUnknown && !isInValue);
+    const matters = bearsOnMeaning(name) || (isUnknown && !isInValue);
     this.#fields.set(name, matters ? place : null);
     if (!isWrite || !has(name, excusing)) return;
     this.excuse ??= {

@@ -9,7 +9,8 @@ import { stepsOfEntry } from "../jepsen/steps.js";
 import { short, type Entry } from "../jepsen/entry.js";
 import { requirePlainFields } from "../jepsen/transaction-fields.js";
 import { MalformedHistory } from "../malformed.js";
-import type { FieldMeaning } from "../meaning/fields.js";
+import { plainName, type FieldMeaning } from "../meaning/fields.js";
+import { bearsOnMeaning } from "../meaning/unjudged.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "../transactions/builder.js";
 import type { Version } from "../transactions/micro-operation.js";
 import { JepsenEvent } from "./jepsen-event.js";
@@ -43,6 +44,7 @@ export class JepsenReader {
   readonly #scanner: JepsenScanner;
   readonly #pairing: JepsenPairing;
   readonly #warnings = new Map<string, { readonly offset: number; count: number }>();
+  readonly #unjudged = new Set<string>();
   readonly #leftOut: LeftOut[] = [];
 
   constructor(
@@ -73,7 +75,9 @@ export class JepsenReader {
         `line ${placeIn(this.source, offset).line}${count > 1 ? ` and ${count - 1} more` : ""}: ${sentence}`,
     );
     const unclosed = this.#closer === null || this.#closer === "" ? [] : [listNeverClosed];
-    return { history, leftOut: this.#leftOut, warnings: [...placed, ...warnings, ...unclosed] };
+    const unjudged =
+      this.#unjudged.size === 0 ? [] : [`these fields were not judged: ${[...this.#unjudged].slice(0, 8).join(", ")}`];
+    return { history, leftOut: this.#leftOut, warnings: [...placed, ...warnings, ...unclosed, ...unjudged] };
   }
 
   #next(): void {
@@ -191,6 +195,8 @@ export class JepsenReader {
     if (key !== null && key.kind !== "nil")
       throw new MalformedHistory("a transaction names its keys in its steps, and has no :key");
     requirePlainFields(entry, type !== "invoke" && this.#pairing.isWaiting(process));
+    for (const name of fields.keys())
+      if (bearsOnMeaning(name) && this.meanings?.has(plainName(name)) !== true) this.#unjudged.add(`"${name}"`);
     const steps = stepsOfEntry(entry);
     // A failure may have its reason in place of the steps, which its call has then.
     const mayLackSteps =

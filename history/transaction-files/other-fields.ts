@@ -4,6 +4,7 @@ import { entryTypes, type Entry } from "../jepsen/entry.js";
 import { isOtherTime } from "../jepsen/maps.js";
 import { contradicts } from "../jepsen/transaction-fields.js";
 import { roleOf, type Role } from "../meaning/fields.js";
+import { bearsOnMeaning } from "../meaning/unjudged.js";
 import * as ascii from "./ascii.js";
 import type { JepsenEvent } from "./jepsen-event.js";
 
@@ -18,6 +19,8 @@ interface Name {
   readonly name: string;
   readonly role: Role | null;
   readonly isTime: boolean;
+  /** The general parser must see it once, to name it as not judged. */
+  isUnnamed: boolean;
   /** The field's last value, and the types of events in which that matters. */
   value: string;
   mattersIn: readonly Entry["type"][];
@@ -61,6 +64,7 @@ export class OtherFields {
       const valueTo = ranges[at + 3] ?? 0;
       const known = this.#nameAt(ranges[at] ?? 0, ranges[at + 1] ?? 0);
       const { name, role, isTime } = known;
+      if (known.isUnnamed) return (known.isUnnamed = false);
       if (isTime && !hasTime) return false;
       if (bytes[valueFrom] !== ascii.openVector) {
         if (role === "harmless" || (role === "error" && type !== "ok")) continue;
@@ -87,7 +91,14 @@ export class OtherFields {
     const to = this.bytes[start] === ascii.quote ? end - 1 : end;
     for (const known of this.#names) if (this.#has(known.name, from, to)) return known;
     const name = this.bytes.toString("latin1", from, to);
-    const known = { name, role: roleOf(name), isTime: isOtherTime(name), value: "", mattersIn: [] };
+    const known = {
+      name,
+      role: roleOf(name),
+      isTime: isOtherTime(name),
+      isUnnamed: bearsOnMeaning(name),
+      value: "",
+      mattersIn: [],
+    };
     if (this.#names.length < maxNames) this.#names.push(known);
     return known;
   }

@@ -1,0 +1,75 @@
+// Applies each rule to each model of `minos check`, to the library, and to the checker of each workload.
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { check, checkTransactions, judge, modelNames } from "../../checker/index.js";
+import { isTransactionModel } from "../../history/index.js";
+import { programWorkloads } from "../../maelstrom/workloads/registry.js";
+import { allModels, checkerOfModel, modelChoices, modelOfChoice } from "../../plan/checkers.js";
+import { modelsDocument } from "../../tools/models-document.js";
+import { workloads } from "../../workloads/index.js";
+import { checked, eventsOf, verdictName } from "./formats.js";
+import { outcomeOf, rules, unwritten } from "./rules.js";
+import { samples, type Sample, type Step } from "./samples.js";
+
+function sampleOf(model: string): Sample {
+  const sample = samples[model];
+  if (sample === undefined) throw new Error(`add a sample of ${model} to test/conformance/samples.ts`);
+  return sample;
+}
+
+describe.each(allModels)("%s", (model) => {
+  for (const rule of rules) test(`${rule.claim}`, () => expect(outcomeOf(model, rule).failures).toEqual([]));
+});
+
+test("docs/models.md has these results (npx tsx tools/generated-docs.ts)", () =>
+  expect(readFileSync("docs/models.md", "utf8")).toBe(modelsDocument()));
+
+test("each sample belongs to a model", () => expect(Object.keys(samples).sort()).toEqual(allModels.toSorted()));
+
+test("each other name that --model takes is a workload that judges only its own runs", () => {
+  const others = modelChoices.map(modelOfChoice).filter((name) => checkerOfModel(name) === null);
+  for (const name of others)
+    expect(checked("edn", name, sampleOf("register").valid).text, name).toContain("its own run");
+});
+
+describe.each(allModels.filter((model) => modelNames.includes(model) || isTransactionModel(model)))(
+  "the library with %s",
+  (model) => {
+    const verdictOn = async (steps: readonly Step[], options = {}) => {
+      const events = eventsOf(model, steps);
+      const { valid } = await (isTransactionModel(model)
+        ? checkTransactions(events, options)
+        : check(events, model, options));
+      return verdictName(valid);
+    };
+
+    test("gives the verdicts of minos check", async () => {
+      const sample = sampleOf(model);
+      for (const steps of [sample.valid, sample.faulty, ...unwritten(sample).values()])
+        for (const options of [{}, { initial: 7 }, { initial: "x" }, { initial: [7] }])
+          expect(await verdictOn(steps, options), JSON.stringify(options)).toBe(
+            checked("jsonl", model, steps, options).verdict,
+          );
+    });
+
+    test("refuses an option that it does not know", () =>
+      expect(verdictOn(sampleOf(model).valid, { keyed: true })).rejects.toThrow("keyed"));
+  },
+);
+
+const forms = [...workloads.values(), ...programWorkloads.values()].flatMap((one) => [
+  one,
+  ...(one.native === undefined ? [] : [one.native]),
+]);
+
+test.each(forms.map(({ name, checker }) => [name, checker] as const))(
+  "the checker of the workload %s is never valid without an acknowledged write",
+  (_, checker) => {
+    // Without a model, `minos check` could not judge its stored runs.
+    const model = checker.model ?? "a checker without a model";
+    for (const [name, steps] of unwritten(sampleOf(model)))
+      expect(judge({ mode: "history", events: eventsOf(model, steps), checker, initial: null }).valid, name).toBe(
+        "unknown",
+      );
+  },
+);
