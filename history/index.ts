@@ -41,4 +41,4 @@ export { startWorker } from "./worker-file.js";
 export { draftOf, syncToDisk, writerOfDraft, writeAtomically } from "./write-atomically.js";
 export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";
 export { digestOf } from "./digest.js";
-export { logTransaction } from "./jepsen/log.js";
+export { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep } from "./jepsen/log.js";

@@ -1,5 +1,12 @@
 // Which keys an operation reads and writes. Only a transaction has more than one.
-import { Picked, transactionFunction, type History, type JsonValue, type Operation } from "../../history/index.js";
+import {
+  logTransaction,
+  Picked,
+  transactionFunction,
+  type History,
+  type JsonValue,
+  type Operation,
+} from "../../history/index.js";
 import { splitByKey, type KeyHistory } from "./keys.js";
 import { canonical, fieldOf, getOrCreate, listOf } from "./values.js";
 
@@ -17,6 +24,8 @@ export function stepsIn(steps: JsonValue) {
 
 /** Each key that a request touches, once. */
 export function keysOf(request: Request): readonly JsonValue[] {
+  // A poll of Jepsen names no key.
+  if (request.function === logTransaction) return [...new Set(stepsIn(request.input).flatMap(({ key }) => key ?? []))];
   if (!isTransaction(request)) return [request.key];
   return [...new Map(stepsIn(request.input).map(({ key }) => [canonical(key), key])).values()];
 }
@@ -54,7 +63,7 @@ export function byTouchedKey(operations: readonly Operation[]): readonly KeyHist
 
 /** Like `byTouchedKey`, for a packed history. */
 export function touchedKeys(history: History): readonly KeyHistory<Picked<Operation>>[] {
-  if (!history.hasFunction(transactionFunction)) return history.byKey();
+  if (!history.hasFunction(transactionFunction) && !history.hasFunction(logTransaction)) return history.byKey();
   return [...byKeyTouched(history, ({ index }) => index)].map(([key, indices]) => ({
     key,
     operations: new Picked(history, Int32Array.from(indices)),

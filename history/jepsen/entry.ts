@@ -3,7 +3,7 @@ import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { printEdn } from "../edn/values.js";
 import { knownFunction } from "../meaning/functions.js";
-import type { Outcome } from "../operation.js";
+import type { JsonValue, Outcome } from "../operation.js";
 
 export interface Entry {
   readonly type: "invoke" | Outcome;
@@ -21,6 +21,8 @@ export interface Entry {
   /** Anything else that a map holds, by name. It may also repeat the fields above. */
   readonly fields: ReadonlyMap<string, Edn>;
   readonly place: TextPlace;
+  /** The input or the output of a transaction on logs, in place of `value`. */
+  readonly steps?: JsonValue;
 }
 
 export function functionNamed(name: string): string {

@@ -71,7 +71,14 @@ function meaningsOf({ parts }: Calls, how: Understanding, keyed: Reading["keyed"
     keyed === "unclear" ? { ...how, writeAnswer: "ignored" } : how,
   );
   let next = 0;
-  return { ...unjudged, meanings: transactions.map((transaction) => transaction ?? meanings[next++] ?? null) };
+  const all = calls.map((call, at) => transactions[at] ?? withSteps(call, meanings[next++] ?? null));
+  return { ...unjudged, meanings: all };
+}
+
+/** A transaction on logs has an output whatever its outcome. */
+function withSteps({ call, completion }: Call, meaning: Meaning | null): Meaning | null {
+  if (call.steps === undefined) return meaning;
+  return { input: call.steps, outcome: outcomeOf(completion), output: completion?.steps ?? null };
 }
 
 function transactionIn({ call, completion }: Call): Meaning | null {

@@ -15,7 +15,8 @@ export interface Keyed {
 /** Separates keys from values. Throws MalformedHistory if a keyed call has no key. */
 export function keysApart(entries: readonly Entry[], requested: boolean | undefined): Keyed {
   const clients = entries.filter(({ process }) => process !== null);
-  if (clients.some(({ key }) => key !== null && key.kind !== "nil")) return { keyed: "yes", entries, warnings: [] };
+  if (clients.some(({ key, steps }) => steps !== undefined || (key !== null && key.kind !== "nil")))
+    return { keyed: "yes", entries, warnings: [] };
   const keyed = requested === undefined ? keyedBy(clients) : requested ? "yes" : "no";
   if (keyed !== "yes") return { keyed, entries, warnings: [] };
   const apart = entries.map((entry) => (entry.process === null ? entry : keyApart(entry)));
@@ -88,7 +89,7 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
 /** `[key from to]`, as some write a cas. */
 const isTriple = (form: Edn | null): boolean => itemsIn(form, "vector")?.length === 3;
 
-const steps = ["r", "w", "append", "read", "write"];
+const stepNames = ["r", "w", "append", "read", "write"];
 
 /** `[[:r 61 nil] [:w 62 1]]`: a list of steps on several keys. */
 export function isTransaction(form: Edn | null): boolean {
@@ -99,5 +100,5 @@ export function isTransaction(form: Edn | null): boolean {
 function isStep(form: Edn): boolean {
   const [first, ...rest] = itemsIn(form, "vector") ?? [];
   if (rest.length !== 1 && rest.length !== 2) return false;
-  return first?.kind === "keyword" || (first?.kind === "string" && steps.includes(first.value.replace(/^:/, "")));
+  return first?.kind === "keyword" || (first?.kind === "string" && stepNames.includes(first.value.replace(/^:/, "")));
 }

@@ -1,71 +1,226 @@
-// Jepsen's tests of Kafka and Maelstrom's workload write each send and poll as a transaction of one
-// step. This turns them into the operations of the model `offset-log`, which refuses longer transactions.
+// Jepsen's tests of Kafka and Maelstrom's workload write sends and polls as steps of transactions. This
+// turns them into operations of the model `offset-log`. A poll names no offset, so this follows each
+// consumer, and adds where the poll had to begin.
 import type { Edn } from "../edn/parse.js";
-import { printEdn } from "../edn/values.js";
-import { itemsIn, pairOf, short, type Entry } from "./entry.js";
+import { ednToJson, printEdn } from "../edn/values.js";
+import { canonical } from "../canonical.js";
+import { MalformedHistory } from "../malformed.js";
+import type { JsonValue } from "../operation.js";
+import { guardLimits } from "../read-file.js";
+import { itemsIn, pairOf, short, untag, type Entry } from "./entry.js";
+import { nameIn } from "./maps.js";
 
-/** These move a consumer, and have no answer to judge. */
-const moves: ReadonlySet<string> = new Set(["assign", "subscribe", "crash", "debug-topic-partitions"]);
-
-/** The function of an operation with several sends or polls. */
+/** Its input is a list of `LogStep`. Its output is a `LogAnswer`, whatever its outcome. */
 export const logTransaction = "log-transaction";
 
+export type LogStep = readonly ["send", key: string, value: JsonValue] | readonly ["poll"];
+
+/** What the polls of one operation got from one log. */
+export type LogBatch = {
+  readonly key: JsonValue;
+  /** Null if the poll may begin anywhere. */
+  readonly from: number | null;
+  readonly pairs: readonly (readonly [offset: number, value: JsonValue])[];
+  /** Where the consumer was, if Kafka lets it go on elsewhere. */
+  readonly position?: number;
+  /** The file does not say whether the consumer could go on elsewhere. */
+  readonly isUnclear?: true;
+};
+
+export type LogAnswer = {
+  /** One for each send. Null if the client did not learn it. */
+  readonly offsets: readonly (number | null)[];
+  readonly batches: readonly LogBatch[];
+  /** Its consumer is a member of a group, which hands its keys over at any time. */
+  readonly isMember?: true;
+  /** A poll may have taken messages that the file does not list. */
+  readonly isPartial?: true;
+  /** It is a final poll. The first one of a consumer lists the keys, and the others have an empty list. */
+  readonly finalKeys?: readonly string[];
+};
+
+/** An abort does not move a consumer back, but its client may. So its next poll begins within a range. */
+interface Position {
+  readonly min: number;
+  readonly max: number;
+  readonly isUnclear?: boolean;
+}
+
+interface Consumer {
+  readonly positions: Map<string, Position>;
+  readonly isMember: boolean;
+  finalKeys: readonly string[] | null;
+}
+
+const moves: ReadonlySet<string> = new Set(["assign", "subscribe", "crash", "debug-topic-partitions"]);
 const nameOf = (key: Edn): string => (key.kind === "string" ? key.value : printEdn(key));
-const text = (value: string): Edn => ({ at: 0, kind: "string", value });
-const whole = (value: number): Edn => ({ at: 0, kind: "number", value, text: String(value) });
+const listIn = (form: Edn | null | undefined) => itemsIn(form ?? null, "vector", "list", "set") ?? [];
+const kindOf = (step: Edn | undefined): string | null => nameIn(listIn(step)[0] ?? null);
+const hasSteps = ({ function: name, value }: Entry): boolean =>
+  ["send", "poll"].includes(kindOf(listIn(value)[0]) ?? "") || (name === "txn" && short(value) === "[]");
+const isAnswered = (step: Edn | undefined): boolean => (listIn(step)[1]?.kind ?? "nil") !== "nil";
+const newConsumer = (isMember = false): Consumer => ({ positions: new Map(), isMember, finalKeys: null });
 
-/** By key: the offset at which a consumer's next poll begins, as far as that is certain. */
-type Places = Map<string, number>;
-
-export function asLog(entries: readonly Entry[]): readonly Entry[] {
-  /** Null for a member of a consumer group, which hands its keys over at any time. */
-  const consumers = new Map<number, Places | null>();
-  return entries.flatMap((entry): Entry | readonly Entry[] => {
+/** `hasFields` is false for the text formats, which lack seeks and rebalances. Throws MalformedHistory. */
+export function asLog(entries: readonly Entry[], hasFields: boolean): readonly Entry[] {
+  const lastSend = entries.findLastIndex(
+    ({ type, value }) => type === "invoke" && listIn(value).some((step) => kindOf(step) === "send"),
+  );
+  // A client that keeps the answers of failed transactions has not run a poll that lacks one.
+  const keepsAnswers = entries.some(
+    ({ type, value }) => type === "fail" && listIn(value).some((step) => kindOf(step) === "poll" && isAnswered(step)),
+  );
+  const consumers = new Map<number, Consumer>();
+  const calls = new Map<number, Entry>();
+  return entries.flatMap((entry, at): Entry | readonly Entry[] => {
+    guardLimits();
     const { process, type } = entry;
     if (process === null) return entry;
-    if (!consumers.has(process)) consumers.set(process, new Map());
-    const places = consumers.get(process) ?? null;
+    const call = calls.get(process);
+    const consumer = consumers.get(process) ?? newConsumer();
+    consumers.set(process, consumer);
+    calls.delete(process);
     if (moves.has(entry.function)) {
-      if (type !== "invoke") consumers.set(process, moved(entry, places));
+      if (type === "invoke") calls.set(process, entry);
+      else consumers.set(process, moved(consumer, call ?? entry, entry, hasFields, at > lastSend));
       return [];
     }
-    const step = stepOf(entry, places ?? new Map<string, number>());
-    if (type !== "invoke" && type !== "ok" && step.function !== "send") places?.clear();
-    return step;
+    if (type === "invoke" ? !hasSteps(entry) : call?.steps === undefined) return entry;
+    const steps =
+      call === undefined || type === "invoke"
+        ? listIn(entry.value).map((step) => stepOf(step, entry))
+        : answerOf(call.steps as readonly LogStep[], entry, consumer, hasFields, keepsAnswers && type === "fail");
+    // Such an error says that a consumer could not commit its offsets. It has still got its messages.
+    const error = type === "ok" && entry.error?.startsWith("[:consumer-commit") === true ? null : entry.error;
+    const transaction = { ...entry, function: logTransaction, value: null, steps, error };
+    if (type === "invoke") calls.set(process, transaction);
+    return transaction;
   });
 }
 
-/** An assign keeps the places of the keys that stay, unless it goes back to their beginning. */
-function moved({ function: name, type, value, fields }: Entry, places: Places | null): Places | null {
-  if (name === "debug-topic-partitions") return places;
-  if (name === "subscribe") return null;
-  if (name !== "assign" || type !== "ok") return places && new Map();
-  const keys = (itemsIn(value, "vector", "list", "set") ?? []).map(nameOf);
-  if (short(fields.get("seek-to-beginning?") ?? null) === "true") return new Map(keys.map((key) => [key, 0]));
-  return new Map([...(places ?? [])].filter(([key]) => keys.includes(key)));
+/** A consumer keeps the positions of the keys that stay, unless it goes back to their beginning. */
+function moved(consumer: Consumer, call: Entry, end: Entry, hasFields: boolean, isLast: boolean): Consumer {
+  const { function: name, type } = end;
+  if (name === "debug-topic-partitions") return consumer;
+  const isMember = name === "subscribe";
+  if (name === "crash" || type !== "ok") return newConsumer(isMember || consumer.isMember);
+  const keys = listIn(call.value).map(nameOf);
+  const seeks = [call, end].some(({ fields }) => short(fields.get("seek-to-beginning?") ?? null) === "true");
+  const positions = new Map<string, Position>();
+  for (const key of keys) {
+    const kept = consumer.isMember && !isMember ? undefined : consumer.positions.get(key);
+    const maySeek = !hasFields && !isMember;
+    const position = seeks || (isLast && maySeek && kept === undefined) ? { min: 0, max: 0 } : kept;
+    if (position !== undefined) positions.set(key, { ...position, isUnclear: maySeek });
+  }
+  return { positions, isMember, finalKeys: seeks && !isMember && isLast && keys.length > 0 ? keys : null };
 }
 
-/** Also advances the places. An entry that holds no steps stays as it is. */
-function stepOf(entry: Entry, places: Places): Entry {
-  const { type } = entry;
-  const [only = null, ...others] = itemsIn(entry.value, "vector", "list") ?? [];
-  const [kind, first, second = null] = itemsIn(only, "vector") ?? [];
-  const step = kind === undefined ? null : nameOf(kind).replace(/^:/, "");
-  if (step !== "send" && step !== "poll") return entry;
-  if (others.length > 0) return { ...entry, function: logTransaction, value: null };
-  if (step === "send") {
-    const value = type === "ok" ? (pairOf(second)?.[0] ?? null) : second;
-    return first === undefined ? entry : { ...entry, function: step, key: text(nameOf(first)), value };
+function stepOf(step: Edn, { place }: Entry): LogStep {
+  const [, key, value] = listIn(step);
+  if (kindOf(step) === "poll") return ["poll"];
+  if (kindOf(step) === "send" && key !== undefined && value !== undefined)
+    return ["send", nameOf(key), ednToJson(value)];
+  throw new MalformedHistory(`a step must be [:send key value] or [:poll], found ${short(step)}`, place);
+}
+
+/** `isWhole`: a poll without an answer did not run. Also moves the consumer. */
+function answerOf(
+  called: readonly LogStep[],
+  end: Entry,
+  consumer: Consumer,
+  hasFields: boolean,
+  isWhole: boolean,
+): LogAnswer {
+  const steps = hasSteps(end) ? listIn(end.value) : [];
+  if (steps.length > called.length || (end.type === "ok" && steps.length < called.length)) throw otherSteps(end);
+  const offsets: (number | null)[] = [];
+  const polled = new Map<string, LogBatch["pairs"][]>();
+  let isPartial = false;
+  for (const [at, call] of called.entries()) {
+    const step = steps[at];
+    if (step !== undefined && kindOf(step) !== call[0]) throw otherSteps(end);
+    if (call[0] === "send") offsets.push(step === undefined ? null : offsetOf(step, call[1], call[2], end));
+    else if (step === undefined || !isAnswered(step)) isPartial ||= !isWhole;
+    else for (const [key, pairs] of polledIn(step, end)) polled.set(key, [...(polled.get(key) ?? []), pairs]);
   }
-  if (type === "invoke") {
-    const asked = [...places].map(([key, offset]) => [text(key), whole(offset)] as const);
-    return { ...entry, function: step, value: { at: 0, kind: "map", entries: asked } };
-  }
-  if (first?.kind !== "map") return { ...entry, function: step, value: first ?? null };
-  for (const [key, pairs] of first.entries) {
-    const [offset] = pairOf(itemsIn(pairs, "vector", "list")?.at(-1) ?? null) ?? [];
-    if (offset?.kind === "number" && offset.value !== null) places.set(nameOf(key), offset.value + 1);
-  }
-  const polled = first.entries.map(([key, pairs]) => [text(nameOf(key)), pairs] as const);
-  return { ...entry, function: step, value: { ...first, entries: polled } };
+  const batches = batchesOf(polled, end, consumer, hasFields);
+  const finalKeys = isPartial || offsets.length === called.length ? null : consumer.finalKeys;
+  if (isPartial) consumer.positions.clear();
+  if (isPartial || finalKeys !== null) consumer.finalKeys = isPartial ? null : [];
+  return {
+    offsets,
+    batches,
+    ...(consumer.isMember ? { isMember: true } : {}),
+    ...(isPartial ? { isPartial: true } : {}),
+    ...(finalKeys === null ? {} : { finalKeys }),
+  };
+}
+
+const otherSteps = ({ place }: Entry) =>
+  new MalformedHistory("this completion has other steps than its call: repeat each step, with its answer", place);
+
+/** A send answers `[offset value]`, or repeats its value. */
+function offsetOf(step: Edn, key: string, value: JsonValue, end: Entry): number | null {
+  const [, name, answer = null] = listIn(step);
+  const repeats = (form: Edn | null): boolean => form !== null && canonical(ednToJson(form)) === canonical(value);
+  const [form = null, sent = null] = repeats(answer) ? [null, answer] : (pairOf(answer) ?? []);
+  if (name === undefined || nameOf(name) !== key || !repeats(sent)) throw otherSteps(end);
+  const offset = form === null ? null : ednToJson(form);
+  if (offset !== null && !Number.isSafeInteger(offset))
+    throw new MalformedHistory(`an offset must be a whole number or nil, found ${short(form)}`, end.place);
+  // Kafka's clients say -1 if they do not know the offset.
+  return typeof offset === "number" && offset >= 0 ? offset : null;
+}
+
+/** The keys of which a poll shows messages. */
+function polledIn(step: Edn, { place }: Entry): readonly (readonly [string, LogBatch["pairs"]])[] {
+  const map = untag(listIn(step)[1] ?? step);
+  const bad = () =>
+    new MalformedHistory(`a poll answers a map from keys to lists of [offset value], found ${short(map)}`, place);
+  if (map.kind !== "map") throw bad();
+  return map.entries.flatMap(([key, list]) => {
+    const pairs = ednToJson(list) ?? [];
+    if (!isLogPairs(pairs)) throw bad();
+    return pairs.length === 0 ? [] : [[nameOf(key), pairs] as const];
+  });
+}
+
+export const isLogPairs = (pairs: JsonValue | undefined): pairs is LogBatch["pairs"] =>
+  Array.isArray(pairs) &&
+  pairs.every((pair) => Array.isArray(pair) && pair.length > 1 && Number.isSafeInteger(pair[0]));
+
+/** The polls of a transaction go on from each other, so they make one batch, unless the group moved the key. */
+function batchesOf(
+  polled: ReadonlyMap<string, readonly LogBatch["pairs"][]>,
+  end: Entry,
+  { positions, isMember }: Consumer,
+  hasFields: boolean,
+): readonly LogBatch[] {
+  const rebalanced = new Set(
+    listIn(end.fields.get("rebalance-log")).flatMap((form) => {
+      const event = untag(form);
+      return listIn(event.kind === "map" ? event.entries.find(([name]) => nameIn(name) === "keys")?.[1] : null).map(
+        nameOf,
+      );
+    }),
+  );
+  const batches = [...polled].flatMap(([key, parts]) => {
+    const isMoved = rebalanced.has(key);
+    const apart = isMoved ? parts.flat().map((pair) => [pair]) : isMember && !hasFields ? parts : [parts.flat()];
+    const before = positions.get(key);
+    return apart.map((pairs, at): LogBatch => {
+      const [first, next] = [pairs[0]?.[0] ?? 0, (pairs.at(-1)?.[0] ?? 0) + 1];
+      const old = positions.get(key);
+      const min = end.type === "ok" ? next : Math.min(before?.min ?? first, first);
+      positions.set(key, { min, max: end.type === "ok" ? next : Math.max(old?.max ?? next, next) });
+      if (old === undefined) return { key, from: null, pairs };
+      const position = at === 0 ? old.min : (apart[at - 1]?.at(-1)?.[0] ?? 0) + 1;
+      if (old.isUnclear === true || (at > 0 && !isMoved)) return { key, from: null, pairs, position, isUnclear: true };
+      const from = isMember || isMoved ? null : Math.min(Math.max(first, old.min), old.max);
+      return { key, from, pairs, ...(from === position ? {} : { position }) };
+    });
+  });
+  if (!isMember) for (const key of rebalanced) positions.delete(key);
+  return batches;
 }

@@ -35,11 +35,8 @@ export function readJepsen(text: string, format: JepsenFormat, options: ReadOpti
       ? readMaps(text, format, options)
       : { ...readColumns(text, format === "jepsen-log"), warnings: [] };
   const { entries, leftOut } = withFunctions(read, options);
-  return documentOf(
-    { ...read, leftOut, entries: options.model === "offset-log" ? asLog(entries) : entries },
-    format,
-    options,
-  );
+  const ofModel = options.model === "offset-log" ? asLog(entries, format === "edn" || format === "json") : entries;
+  return documentOf({ ...read, leftOut, entries: ofModel }, format, options);
 }
 
 function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): HistoryDocument {

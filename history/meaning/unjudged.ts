@@ -10,7 +10,7 @@ import { acknowledging, takesValue, writing } from "./functions.js";
 const excusing = /^(?:ttl|expir[a-z]+|lease|priority)$/;
 const promising = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder|delay)$/;
 /** Jepsen's tests record these for people. */
-const ordinary = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog)$/;
+const ordinary = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog|endprocess)$/;
 const maxNamed = 8;
 
 const has = (name: string, kind: RegExp): boolean => wordsOf(name).some((word) => kind.test(word));

@@ -112,7 +112,7 @@ function messages(facts: HistoryFacts): ObjectKind | null {
     return open("the operations broadcast messages", example, eventualSet);
   const ofLog = facts.operations.find(({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name));
   if (ofLog === undefined) return null;
-  const log = { model: "offset-log", when: "each key is a log, and each operation is one send or one poll" };
+  const log = { model: "offset-log", when: "each key is a log" };
   return { ...open("the operations send and poll messages", ofLog, log), keyedOrNot: true };
 }
 

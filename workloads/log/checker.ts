@@ -13,13 +13,19 @@ import { judgeCoverage } from "./coverage.js";
 import { isPolled } from "./log.js";
 import { Logs } from "./logs.js";
 import { offsetLogName as name } from "./mistakes.js";
+import { judgeFinalPolls, judgeUnplaced } from "./transaction-coverage.js";
+import { judgeTransactions } from "./transactions.js";
 
 export function checkOffsetLog(run: Recorded): CheckerResult {
   const logs = new Logs(sequencesOf(run).operations).catchUp();
   if (logs.problem !== null) return resultOf(name, [], undefined, [unknownReason("answers-malformed", logs.problem)]);
   judgeCommits(logs);
+  const whole = judgeTransactions(logs);
+  judgeUnplaced(logs);
   const isConsistent = logs.violations.length === 0;
-  const unknownReasons = [...judgeCoverage(logs, run)];
+  const end = logs.transactions.length > 0 ? judgeFinalPolls(logs, run) : null;
+  const unknownReasons = [...judgeCoverage(logs, run), ...whole.unknown, ...(end?.unknown ?? [])];
+  const warnings = [...whole.warnings, ...(end?.warnings ?? [])];
   const shown = logs.all.map(({ records }) => records.filter((one) => one.isAcknowledged && isPolled(one)).length);
   const total = shown.reduce((sum, count) => sum + count, 0);
   const read = shown.filter((count) => count > 0).length;
@@ -28,6 +34,7 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
   return {
     ...resultOf(name, logs.violations, undefined, isConsistent ? unknownReasons : []),
     sentence: `Polls showed ${total} acknowledged ${total === 1 ? "message" : "messages"} in ${read} ${read === 1 ? "log" : "logs"}.`,
+    ...(warnings.length === 0 ? {} : { warnings }),
     // Without a contradiction, the violation rests on a time limit.
     ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true } : {}),
   };

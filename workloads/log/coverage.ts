@@ -16,7 +16,7 @@ import type { Logs } from "./logs.js";
 import { batchesOf } from "./operations.js";
 
 /** As long as Maelstrom lets its nodes converge. */
-const patienceNs = 10e9;
+export const patienceNs = 10e9;
 
 /** What one final poll covers of one log. */
 interface Stretch {

@@ -1,6 +1,6 @@
 // What the answers say about one log. It names operations by their index, and keeps none of them.
 import { ByValue } from "../by-value.js";
-import { countWhile, type JsonValue } from "../../history/index.js";
+import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
 
 /** An answer that puts a value at an offset. */
 export interface Observation {
@@ -27,6 +27,14 @@ export interface LogRecord extends Observation {
   gapBy: number;
 }
 
+/** A committed message whose offset no answer gives. */
+export interface Unplaced {
+  readonly value: JsonValue;
+  readonly send: Operation;
+  /** It was in the log by this time. */
+  readonly doneNs: number;
+}
+
 export const isPolled = ({ gapFrom }: LogRecord): boolean => gapFrom !== Infinity;
 
 export class Log {
@@ -37,6 +45,7 @@ export class Log {
   readonly rivals = new Map<number, Observation>();
   /** By process: its last acknowledged send. */
   readonly lastSent = new Map<number, Observation>();
+  readonly unplaced: Unplaced[] = [];
 
   constructor(readonly key: JsonValue) {}
 

@@ -1,16 +1,17 @@
 // Finds the answers that contradict each other. No later event can undo such a contradiction, so the
 // same code judges a growing history. It takes each answer once.
 import { show, type Violation } from "../../checker/index.js";
-import type { JsonValue, Operation, Sequence } from "../../history/index.js";
+import { logTransaction, type JsonValue, type LogBatch, type Operation, type Sequence } from "../../history/index.js";
 import { ByValue } from "../by-value.js";
 import { Log, type LogRecord, type Send, type Observation } from "./log.js";
 import { Mistakes } from "./mistakes.js";
-import { batchesOf, readsOneLog, validateLogOperation, type Batch } from "./operations.js";
+import { batchesOf, readsOneLog, sendsOf, validateLogOperation } from "./operations.js";
 
 export class Logs {
   readonly mistakes: Mistakes;
   /** Maelstrom's operations on committed offsets. */
   readonly commits: Operation[] = [];
+  readonly transactions: Operation[] = [];
   /** Why the history cannot be judged. */
   problem: string | null = null;
   /** Some poll has the form of Jepsen and Maelstrom. */
@@ -21,7 +22,7 @@ export class Logs {
   #taken = 0;
   #open: number[] = [];
 
-  constructor(private readonly operations: Sequence<Operation>) {
+  constructor(readonly operations: Sequence<Operation>) {
     this.mistakes = new Mistakes(operations);
   }
 
@@ -37,6 +38,10 @@ export class Logs {
     return this.#logs.get(key) ?? this.#logs.set(key, new Log(key));
   }
 
+  at(index: number): Operation {
+    return this.mistakes.at(index);
+  }
+
   /** Takes what has happened since the last call. */
   catchUp(): this {
     for (const index of this.#open.splice(0)) this.#take(index);
@@ -47,23 +52,30 @@ export class Logs {
   #take(index: number): void {
     const operation = this.operations.at(index);
     if (operation === undefined || this.problem !== null) return;
-    if (index === this.#called) this.#noteCall(operation);
-    const { function: name, outcome, output } = operation;
+    const { outcome, output } = operation;
     const refusal = validateLogOperation(operation);
+    if (index === this.#called) this.#noteCall(operation);
     if (refusal !== null)
       this.problem = `${refusal}; operation ${index} has the input ${show(operation.input)} and the output ${show(output)}`;
     else if (outcome === "info" && operation.returnEvent === null) this.#open.push(index);
-    else if (name === "send" && outcome === "ok") this.#acknowledged(operation);
-    else if (name === "send" && outcome === "fail") this.#refused(operation);
-    else if (name === "poll") for (const batch of batchesOf(operation)) this.#polled(operation, batch);
+    else {
+      for (const { key, value, offset } of sendsOf(operation))
+        if (outcome === "fail") this.#refused(this.logOf(key), value);
+        else if (outcome === "ok" && offset !== null)
+          this.#acknowledged(operation, this.logOf(key), { offset, value, by: index });
+      // A consumer takes no part in a transaction, so its answers count whatever the outcome.
+      for (const batch of batchesOf(operation)) this.#polled(operation, batch);
+    }
   }
 
   #noteCall(operation: Operation): void {
     this.#called += 1;
-    const { function: name, index, key, input, callNs } = operation;
+    const { function: name, index, callNs } = operation;
+    if (name === logTransaction && validateLogOperation(operation) !== null) return;
     if (name === "poll") this.hasPollsOfSeveral ||= !readsOneLog(operation);
+    else if (name === logTransaction) this.transactions.push(operation);
     else if (name !== "send") this.commits.push(operation);
-    else {
+    for (const { key, value: input } of sendsOf(operation)) {
       const { sends } = this.logOf(key);
       if (sends.get(input) === undefined) sends.set(input, { index, callNs, isRefused: false, seen: null });
       else this.problem = `each value of a log must be unique, but ${show(input)} is sent twice to key ${show(key)}`;
@@ -80,26 +92,34 @@ export class Logs {
     }
   }
 
-  #refused({ key, input }: Operation): void {
-    const log = this.logOf(key);
-    const send = log.sends.get(input);
+  #refused(log: Log, value: JsonValue): void {
+    const send = log.sends.get(value);
     if (send === undefined) return;
     send.isRefused = true;
     if (send.seen !== null) this.mistakes.refused(log, send.index, send.seen);
   }
 
-  #acknowledged(send: Operation): void {
-    const log = this.logOf(send.key);
-    const observation = { offset: Number(send.output), value: send.input, by: send.index };
-    const record = this.#see(log, log.placeOf(observation.offset), observation, Infinity);
+  #acknowledged(send: Operation, log: Log, observation: Observation): void {
+    const record = this.place(log, observation);
     if (record?.send.index === send.index) record.isAcknowledged = true;
     else log.rivals.set(observation.offset, observation);
-    const before = log.lastSent.get(send.process);
-    log.lastSent.set(send.process, observation);
+    // Later polls may give the offsets of a transaction.
+    if (send.function === "send") this.follow(log, send.process, observation);
+  }
+
+  /** Takes the offset that a committed send was given. */
+  place(log: Log, observation: Observation): LogRecord | null {
+    return this.#see(log, log.placeOf(observation.offset), observation, Infinity);
+  }
+
+  /** Takes the next message of a process. */
+  follow(log: Log, process: number, observation: Observation): void {
+    const before = log.lastSent.get(process);
+    log.lastSent.set(process, observation);
     if (before !== undefined && before.offset > observation.offset) this.mistakes.sendOrder(log, before, observation);
   }
 
-  #polled({ index: by, returnNs }: Operation, { key, from, pairs }: Batch): void {
+  #polled({ index: by, returnNs }: Operation, { key, from, pairs }: LogBatch): void {
     const first = pairs[0]?.[0];
     if (first === undefined) return;
     const log = this.logOf(key);

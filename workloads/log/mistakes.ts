@@ -2,7 +2,8 @@
 // example is kept.
 import { endOf, nodeOf, show, violationAt, type SideBySide, type Violation } from "../../checker/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
-import type { Log, Observation } from "./log.js";
+import type { Dependency } from "./cycles.js";
+import type { Log, Observation, Unplaced } from "./log.js";
 import { asReceived, batchIn, byOffset } from "./picture.js";
 
 /** The name of the checker and of its model. */
@@ -20,6 +21,10 @@ const classes = {
   skip: "lost write",
   replaced: "lost write",
   unseen: "lost write",
+  passed: "lost write",
+  unplaced: "lost write",
+  "own send": "precommitted read",
+  cycle: "G1c",
 } as const;
 
 /** The offsets that a picture marks, or a function that draws another picture. */
@@ -42,20 +47,22 @@ export class Mistakes {
       log,
       [seen.by],
       [seen.offset],
-      () => `${this.#said(seen)}, but no client had sent that to this key.`,
+      () => `${this.#said(log, seen)}, but no client had sent that to this key.`,
     );
   }
 
   refused(log: Log, index: number, seen: Observation): void {
     this.#add("refused", log, [index, seen.by], [seen.offset], () => {
-      const send = this.#at(index);
-      return `${this.#said(seen)}, although ${nodeOf(send)} refused it with ${send.error ?? "an error"}. That promises that nothing happened.`;
+      const send = this.at(index);
+      if (send.function !== "send")
+        return `${this.#said(log, seen)}, although the transaction of ${nodeOf(send)} that sent it failed (${endOf(send)}). This is an aborted read (G1a).`;
+      return `${this.#said(log, seen)}, although ${nodeOf(send)} refused it with ${send.error ?? "an error"}. That promises that nothing happened.`;
     });
   }
 
   twoValues(log: Log, one: Observation, other: Observation): void {
     this.#ofTwo("two messages", log, [one, other], (first, second) => {
-      const isOneNode = this.#at(one.by).node === this.#at(other.by).node;
+      const isOneNode = this.at(one.by).node === this.at(other.by).node;
       const why = isOneNode ? "Each offset holds one message." : "The nodes must agree on who gets each offset.";
       return `Two messages have one offset: ${first}, and ${second}. ${why}`;
     });
@@ -81,13 +88,13 @@ export class Mistakes {
 
   /** Counts only if the poll began after the acknowledgement. */
   replaced(log: Log, sent: Observation, polled: Observation): void {
-    if (this.#found.has("replaced") || (this.#at(sent.by).returnNs ?? Infinity) >= this.#at(polled.by).callNs) return;
+    if (this.#found.has("replaced") || (this.at(sent.by).returnNs ?? Infinity) >= this.at(polled.by).callNs) return;
     this.#ofTwo("replaced", log, [sent, polled], (first, second) => `${first}, but later ${second} in its place.`);
   }
 
   /** The pair with this place in the answer does not ascend. */
   pollOrder(log: Log, poll: number, place: number): void {
-    const picture = (): SideBySide => asReceived(log, this.#at(poll), place);
+    const picture = (): SideBySide => asReceived(log, this.at(poll), place);
     this.#add("poll order", log, [poll], picture, () => `${this.#answered(log, poll, place)}. They must ascend.`);
   }
 
@@ -108,8 +115,8 @@ export class Mistakes {
       this.#found.delete("skip");
     }
     this.#add("skip", log, [skipped.by, poll], [skipped.offset], () => {
-      const place = batchIn(log, this.#at(poll)).pairs.findIndex(([offset]) => offset > skipped.offset);
-      return `${this.#answered(log, poll, place)}, but ${this.#said(skipped)}. A client that goes on from there never gets that message.`;
+      const place = batchIn(log, this.at(poll)).pairs.findIndex(([offset]) => offset > skipped.offset);
+      return `${this.#answered(log, poll, place)}, but ${this.#said(log, skipped)}. A client that goes on from there never gets that message.`;
     });
   }
 
@@ -120,8 +127,36 @@ export class Mistakes {
       [seen.by, poll.index],
       [seen.offset],
       () =>
-        `${this.#said(seen)}, but ${nodeOf(poll)} does not show it at ${endOf(poll)}, long after the load. No other final poll shows it.`,
+        `${this.#said(log, seen)}, but ${nodeOf(poll)} does not show it at ${endOf(poll)}, long after the load. No other final poll shows it.`,
     );
+  }
+
+  /** A member of a consumer group began behind a message. */
+  passed(log: Log, seen: Observation, poll: number): void {
+    this.#add("passed", log, [seen.by, poll], [seen.offset], () => {
+      const place = batchIn(log, this.at(poll)).pairs.findIndex(([offset]) => offset > seen.offset);
+      return `${this.#answered(log, poll, place)}, but ${this.#said(log, seen)}. Its group had read earlier messages, and no poll shows this one.`;
+    });
+  }
+
+  unplaced(log: Log, { send, value }: Unplaced, poll: Operation, why: string): void {
+    const sentence = `${nodeOf(send)} sent ${show(value)} in a transaction that was committed (${endOf(send)}), but no poll shows it: ${why}.`;
+    this.#add("unplaced", log, [send.index, poll.index], [], () => sentence);
+  }
+
+  /** Each transaction of the chain polled a message of the one before it. */
+  uncommitted(chain: readonly Dependency[]): void {
+    const [first, last] = [chain[0], chain.at(-1)];
+    if (first === undefined || last === undefined) return;
+    const named = (index: number): string => `${nodeOf(this.at(index))} (${endOf(this.at(index))})`;
+    const polls = chain.map(
+      ({ from, to, log, value }) =>
+        `${named(to)} polled ${show(value)} of key ${show(log.key)} from ${from === to ? "its own transaction" : named(from)}`,
+    );
+    const late = first.from === last.to ? "" : `, but ${named(last.to)} had ended before ${named(first.from)} began`;
+    const sentence = `${polls.slice(0, 6).join(", and ")}${polls.length > 6 ? ", and so on" : ""}${late}. So a poll showed a message before its commit.`;
+    const indices = [first.from, ...chain.map(({ to }) => to)];
+    this.#add(first.from === first.to ? "own send" : "cycle", first.log, indices, [], () => sentence);
   }
 
   commit(log: Log, list: Operation, sentence: string): void {
@@ -135,13 +170,13 @@ export class Mistakes {
     sentence: (first: string, second: string) => string,
   ): void {
     this.#add(shape, log, [one.by, other.by], [one.offset, other.offset], () =>
-      sentence(this.#said(one), this.#said(other)),
+      sentence(this.#said(log, one), this.#said(log, other)),
     );
   }
 
   #add(shape: keyof typeof classes, log: Log, indices: readonly number[], marks: Marks, sentence: () => string): void {
     if (this.#found.has(shape)) return;
-    const shown = [...new Set(indices)].map((index) => this.#at(index));
+    const shown = [...new Set(indices)].map((index) => this.at(index));
     const sideBySide = typeof marks === "function" ? marks() : byOffset(log, shown, marks);
     this.#found.set(shape, {
       ...violationAt(classes[shape], [offsetLogName, shape], shown, sentence()),
@@ -151,20 +186,20 @@ export class Mistakes {
     });
   }
 
-  #at(index: number): Operation {
+  at(index: number): Operation {
     const operation = this.operations.at(index);
     if (operation === undefined) throw new Error(`invariant: the history has no operation ${index}`);
     return operation;
   }
 
-  #said({ offset, value, by }: Observation): string {
-    const answer = this.#at(by);
-    return `${nodeOf(answer)} ${answer.function === "send" ? "stored" : "showed"} ${show(value)} at offset ${offset} (${endOf(answer)})`;
+  #said(log: Log, { offset, value, by }: Observation): string {
+    const answer = this.at(by);
+    return `${nodeOf(answer)} ${log.sends.get(value)?.index === by ? "stored" : "showed"} ${show(value)} at offset ${offset} (${endOf(answer)})`;
   }
 
   /** Lists the offsets around one place in the answer. */
   #answered(log: Log, index: number, place: number): string {
-    const poll = this.#at(index);
+    const poll = this.at(index);
     const { from, pairs } = batchIn(log, poll);
     const [start, end] = [Math.max(0, place - 3), place + 3];
     const near = pairs.slice(start, end).map(([offset]) => offset);

@@ -4,40 +4,59 @@
 // - `poll`: the input is the first offset wanted. The output lists [offset, value].
 // - A `poll` of Jepsen or Maelstrom reads several logs. Its input and output map keys to the above.
 // - `commit`, `list-committed` (Maelstrom): the input, or the output, maps keys to offsets.
+// - `log-transaction`: sends and polls from a file of Jepsen. history/jepsen/log.ts gives their form.
 import type { ClientRequest } from "../../cluster/index.js";
-import { fieldOf, logTransaction, type JsonValue, type Operation } from "../../history/index.js";
+import {
+  fieldOf,
+  isLogPairs,
+  logTransaction,
+  type LogAnswer,
+  type LogBatch,
+  type LogStep,
+  type JsonValue,
+  type Operation,
+} from "../../history/index.js";
 
 export type Pair = readonly [offset: number, value: JsonValue];
-
-/** What one poll asked of one log, and what it got. */
-export interface Batch {
-  readonly key: JsonValue;
-  /** Null if the poll may begin anywhere. */
-  readonly from: number | null;
-  readonly pairs: readonly Pair[];
-}
 
 export const pollOf = (key: JsonValue, from: number): ClientRequest => ({ function: "poll", key, input: from });
 
 export const isOffset = (value: JsonValue | undefined): value is number => Number.isSafeInteger(value);
 
-const isPairs = (pairs: JsonValue): pairs is readonly Pair[] =>
-  Array.isArray(pairs) &&
-  pairs.every((pair) => Array.isArray(pair) && pair.length > 1 && isOffset(pair[0] as JsonValue));
-
 /** The offset from which a consumer goes on after this answer. */
 export const offsetAfter = (from: number, output: JsonValue): number =>
-  isPairs(output) ? output.reduce((next, [offset]) => Math.max(next, offset + 1), from) : from;
+  isLogPairs(output) ? output.reduce((next, [offset]) => Math.max(next, offset + 1), from) : from;
 
 export const entriesOf = (map: JsonValue) => Object.entries((map ?? {}) as Readonly<Record<string, JsonValue>>);
 
 export const readsOneLog = ({ input }: Operation): boolean => typeof input === "number";
 
-/** The batches of a poll that `validateLogOperation` accepts. They are empty unless it was answered. */
-export function batchesOf(poll: Operation): readonly Batch[] {
+const stepsOf = ({ input }: Operation) => input as readonly LogStep[];
+
+/** The output of a transaction, or what is known of one that never ended. */
+export const answerOf = (transaction: Operation): LogAnswer =>
+  (transaction.output as LogAnswer | null) ?? {
+    offsets: [],
+    batches: [],
+    ...(stepsOf(transaction).some(([kind]) => kind === "poll") ? { isPartial: true } : {}),
+  };
+
+/** What an operation sends. An offset is null if the client did not learn it. */
+export function sendsOf(operation: Operation): readonly { key: JsonValue; value: JsonValue; offset: number | null }[] {
+  const { function: name, key, input, output, outcome } = operation;
+  if (name === "send") return [{ key, value: input, offset: outcome === "ok" ? Number(output) : null }];
+  if (name !== logTransaction) return [];
+  const { offsets } = answerOf(operation);
+  const sends = stepsOf(operation).filter((step) => step[0] === "send");
+  return sends.map(([, log, value], at) => ({ key: log, value, offset: offsets[at] ?? null }));
+}
+
+/** What an operation polls, if `validateLogOperation` accepts it. A `poll` has no pairs unless it was answered. */
+export function batchesOf(poll: Operation): readonly LogBatch[] {
+  if (poll.function !== "poll") return poll.function === logTransaction ? answerOf(poll).batches : [];
   const { input } = poll;
   const output = poll.outcome === "ok" ? poll.output : null;
-  const batch = (key: JsonValue, from?: JsonValue, pairs?: JsonValue): Batch => ({
+  const batch = (key: JsonValue, from?: JsonValue, pairs?: JsonValue): LogBatch => ({
     key,
     from: isOffset(from) ? from : null,
     pairs: (pairs ?? []) as readonly Pair[],
@@ -50,6 +69,13 @@ export function batchesOf(poll: Operation): readonly Batch[] {
 const isMapOf = (map: JsonValue, fits: (value: JsonValue) => boolean): boolean =>
   typeof map === "object" && !Array.isArray(map) && entriesOf(map).every(([, value]) => fits(value));
 
+const isListOf = (list: JsonValue | undefined, fits: (item: JsonValue) => boolean): boolean =>
+  Array.isArray(list) && list.every(fits);
+
+const isAnswer = (output: JsonValue): boolean =>
+  isListOf(fieldOf(output, "offsets"), (offset) => offset === null || isOffset(offset)) &&
+  isListOf(fieldOf(output, "batches"), (batch) => isLogPairs(fieldOf(batch, "pairs")));
+
 /** What is wrong with the form of an operation, or null. */
 export function validateLogOperation(operation: Operation): string | null {
   const { function: name, input, output } = operation;
@@ -59,9 +85,9 @@ export function validateLogOperation(operation: Operation): string | null {
       // Kafka's clients say -1 if they do not know the offset.
       return isSilent || (isOffset(output) && output >= 0) ? null : "send answers its offset, a whole number from 0";
     case "poll":
-      if (isOffset(input)) return isSilent || isPairs(output) ? null : "poll answers a list of [offset, value]";
+      if (isOffset(input)) return isSilent || isLogPairs(output) ? null : "poll answers a list of [offset, value]";
       if (!isMapOf(input, isOffset)) return "poll takes the first offset that it wants";
-      return isSilent || isMapOf(output, isPairs)
+      return isSilent || isMapOf(output, isLogPairs)
         ? null
         : "a poll without an offset answers a map from keys to lists of [offset, value]";
     case "commit":
@@ -69,7 +95,9 @@ export function validateLogOperation(operation: Operation): string | null {
     case "list-committed":
       return isSilent || isMapOf(output, () => true) ? null : "list-committed answers a map from keys to offsets";
     case logTransaction:
-      return "Minos judges no transactions on logs, so an operation has one send or one poll";
+      return isListOf(input, Array.isArray) && (output === null ? isSilent : isAnswer(output))
+        ? null
+        : `only the reader of Jepsen's files makes a ${logTransaction}: record send and poll, or pass history.edn`;
     default:
       return `function "${name}" is not one of send, poll, commit, list-committed`;
   }
