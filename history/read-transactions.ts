@@ -128,7 +128,7 @@ function readSessions(
 ): TransactionsRead {
   const { model = "rw-register", initial = defaultInitial } = options;
   if (model !== "rw-register")
-    throw new MalformedHistory(`this format holds transactions of rw-register, not ${model}`);
+    throw new MalformedHistory(`this format holds transactions of rw-register, not ${model}: leave out --model`);
   assertOptionsUsed("sessions", options);
   const sessions = new Sessions(initial);
   read(sessions);

@@ -87,7 +87,11 @@ function lossOf(
 ): Found | UnknownReason | null {
   const twice = messages.find((one) => copiesOf(one) > 1);
   if (twice !== undefined)
-    return { code: "not-applicable", sentence: `got ${show(twice.value)} twice, so a redelivery could hide a loss` };
+    return {
+      code: "not-applicable",
+      sentence: `got ${show(twice.value)} twice, so a redelivery could hide a loss`,
+      advice: "give each message a value of its own",
+    };
   const lastNs = messages.reduce((last, one) => Math.max(last, acknowledgementOf(one)?.returnNs ?? last), -Infinity);
   if (lastNs === -Infinity) return unknownReason("no-observation", "acknowledged no message", "vacuous");
   const missing = messages.flatMap((one) => (one.takes.length === 0 ? (acknowledgementOf(one) ?? []) : []));

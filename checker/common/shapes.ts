@@ -21,6 +21,9 @@ export const takes =
 
 export const anyShape: Rule = () => null;
 
+/** For a write whose model knows that `false` means no. */
+export const yesOrNo: Rule = (operation) => (operation.output === false ? null : refusedAnswer(operation));
+
 export const isSome = (value: JsonValue): boolean => value !== null;
 
 /** Joins one rule for each function. It refuses all other functions. */

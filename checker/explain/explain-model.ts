@@ -6,7 +6,7 @@ import type { ViolationClass } from "../common/verdict.js";
 import { denial, type Claim } from "./claims.js";
 import type { ExplainInput } from "./explain-register.js";
 import type { UndescribedViolation } from "./describe-violation.js";
-import { heldTwice, releasedWhileFree } from "./locks.js";
+import { hasOldToken, heldTwice, releasedWhileFree } from "./locks.js";
 import { blindOf, coreOfModel, judgeCore } from "./model-core.js";
 
 const keptOf = <State>(model: Model<State>, { operations }: ExplainInput): readonly Operation[] =>
@@ -66,6 +66,7 @@ function classifyByCounting(model: string, last: Operation, { operations, initia
   if (model === "mutex") {
     const held = heldTwice(last, operations, initial);
     if (held !== null) return { name: "lock held twice", claims: [answer, held] };
+    if (hasOldToken(last, operations)) return { name: "token not rising", claims: [answer] };
     const free = releasedWhileFree(last, operations, initial);
     return free === null ? null : { name: "wrong answer", claims: [answer, free] };
   }

@@ -1,5 +1,6 @@
 // Finds lock violations by counting: two holders at once, or a release of a free lock.
 import type { JsonValue, Operation } from "../../history/index.js";
+import { numberIn } from "../common/values.js";
 import type { Claim } from "./claims.js";
 
 /** Claims that the answered acquire `last` made two holders. Null if counting cannot show it. */
@@ -22,6 +23,14 @@ export function releasedWhileFree(last: Operation, operations: readonly Operatio
   const heldAtFirst = isHeld(initial);
   if (released - acquired - (heldAtFirst ? 1 : 0) < 1) return null;
   return { says: "nobody held it", operation: last.index, acquired, released, heldAtFirst };
+}
+
+/** Whether an acquire that ended before `last` began has answered a token that is at least as great. */
+export function hasOldToken(last: Operation, operations: readonly Operation[]): boolean {
+  const token = numberIn(last.output, "token") ?? Infinity;
+  return answeredBy(last.callNs - 1, "acquire", operations).some(
+    (one) => (numberIn(one.output, "token") ?? -Infinity) >= token,
+  );
 }
 
 function isHeld(initial: JsonValue): boolean {

@@ -6,7 +6,7 @@
 //   delete → {status: "not-found"}     get → null: nothing was there, nothing changed
 //   delete → {status: "ok"}            no equivalent, so the general search judges the key
 // put must not write null, so that a read of null is unambiguous.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";
 import { canonical, fieldOf } from "../common/values.js";
 import { registerModel } from "./register.js";
@@ -21,10 +21,10 @@ function validate(operation: Operation): string | null {
     return `function "${name}" is not one of get, put, cas, delete`;
   }
   if (input !== null) return "a delete takes no input";
-  if (outcome !== "ok" || output === null || fieldOf(output, "previous") !== undefined) return null;
+  if (outcome !== "ok" || output === null) return null;
   const status = fieldOf(output, "status");
-  return status === "ok" || status === "not-found"
-    ? null
+  return status === "ok" || status === "not-found" || fieldOf(output, "previous") !== undefined
+    ? refusedAnswer(operation)
     : 'a delete answers null, {previous} or {status: "ok" | "not-found"}';
 }
 

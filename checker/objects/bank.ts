@@ -1,9 +1,9 @@
 // Transfers keep the total of a bank, so each read of all accounts must show it. Each key is a bank.
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
-import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
-import { answers, shapedModel, takes } from "../common/shapes.js";
+import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { canonical, fieldOf, grouped, numberIn, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../common/verdict.js";
 import { answered, endNs, unless, who, describeWith } from "./common.js";
@@ -115,7 +115,7 @@ const isBank = (input: JsonValue): boolean =>
 
 const rules = {
   // A transfer answers false if the account holds too little.
-  transfer: (one: Operation) => (one.output === false ? null : refusedAnswer(one)),
+  transfer: yesOrNo,
   get: answers(isBalances, "a map or a list of integers"),
   balances: takes(
     isBank,

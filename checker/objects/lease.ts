@@ -7,7 +7,7 @@
 import type { Operation } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
-import { answers, shapedModel, takes } from "../common/shapes.js";
+import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { fieldOf, grouped, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
@@ -193,7 +193,8 @@ export const lease = shapedModel(
       "{ttl_ms}",
       answers((output) => Number.isSafeInteger(output ?? 0), `null or ${token}`),
     ),
-    "lease-release": takes(Number.isSafeInteger, token),
+    // A release may say that its lease had already ended.
+    "lease-release": takes(Number.isSafeInteger, token, yesOrNo),
     "fenced-write": takes(
       Number.isSafeInteger,
       token,

@@ -28,7 +28,7 @@ export function entryOfMap(
     throw bad(`:type must be one of :invoke, :ok, :fail, :info, found ${found}`, typeForm ?? form);
   }
   const who = fields.get("process") ?? defaults?.get("process");
-  if (who === undefined) throw bad(":process is missing");
+  if (who === undefined) throw bad(":process is missing: give each event the number of its client");
   // Other named processes only write notes, like the nemesis.
   const isNote = nameIn(who) === "nemesis" || (type === "info" && nameIn(who) !== null);
   const process = isNote ? null : who.kind === "number" && Number.isSafeInteger(who.value) ? who.value : "unclear";

@@ -121,7 +121,10 @@ export function requireKeys(calls: readonly Call[], isKeyed: boolean): void {
   const suspects = new KeySuspects();
   for (const { call, completion } of calls) {
     if (isKeyed && call.key === null && (completion?.key ?? null) === null && knownFunction(call.function) !== null)
-      throw new MalformedHistory("this operation has no :key, while others have one", call.place);
+      throw new MalformedHistory(
+        "this operation has no :key, while others have one: give it one, or say --field key=ignored",
+        call.place,
+      );
     const [name] = (isKeyed ? none : extrasOf(call)).find((extra) => suspects.take(extra, call.process)) ?? [];
     if (name !== undefined)
       throw new MalformedHistory(`the field "${name}" may be the key: ${askAbout(name, "key")}`, call.place);

@@ -193,7 +193,9 @@ export class JepsenReader {
       return;
     }
     if (key !== null && key.kind !== "nil")
-      throw new MalformedHistory("a transaction names its keys in its steps, and has no :key");
+      throw new MalformedHistory(
+        "a transaction names its keys in its steps, and has no :key: remove it, or say --field key=ignored",
+      );
     requirePlainFields(entry, type !== "invoke" && this.#pairing.isWaiting(process));
     for (const name of fields.keys())
       if (bearsOnMeaning(name) && this.meanings?.has(plainName(name)) !== true) this.#unjudged.add(`"${name}"`);

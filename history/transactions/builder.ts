@@ -151,7 +151,9 @@ export class TransactionHistoryBuilder {
     if (this.#completed !== count) throw new Error(`${count} transactions have ${this.#completed} completions`);
     const model = this.#model ?? "rw-register";
     if (model === "list-append" && this.#initial !== nullAtom && this.#initial !== this.atoms.of([]))
-      throw new MalformedHistory("lists are empty at first: an initial value applies only to registers");
+      throw new MalformedHistory(
+        "lists are empty at first: an initial value applies only to registers, so leave it out",
+      );
     const valueCount = this.#distinctValues.count;
     return {
       model,

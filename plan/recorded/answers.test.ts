@@ -41,8 +41,21 @@ const dependents: readonly (readonly [name: string, model: string, steps: (answe
 const yes = ["true", '"true"', '"OK"', ":ok", "{:ok true}"];
 const no = ["false", '"false"', '"no"', ":fail", '"refused"', "{:ok false}", '{"success" false}'];
 const unclear = [
-  ...["nil", "0", "-1", '""', '"0"', "[]", ":busy", ":timeout", '"lock is held by 7"', '"ERR_42"'],
-  ...['[:error "full"]', '{:error "full"}', "{:granted false}", '{:type "error"}', "{:ok false, :error :timeout}"],
+  "nil",
+  "0",
+  "-1",
+  '""',
+  '"0"',
+  "[]",
+  ":busy",
+  ":timeout",
+  '"lock is held by 7"',
+  '"ERR_42"',
+  '[:error "full"]',
+  '{:error "full"}',
+  "{:granted false}",
+  '{:type "error"}',
+  "{:ok false, :error :timeout}",
 ];
 
 describe.for(dependents)("the answer of %s", ([, model, steps]) => {
@@ -64,6 +77,15 @@ test.for<readonly [string, string[]]>([
     const filled = steps.map((step) => step.replace("ANSWER", answer));
     expect(judged(filled, { model }).valid, answer).toBe("unknown");
   }
+});
+
+test.for([
+  ["queue", "enqueue 1 -> 1", "dequeue nil -> {:id 7, :body 1}"],
+  ["total-queue", "enqueue 1 -> 1", 'drain nil -> ["1"]'],
+  ["set-full", "add 1 -> 1", 'read nil -> ["1"]'],
+  ["eventual-set", "broadcast 1 -> 1", "read nil -> [[1 7]]"],
+] as const)("%s accuses nobody if all elements come back in another shape", ([model, ...steps]) => {
+  expect(judged(steps, { model })).toMatchObject(saying("unknown", "record each element as it was written"));
 });
 
 test("a transfer that answers no was not acknowledged", () => {
@@ -112,7 +134,9 @@ describe("a lock", () => {
     ["{:token 9}", "{:token 4}"],
   ] as const)("asks whether %s and %s are fencing tokens", ([high, low]) => {
     expect(judged(inTurn(high, low), mutex)).toMatchObject(saying("unknown", "--write-answer token"));
-    expect(judged(inTurn(high, low), { ...mutex, writeAnswer: "token" })).toMatchObject(saying(false, "token"));
+    expect(judged(inTurn(high, low), { ...mutex, writeAnswer: "token" })).toMatchObject(
+      saying(false, "token not rising"),
+    );
     expect(judged(inTurn(high, low), { ...mutex, writeAnswer: "ignored" }).valid).toBe(true);
     expect(judged(inTurn(low, high), mutex).valid).toBe(true);
   });

@@ -26,7 +26,7 @@ import { assumedOf, type Assumed } from "./assumed.js";
 import { formatOptions, type Asked } from "./check-command.js";
 import { withFinalReads } from "./final-reads.js";
 import { valueBefore } from "./first-reads.js";
-import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
+import { elementsInOtherShape, nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
 import { inputOfRun } from "./own-run.js";
 
 export interface DocumentSettings {
@@ -105,7 +105,8 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
   const isSet = given.model === "set" && kind.choices.some((choice) => choice.model === "set");
   const document = isSet ? withAdds(given) : given;
   const fitting = chooseModel(document, kind, settings.asked);
-  const chosen = "why" in fitting ? fitting : (unusedOption(document, settings.asked, fitting) ?? fitting);
+  const chosen =
+    "why" in fitting ? fitting : (unusedOption(document, settings.asked, fitting) ?? inOtherShape(document) ?? fitting);
   if ("why" in chosen) {
     const { why, advice } = chosen;
     return {
@@ -187,6 +188,12 @@ function unusedOption({ events }: HistoryDocument, asked: Asked, { model, initia
   return why === null ? null : { why, advice: [] };
 }
 
+/** Another tool may record a whole reply, or a number as a text. Each element would then come from nowhere. */
+function inOtherShape({ header, operations, initial }: HistoryDocument): NotJudged | null {
+  const found = header === null ? elementsInOtherShape(operations, initial) : null;
+  return found === null ? null : { why: `${found}: record each element as it was written`, advice: [] };
+}
+
 /** The model that judges, or why none does. */
 function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOptions): JudgedBy | NotJudged {
   const { operations, header, reading, initial } = document;
@@ -197,7 +204,7 @@ function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOpt
     const why =
       asked.model === undefined
         ? `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`
-        : `the workload ${asked.model} judges only the history of its own run`;
+        : `the workload ${asked.model} judges only the history of its own run; name a model with --model`;
     return { why, advice: [] };
   }
   if (reading.keyed === "unclear" && !kind.keyedOrNot)
@@ -248,7 +255,10 @@ function unfit({ found, example, model, choices }: ObjectKind, document: History
   const advice = known.map(({ when, ...options }) => ({ when, options }));
   const ways = advice.map(({ when, options }) => `say ${formatOptions(options)} if ${when}`);
   return {
-    why: [`${found}${shown}`, ...(ways.length === 0 ? ["Minos has no model for this"] : ways)].join("; "),
+    why: [
+      `${found}${shown}`,
+      ...(ways.length === 0 ? ["Minos has no model for this: see docs/checker.md#a-model-of-your-own"] : ways),
+    ].join("; "),
     advice,
   };
 }

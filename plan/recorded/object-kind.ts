@@ -44,6 +44,20 @@ export function objectKind(all: readonly Operation[], initial: JsonValue): Objec
   return { ...unjudged(found, operations[0]), keyedOrNot: true };
 }
 
+/** Says so if no element that a set or a queue returns is shaped like a written one. Else null. */
+export function elementsInOtherShape(operations: readonly Operation[], initial: JsonValue): string | null {
+  const adds = operations.filter(({ function: name }) => ["add", "set-add", "broadcast", "enqueue"].includes(name));
+  if (adds.length === 0) return null;
+  const written = shapesOf([...(listOf(initial) ?? []), ...adds.map(({ input }) => input)]);
+  const returned = shapesOf(
+    operations.flatMap(({ function: name, output }) =>
+      name === "dequeue" ? [output] : name.endsWith("get") ? (listOf(output) ?? []) : [],
+    ),
+  );
+  if (written.size === 0 || returned.size === 0 || mayMeet(returned, written)) return null;
+  return `the answers hold ${[...returned].join(" and ")}, but ${[...written].join(" and ")} are written`;
+}
+
 /** Translates our name of a function to Jepsen's. */
 export function nameInFile(name: string): string {
   return name === "get" ? "read" : name === "put" ? "write" : name;
