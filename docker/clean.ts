@@ -1,7 +1,7 @@
 // Removes what interrupted runs left in the engine. It touches only objects with our labels and a
 // dead owner, and none of another user.
 import type Docker from "dockerode";
-import { ownerLives, type CleanReport, type Owner } from "../cluster/index.js";
+import { mayLive, reasonToKeepRun, type CleanReport, type Owner } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { repository } from "./images.js";
 import { isForeign, label, ownerOf, runOf, type Labels } from "./labels.js";
@@ -14,8 +14,8 @@ interface Found {
   readonly foreign: boolean;
 }
 
-/** Rejects with ClusterError when no engine answers. */
-export async function cleanDocker(engine?: Docker): Promise<CleanReport> {
+/** `ended`: see `reasonToKeepRun`. Rejects with ClusterError when no engine answers. */
+export async function cleanDocker(engine?: Docker, ended: readonly string[] = []): Promise<CleanReport> {
   const docker = engine ?? connectEngine();
   await readEngine(docker);
   const removed: string[] = [];
@@ -24,7 +24,7 @@ export async function cleanDocker(engine?: Docker): Promise<CleanReport> {
   const clusters = await findClusters(docker);
   for (const found of clusters) {
     const { cluster, run } = found;
-    const reason = reasonToKeep(found);
+    const reason = reasonToKeep(found, ended);
     if (reason !== null) {
       kept.push(`run ${run}: ${reason}`);
       continue;
@@ -34,7 +34,7 @@ export async function cleanDocker(engine?: Docker): Promise<CleanReport> {
     else failed.push(...leftBehind.map((what) => `run ${run}: ${what}`));
   }
   // Users share images, and a run needs some of them only for a later fault.
-  if (clusters.some(({ foreign, owner }) => foreign && owner !== null && ownerLives(owner)))
+  if (clusters.some(({ foreign, owner }) => foreign && owner !== null && mayLive(owner)))
     kept.push("all images: another user's run may need them");
   else await removeImages(docker, removed, failed);
   return { removed, kept, failed };
@@ -45,10 +45,10 @@ export async function abandonedRuns(docker = connectEngine()): Promise<readonly 
   return (await findClusters(docker)).filter((found) => reasonToKeep(found) === null).map(({ run }) => run);
 }
 
-function reasonToKeep({ owner, foreign }: Found): string | null {
+function reasonToKeep({ run, owner, foreign }: Found, ended: readonly string[] = []): string | null {
   if (foreign) return "it belongs to another user";
   if (owner === null) return "its labels name no owner";
-  return ownerLives(owner) ? `its owner, process ${owner.pid}, lives` : null;
+  return reasonToKeepRun(run, owner, ended);
 }
 
 async function findClusters(docker: Docker): Promise<readonly Found[]> {
@@ -77,7 +77,7 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
   const images = await ask("list the images", (abortSignal) => docker.listImages({ filters, abortSignal }));
   const dead = images.filter((image) => {
     const owner = ownerOf(image.Labels);
-    return owner !== null && !ownerLives(owner) && !isForeign(image.Labels);
+    return owner !== null && !mayLive(owner) && !isForeign(image.Labels);
   });
   // Newer images build on older ones.
   for (const image of dead.sort((a, b) => b.Created - a.Created || (b.ParentId === a.Id ? -1 : 1))) {

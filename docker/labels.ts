@@ -12,6 +12,7 @@ export const label = {
   ownerPid: "minos.owner-pid",
   ownerStart: "minos.owner-start",
   bootId: "minos.boot-id",
+  ownerPlace: "minos.owner-place",
   /** The owner's user id. Several users may share an engine. */
   user: "minos.user",
 } as const;
@@ -54,6 +55,7 @@ export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, nod
     [label.ownerPid]: String(owner.pid),
     [label.ownerStart]: owner.startTime,
     [label.bootId]: owner.bootId,
+    ...(owner.place === undefined ? {} : { [label.ownerPlace]: owner.place }),
     [label.user]: currentUser(),
   };
 }
@@ -77,7 +79,7 @@ export function ownerOf(labels: Labels | null | undefined): Owner | null {
   const startTime = labels?.[label.ownerStart];
   const bootId = labels?.[label.bootId];
   if (!Number.isSafeInteger(pid) || pid <= 0 || startTime === undefined || bootId === undefined) return null;
-  return { pid, startTime, bootId };
+  return { pid, startTime, bootId, place: labels?.[label.ownerPlace] };
 }
 
 /** Whether the labels name another user. */

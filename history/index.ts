@@ -18,6 +18,7 @@ export { messageOf } from "./message-of.js";
 export { plural } from "./plural.js";
 export * from "./operation.js";
 export { operationsOf } from "./operations.js";
+export { pidNamespaceOf, placeOfProcess } from "./process-place.js";
 export * from "./random.js";
 export { InputTooLarge, InputTooSlow, maxBytesOf, readBounded, readWithin } from "./read-file.js";
 export { isPackedFile, unpacked } from "./packed.js";

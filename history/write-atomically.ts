@@ -1,15 +1,16 @@
 // Replaces a file so that a reader finds the old content or the new, even after a power cut.
 import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { placeOfProcess } from "./process-place.js";
 
 /** A new name for a draft of a file. It has a random part, because containers that share a folder have the same pids. */
 export const draftOf = (path: string, pid = process.pid): string =>
-  `${path}.${Math.random().toString(36).slice(2)}.minos-${pid}.tmp`;
+  `${path}.${Math.random().toString(36).slice(2)}.${placeOfProcess()}.minos-${pid}.tmp`;
 
-/** The pid in a name from `draftOf`; null for any other name. */
-export function writerOfDraft(name: string): number | null {
-  const pid = /\.minos-(\d+)\.tmp$/.exec(name)?.[1];
-  return pid === undefined ? null : Number(pid);
+/** The process in a name from `draftOf`; null for any other name. Drafts of an older Minos have no place. */
+export function writerOfDraft(name: string): { readonly pid: number; readonly place: string | undefined } | null {
+  const [, place, pid] = /(?:\.([\da-f]+_\d*_[\da-f]+))?\.minos-(\d+)\.tmp$/.exec(name) ?? [];
+  return pid === undefined ? null : { pid: Number(pid), place };
 }
 
 /**

@@ -16,6 +16,7 @@ export function registerClean(program: Command, session: Session): void {
       "remove what dead runs left behind (processes, temporary folders, containers, networks, volumes), or old stored runs",
     )
     .option("--older <age>", "instead, remove stored runs and campaigns that are older, e.g. 7d or 12h")
+    .option("--ended <runs...>", "also remove these runs of another machine or container, whose end Minos cannot see")
     .addOption(resultsOption())
     .option("--dry-run", "with --older: only list what would be removed")
     .action(async (options: CleanOptions) => {
@@ -26,9 +27,9 @@ export function registerClean(program: Command, session: Session): void {
       }
       if (options.dryRun === true) throw new UsageError("--dry-run goes with --older");
       const reports = [
-        await cleanLocal(),
+        await cleanLocal(options.ended),
         ...[...privateFolders(), options.results].map(removeDeadDrafts),
-        await cleanContainers(terminal.err),
+        await cleanContainers(terminal.err, options.ended),
       ];
       const all = (what: keyof CleanReport): readonly string[] => reports.flatMap((one) => one[what]);
       const report = { removed: all("removed"), kept: all("kept"), failed: all("failed") };
@@ -43,6 +44,7 @@ export function registerClean(program: Command, session: Session): void {
 
 interface CleanOptions {
   readonly older?: string;
+  readonly ended?: readonly string[];
   readonly results: string;
   readonly dryRun?: boolean;
 }
@@ -79,12 +81,12 @@ function ageOf(text: string): number {
 }
 
 /** Cleans up Docker. A missing engine is reported, but is not a failure. */
-async function cleanContainers(say: (text: string) => void): Promise<CleanReport> {
+async function cleanContainers(say: (text: string) => void, ended?: readonly string[]): Promise<CleanReport> {
   const { cleanDocker, probeDocker } = await import("../../docker/index.js");
   const probe = await probeDocker();
   if (!probe.engine.works) {
     say("no Docker engine answers; containers were not looked for");
     return { removed: [], kept: [], failed: [] };
   }
-  return cleanDocker();
+  return cleanDocker(undefined, ended);
 }

@@ -1,15 +1,16 @@
 // Removes the leftovers of runs whose owner died, for example by kill -9 or a power loss.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { operatingSystem, ownerLives, removeDeadFolders, type CleanReport } from "../index.js";
+import { mayLive, operatingSystem, reasonToKeepRun, removeDeadFolders, type CleanReport } from "../index.js";
 import { readOwnerFile, removeDeadClaims, storedRuns, survivorsOf } from "./registry.js";
 import { describeChild, killSurvivors } from "./run-processes.js";
 
 /**
  * Kills the processes of dead owners' runs, and removes their records, port claims and temporary
- * folders. It keeps histories, logs and data directories, and all that has a living owner.
+ * folders. It keeps histories, logs and data directories, and all whose owner may live.
+ * `ended`: see `reasonToKeepRun`.
  */
-export async function cleanLocal(): Promise<CleanReport> {
+export async function cleanLocal(ended: readonly string[] = []): Promise<CleanReport> {
   const removed: string[] = [];
   const kept: string[] = [];
   const failed: string[] = [];
@@ -19,8 +20,9 @@ export async function cleanLocal(): Promise<CleanReport> {
       continue;
     }
     const name = `run ${record.runId}`;
-    if (ownerLives(record.owner)) {
-      kept.push(`${name}: its owner, process ${record.owner.pid}, lives`);
+    const reason = reasonToKeepRun(record.runId, record.owner, ended);
+    if (reason !== null) {
+      kept.push(`${name}: ${reason}`);
       continue;
     }
     const { killed, stubborn } = await killSurvivors(record, operatingSystem);
@@ -36,12 +38,12 @@ export async function cleanLocal(): Promise<CleanReport> {
   const claims = removeDeadClaims();
   if (claims > 0) removed.push(`${claims} port ${claims === 1 ? "claim" : "claims"}`);
   const folders = removeDeadFolders();
-  return { removed: [...removed, ...folders.removed], kept, failed: [...failed, ...folders.failed] };
+  return { removed: [...removed, ...folders.removed], kept: [...kept, ...folders.kept], failed: [...failed, ...folders.failed] };
 }
 
 /** The ids of the runs whose owner is dead while one of their processes lives. */
 export function abandonedRuns(): readonly string[] {
   return storedRuns().flatMap(({ record }) =>
-    record !== null && !ownerLives(record.owner) && survivorsOf(record).length > 0 ? [record.runId] : [],
+    record !== null && !mayLive(record.owner) && survivorsOf(record).length > 0 ? [record.runId] : [],
   );
 }

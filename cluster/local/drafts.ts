@@ -1,11 +1,12 @@
 // Minos writes a draft and renames it. A kill between the two steps leaves the draft behind.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, namesIn, startTimeOf, writerOfDraft, type CleanReport } from "../index.js";
+import { fateOfProcess, messageOf, namesIn, startTimeOf, writerOfDraft, type CleanReport } from "../index.js";
 
 /** Removes the drafts of dead processes below a folder. It enters no link and no node's data. */
 export function removeDeadDrafts(folder: string): CleanReport {
   const removed: string[] = [];
+  const kept: string[] = [];
   const failed: string[] = [];
   const visit = (parent: string): void => {
     for (const name of namesIn(parent)) {
@@ -14,15 +15,18 @@ export function removeDeadDrafts(folder: string): CleanReport {
       try {
         if (writer === null) {
           if (name !== "data" && lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) visit(path);
-        } else if (startTimeOf(writer) === null) {
-          rmSync(path, { force: true });
-          removed.push(`unfinished file ${path}`);
+          continue;
         }
+        const fate = fateOfProcess(writer, () => startTimeOf(writer.pid) !== null);
+        if (fate.is === "hidden") kept.push(`unfinished file ${path}: ${fate.why}`);
+        if (fate.is !== "dead") continue;
+        rmSync(path, { force: true });
+        removed.push(`unfinished file ${path}`);
       } catch (error) {
         failed.push(`${path}: ${messageOf(error)}`);
       }
     }
   };
   visit(folder);
-  return { removed, kept: [], failed };
+  return { removed, kept, failed };
 }

@@ -8,7 +8,7 @@ import * as v from "valibot";
 import {
   currentOwner,
   formatOwner,
-  ownerLives,
+  mayLive,
   parseOwner,
   privateFolder,
   privateFolders,
@@ -203,7 +203,7 @@ export function removeDeadClaims(): number {
  */
 function removeDeadClaim(path: string): boolean {
   const owner = parseOwner(readText(path) ?? "");
-  if (owner === null || ownerLives(owner)) return false;
+  if (owner === null || mayLive(owner)) return false;
   const grave = `${path}.dead-${process.pid}-${randomBytes(4).toString("hex")}`;
   try {
     renameSync(path, grave);
@@ -211,7 +211,7 @@ function removeDeadClaim(path: string): boolean {
     return false;
   }
   const buried = parseOwner(readText(grave) ?? "");
-  if (buried !== null && ownerLives(buried)) {
+  if (buried !== null && mayLive(buried)) {
     // Another process took the block between our read and our rename. Give it back.
     renameSync(grave, path);
     return false;

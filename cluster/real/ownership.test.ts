@@ -2,13 +2,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { currentOwner, formatOwner, ownerLives, parseOwner, startTimeOf } from "./ownership.js";
+import { currentOwner, fateOf, formatOwner, mayLive, parseOwner, reasonToKeepRun, startTimeOf } from "./ownership.js";
 
 test("this process lives, and another start time or boot of the same pid does not", () => {
   const owner = currentOwner();
-  expect(ownerLives(owner)).toBe(true);
-  expect(ownerLives({ ...owner, startTime: `${owner.startTime}1` })).toBe(false);
-  expect(ownerLives({ ...owner, bootId: "another boot" })).toBe(false);
+  expect(mayLive(owner)).toBe(true);
+  expect(mayLive({ ...owner, startTime: `${owner.startTime}1` })).toBe(false);
+  expect(mayLive({ ...owner, bootId: "another boot" })).toBe(false);
 });
 
 test("a process that ended does not live", async () => {
@@ -19,10 +19,10 @@ test("a process that ended does not live", async () => {
   const startTime = startTimeOf(pid);
   expect(startTime).not.toBeNull();
   const owner = { ...currentOwner(), pid, startTime: startTime ?? "" };
-  expect(ownerLives(owner)).toBe(true);
+  expect(mayLive(owner)).toBe(true);
   child.kill("SIGKILL");
   await once(child, "exit");
-  expect(ownerLives(owner)).toBe(false);
+  expect(mayLive(owner)).toBe(false);
 });
 
 test("an owner survives being written and read, and other text is not an owner", () => {
@@ -30,4 +30,18 @@ test("an owner survives being written and read, and other text is not an owner",
   expect(parseOwner(formatOwner(owner))).toEqual(owner);
   for (const text of ["", "null", "{}", '{"pid":"1","startTime":"2","bootId":"3"}', "[1]"])
     expect(parseOwner(text)).toBeNull();
+});
+
+test("an owner on another machine may live, until the user says that its run has ended", () => {
+  const owner = { ...currentOwner(), bootId: "another boot", place: "0badcafe_4026531836_0000" };
+  expect(reasonToKeepRun("r1", owner)).toBe(
+    `its owner, process ${process.pid} of another machine or container, may be alive; if it has ended: minos clean --ended r1`,
+  );
+  expect(reasonToKeepRun("r1", owner, ["r1"])).toBeNull();
+  expect(reasonToKeepRun("r1", currentOwner(), ["r1"])).toBe(`its owner, process ${process.pid}, lives`);
+});
+
+test("the owner of an older Minos has no place, and is looked for here", () => {
+  const { place: _, ...owner } = currentOwner();
+  expect([fateOf(owner).is, fateOf({ ...owner, startTime: "1" }).is]).toEqual(["alive", "dead"]);
 });

@@ -1,7 +1,8 @@
 // Identifies the owner of a run, so that another process can check whether it is alive. Pids are
-// reused, so an owner also has a start time and a boot id.
+// reused, so an owner also has a start time and a boot id. Nothing is removed unless its owner is certainly dead.
 import * as v from "valibot";
-import { operatingSystem } from "./os/index.js";
+import { pidNamespaceOf, placeOfProcess } from "../../history/index.js";
+import { operatingSystem, readText } from "./os/index.js";
 
 export const ownerSchema = v.object({
   pid: v.number(),
@@ -9,13 +10,15 @@ export const ownerSchema = v.object({
   startTime: v.string(),
   /** Opaque; changes when the machine boots. */
   bootId: v.string(),
+  /** Its machine and its namespaces (`placeOfProcess`). Owners of an older Minos lack it, and count as local. */
+  place: v.optional(v.string()),
 });
 export type Owner = Readonly<v.InferOutput<typeof ownerSchema>>;
 
 /** What a clean-up did, in sentences for the user. */
 export interface CleanReport {
   readonly removed: readonly string[];
-  /** Runs that were left alone, because their owner lives. */
+  /** Runs that were left alone, each with the reason: its owner lives, or may live. */
   readonly kept: readonly string[];
   /** What could not be removed. */
   readonly failed: readonly string[];
@@ -30,11 +33,53 @@ export function startTimeOf(pid: number): string | null {
 export function currentOwner(): Owner {
   const startTime = startTimeOf(process.pid);
   if (startTime === null) throw new Error("the start time of this process cannot be read");
-  return { pid: process.pid, startTime, bootId: operatingSystem.bootId() };
+  return { pid: process.pid, startTime, bootId: operatingSystem.bootId(), place: placeOfProcess() };
 }
 
-export function ownerLives(owner: Owner): boolean {
-  return owner.bootId === operatingSystem.bootId() && startTimeOf(owner.pid) === owner.startTime;
+/** `hidden`: this process cannot know. `why` describes a process that is not dead, for the user. */
+export type Fate = { readonly is: "dead" } | { readonly is: "alive" | "hidden"; readonly why: string };
+
+/** Linux gives this number to the PID namespace that sees all processes (PROC_PID_INIT_INO). */
+const firstNamespace = "4026531836";
+
+/**
+ * Whether a process still runs. `isSame` compares it with the process that now has its pid, and is asked only if that
+ * pid means the same here. Without a boot id, a machine is known only by its name.
+ */
+export function fateOfProcess(
+  { pid, place = placeOfProcess(), bootId }: Pick<Owner, "pid" | "place"> & Partial<Pick<Owner, "bootId">>,
+  isSame: () => boolean,
+): Fate {
+  const [[machine, namespace = "", clock], [ownMachine, ownNamespace, ownClock]] = [place.split("_"), placeOfProcess().split("_")];
+  const hidden = (where: string): Fate => ({ is: "hidden", why: `its owner, process ${pid} ${where}, may be alive` });
+  if (bootId !== operatingSystem.bootId()) {
+    if (machine !== ownMachine) return hidden("of another machine or container");
+    if (bootId !== undefined) return { is: "dead" };
+  }
+  const alive = (where = ""): Fate => ({ is: "alive", why: `its owner, process ${pid}${where}, lives` });
+  if (namespace === ownNamespace && clock === ownClock) return isSame() ? alive() : { is: "dead" };
+  // Whoever sees one process of a namespace sees them all.
+  let seesAll = ownNamespace === firstNamespace;
+  for (const seen of operatingSystem.processesSync().pids()) {
+    const pids = /^NSpid:\s*(.*)$/m.exec(readText(`/proc/${seen}/status`) ?? "")?.[1]?.split(/\s+/) ?? [];
+    const its = pidNamespaceOf(seen);
+    if (its === namespace && pids.length > 0) seesAll = true;
+    if (Number(pids.at(-1)) !== pid || startTimeOf(seen) === null) continue;
+    if (its === namespace) return alive(" of another namespace");
+    if (its === "" && pids.length > 1) return hidden("of another PID namespace");
+  }
+  return seesAll && namespace !== "" ? { is: "dead" } : hidden("of another PID namespace");
+}
+
+export const fateOf = (owner: Owner): Fate => fateOfProcess(owner, () => startTimeOf(owner.pid) === owner.startTime);
+
+export const mayLive = (owner: Owner): boolean => fateOf(owner).is !== "dead";
+
+/** Why a run must stay, or null. `ended` are runs of which the user says so, which counts only if Minos cannot know. */
+export function reasonToKeepRun(run: string, owner: Owner, ended: readonly string[] = []): string | null {
+  const fate = fateOf(owner);
+  if (fate.is !== "hidden") return fate.is === "alive" ? fate.why : null;
+  return ended.includes(run) ? null : `${fate.why}; if it has ended: minos clean --ended ${run}`;
 }
 
 /** For files; the inverse of `parseOwner`. */

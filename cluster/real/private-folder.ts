@@ -1,16 +1,16 @@
 // The user's private folder in the temporary folder, which all users share.
 // - `<tmp>/minos-<uid>`, or `<tmp>/minos-<uid>-<random>` if somebody else took that name
-// - in it, `tmp/<pid>-<hash of the owner>`: all temporary files and builds of one process
-// - `<cache>/minos/tmp/<host>/<pid>-<hash of the owner>`: those of its files that look for packages
+// - in it, `tmp/<pid>.<place>.<hash of the owner>`: all temporary files and builds of one process
+// - `<cache>/minos/tmp/<host>/<the same name>`: those of its files that look for packages
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { homedir, hostname, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { isMainThread } from "node:worker_threads";
-import { messageOf } from "../../history/index.js";
+import { messageOf, placeOfProcess } from "../../history/index.js";
 import { ClusterError } from "../cluster.js";
-import { startTimeOf, type CleanReport } from "./ownership.js";
+import { fateOfProcess, startTimeOf, type CleanReport } from "./ownership.js";
 import { namesIn, operatingSystem } from "./os/index.js";
 
 const userId = (): number => process.geteuid?.() ?? 0;
@@ -60,10 +60,9 @@ export function privateFolder(): string {
   return isPrivate(defaultFolder) ? defaultFolder : (privateFolders()[0] ?? mkdtempSync(`${defaultFolder}-`));
 }
 
-/** The name identifies the owner, so a kill at any moment leaves no folder without one. */
-function folderNameOf(pid: number): string {
+function hashOfProcess(pid: number): string {
   const hash = createHash("sha256").update(`${operatingSystem.bootId()} ${startTimeOf(pid) ?? "dead"}`);
-  return `${pid}-${hash.digest("hex").slice(0, 12)}`;
+  return hash.digest("hex").slice(0, 12);
 }
 
 const removedAtExit = new Set<string>();
@@ -75,7 +74,8 @@ const removedAtExit = new Set<string>();
 export const processFolder = (): string => processFolderIn(join(privateFolder(), "tmp"));
 
 function processFolderIn(parent: string): string {
-  const folder = join(parent, folderNameOf(process.pid));
+  // The name identifies the owner, so a kill at any moment leaves no folder without one.
+  const folder = join(parent, `${process.pid}.${placeOfProcess()}.${hashOfProcess(process.pid)}`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   if (isMainThread && !removedAtExit.has(folder)) {
     if (removedAtExit.size === 0) process.once("exit", () => remove(removedAtExit));
@@ -121,17 +121,24 @@ export function projectFolder(purpose: string): string {
 }
 
 /** Removes the temporary folders of this user's dead processes. */
-export function removeDeadFolders(): Omit<CleanReport, "kept"> {
-  const isDead = (name: string): boolean => /^\d+-/.test(name) && name !== folderNameOf(Number.parseInt(name, 10));
+export function removeDeadFolders(): CleanReport {
   const parents = privateFolders().map((folder) => join(folder, "tmp"));
   try {
     parents.push(temporaryInCache());
   } catch {
     // A user without a home has no cache.
   }
-  return remove(
-    parents.flatMap((parent) => namesIn(parent).flatMap((name) => (isDead(name) ? [join(parent, name)] : []))),
-  );
+  const [dead, kept]: [string[], string[]] = [[], []];
+  for (const parent of parents)
+    for (const name of namesIn(parent)) {
+      // The folders of an older Minos have a dash instead of a place.
+      const [, pid, place, hash] = /^(\d+)(?:-|\.(\w+)\.)(.*)$/.exec(name) ?? [];
+      if (pid === undefined) continue;
+      const fate = fateOfProcess({ pid: Number(pid), place }, () => hash === hashOfProcess(Number(pid)));
+      if (fate.is === "dead") dead.push(join(parent, name));
+      if (fate.is === "hidden") kept.push(`temporary folder ${join(parent, name)}: ${fate.why}`);
+    }
+  return { ...remove(dead), kept };
 }
 
 function remove(folders: Iterable<string>): Omit<CleanReport, "kept"> {
