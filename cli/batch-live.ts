@@ -1,5 +1,6 @@
 // The progress of a campaign or a hunt. A terminal gets one redrawn line. A log gets at least one
 // line a minute. Programs get a JSON object for each event.
+import { maskedValue } from "../history/index.js";
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { figuresLine, runsAsked, exitLabels, type Tally } from "../campaign/index.js";
@@ -101,7 +102,7 @@ export function openEvents(path: string | undefined): Events {
   if (path === undefined) return () => undefined;
   if (path !== "-") makeFolder(dirname(path));
   const write = (text: string): void => (path === "-" ? writeOut(visible(text)) : appendFileSync(path, text));
-  return (event) => write(`${JSON.stringify({ at: new Date().toISOString(), ...event })}\n`);
+  return (event) => write(`${JSON.stringify({ at: new Date().toISOString(), ...maskedValue(event) })}\n`);
 }
 
 /** Writes synchronously, so that an interrupt loses nothing. Ignores a closed pipe. */

@@ -1,8 +1,9 @@
 // Results go to standard output, everything else to standard error. Colours need a terminal and
 // respect NO_COLOR. With --json, standard output holds exactly one JSON document.
-// Control characters are spelled out here, so that no command can forget it.
+// Control characters are spelled out and secrets are masked here, so that no command can forget it.
 import { createColors } from "picocolors";
 import type { Results } from "../campaign/index.js";
+import { masked, maskedValue } from "../history/index.js";
 import { asTyped, combineExitCodes, minosCommand } from "../run/index.js";
 import { Output } from "./output.js";
 import { visible, visibleWithColors } from "./visible.js";
@@ -66,7 +67,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     drawn = false;
   };
   const hasColors = wantsColor(json ? process.stderr : process.stdout, environment);
-  const shown = hasColors ? visibleWithColors : visible;
+  const shown = (text: string): string => (hasColors ? visibleWithColors : visible)(masked(text));
   let publish: ((results: Results) => void) | null = null;
   let before: Results | null = null;
   return {
@@ -75,7 +76,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
       // An uncaught error can come before or after the verdict, and neither may hide the other.
       const exitCode = combineExitCodes([value.exitCode, before?.exitCode ?? value.exitCode]);
       before = { ...value, exitCode, cases: [...(before?.cases ?? []), ...value.cases] };
-      publish?.(before);
+      publish?.(maskedValue(before));
     },
     json,
     live,
@@ -117,7 +118,8 @@ function jsonOutput(
   const typed = (one: unknown): unknown => (typeof one === "string" ? asTyped(one, called) : one);
   const replace = (name: string, one: unknown): unknown =>
     commandFields.has(name) ? (Array.isArray(one) ? one.map(typed) : typed(one)) : one;
-  const text = (value: unknown, indent?: number): string => visible(JSON.stringify(value, replace, indent));
+  // The field `text` holds a file that has to work, such as the manifest of a job.
+  const text = (value: unknown, indent?: number): string => visible(JSON.stringify(maskedValue(value, ["text"]), replace, indent));
   return {
     document(value) {
       document = value;
@@ -137,7 +139,7 @@ function jsonOutput(
       printed = "open list";
       let separator = "\n";
       return (entry) => {
-        output.write(`${separator}${visible(JSON.stringify(entry))}`);
+        output.write(`${separator}${visible(JSON.stringify(maskedValue(entry)))}`);
         separator = ",\n";
         return output.drained();
       };

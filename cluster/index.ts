@@ -55,6 +55,7 @@ export type * from "./real/real-node.js";
 export * from "./real/ownership.js";
 export * from "./runtime.js";
 export * from "./real/status-sampler.js";
+export * from "./secret-options.js";
 export * from "./system.js";
 export * from "./thresholds.js";
 export * from "./real/topology.js";

@@ -5,6 +5,8 @@
 // Times strictly increase, and recorded intervals are never too narrow. A call is stamped before
 // its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
 // frozen clock can only make operations look longer and more concurrent.
+import { brokenContractIn } from "./broken-contract.js";
+import { masked, maskedValue } from "./secrets.js";
 import type {
   CompleteEvent,
   FaultEvent,
@@ -79,6 +81,12 @@ export class RecorderMisuse extends Error {
 function requireJson(name: string, key: unknown, value: unknown): void {
   const found = notJsonIn(key) ?? notJsonIn(value);
   if (found !== null) throw new RecorderMisuse(onlyJson(`the operation ${name}`, found));
+}
+
+/** A verdict depends on the errors that Minos words itself, so a mask must leave their meaning. */
+function maskedError(error: string): string {
+  const text = masked(error);
+  return text === error || brokenContractIn(text) === brokenContractIn(error) ? text : error;
 }
 
 export class Recorder {
@@ -159,7 +167,7 @@ export class Recorder {
       output,
     };
     if (attempts !== undefined) event.attempts = attempts;
-    if (error !== undefined) event.error = error;
+    if (error !== undefined) event.error = maskedError(error);
     if (systemIndex !== undefined) event.systemIndex = systemIndex;
     this.#append(event, true);
     this.#open.delete(record.process);
@@ -169,7 +177,7 @@ export class Recorder {
 
   /** Writes a phase, fault, node or runner event at the present time. */
   record(record: OtherRecord): HistoryEvent {
-    const { type, ...rest } = record;
+    const { type, ...rest } = maskedValue(record);
     const event = { type, time: this.#stamp(this.#now()), ...rest } as HistoryEvent;
     this.#append(event);
     return event;

@@ -1,5 +1,7 @@
 // Reads `--set NAME=VALUE,…` for a system that declares its settings.
 import * as v from "valibot";
+import { hideSetting } from "../cluster/index.js";
+import { isSecretName, keepReadable } from "../history/index.js";
 import { unknownName } from "../run/index.js";
 
 /** By name: the allowed values, of which the first is the default; or a default, which allows any value. */
@@ -15,7 +17,7 @@ export const pairsIn = (text = ""): readonly (readonly [name: string, value: str
     return pair === "" ? [] : [[name, value] as const];
   });
 
-/** The value of each declared setting. The last pair of a name wins. Throws UsageError. */
+/** The value of each declared setting. The last pair of a name wins. A free text may be a secret, and is hidden. Throws UsageError. */
 export function chosenSettings(
   system: string,
   declared: DeclaredSettings,
@@ -28,6 +30,8 @@ export function chosenSettings(
     if (values === undefined) throw unknownName(`setting of ${system}`, name, known.keys(), "--set: ");
     if (typeof values !== "string" && !values.includes(value))
       throw unknownName("value", value, values, `--set ${name}: `);
+    if (typeof values !== "string") keepReadable(value);
+    else if (value !== values || isSecretName(name)) hideSetting(name, value);
     chosen.set(name, value);
   }
   return Object.fromEntries(chosen);

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { writeAtomically } from "../history/index.js";
+import { masked, writeAtomically } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { escapeHtml } from "./html.js";
 import { encodeAsText } from "./letters.js";
@@ -42,7 +42,7 @@ export function fillViewer(shell: string, input: StreamedReport): string {
   if (end === -1 || title === null) throw new Error("the report's viewer has no title or no end of its body");
   const data = encodeAsText(encodePayload(input));
   const line = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
-  const noscript = `<noscript><p><strong>${escapeHtml(headline(input))}</strong>: ${escapeHtml(input.verdict.summary)}</p><p>${escapeHtml(input.rerun)}</p></noscript>`;
+  const noscript = `<noscript><p><strong>${escapeHtml(headline(input))}</strong>: ${escapeHtml(masked(input.verdict.summary))}</p><p>${escapeHtml(masked(input.rerun))}</p></noscript>`;
   return [
     shell.slice(0, title.index),
     `<title>${line}</title>`,

@@ -1,4 +1,5 @@
 // The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
+import { maskedValue } from "../history/index.js";
 import { htmlPage, stateStyles, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
 import { extremes, fingerprints, mark, scores, seedMark, type CanaryRow } from "./campaign-sections.js";
@@ -70,7 +71,8 @@ export interface CampaignPage {
 /** All states, the worst first. */
 const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
-export function campaignPage(page: CampaignPage): string {
+export function campaignPage(given: CampaignPage): string {
+  const page = maskedValue(given);
   const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
   const verdict = verdictTitles[`${valid}`];
   const items = lines.map((line) => markup`<li>${line}</li>`);

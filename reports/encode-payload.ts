@@ -1,6 +1,6 @@
 // Encodes the data of a report in one pass over the events. Client events become columns, the
 // others become records. Millions of events can come from a generator and are never all in memory.
-import type { HistoryEvent, JsonValue } from "../history/index.js";
+import { maskedValue, type HistoryEvent, type JsonValue } from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import { ByteWriter } from "./bytes.js";
@@ -118,7 +118,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
         : drawTrace({ trace: input.trace, violations: verdict.violations, operations, faults, groups }),
     operations: dictionaries,
   };
-  packer.add(jsonSection, new TextEncoder().encode(JSON.stringify(payload)));
+  packer.add(jsonSection, new TextEncoder().encode(JSON.stringify(maskedValue(payload))));
   packer.add(linearizationsSection, linearizations);
   return packer.join();
 }

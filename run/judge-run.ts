@@ -22,7 +22,7 @@ import {
 } from "../history/index.js";
 import { systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped, quoted } from "./command-line.js";
-import { logExcerpt } from "./stored-runs/log-excerpts.js";
+import { logExcerpt, maskLogs } from "./stored-runs/log-excerpts.js";
 import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/results-folder.js";
 import { coverageOf } from "./coverage.js";
 import type { Environment } from "./environment.js";
@@ -65,6 +65,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   for (const { node, decisions } of recorded.decisions)
     writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
   observer.progress(noProgress(plan, "check"));
+  maskLogs(directory);
   // The verdict is about the history in memory, so the file must hold the same.
   const stored = withStoredFile(directory.historyFile, () => hashOf(directory.historyFile));
   if (sink?.hasFailed === false && stored.copy().digest("hex") !== sink.sha256())

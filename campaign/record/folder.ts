@@ -11,6 +11,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { namesIn } from "../../cluster/index.js";
+import { maskedValue } from "../../history/index.js";
 import {
   createRunDirectory,
   DamagedFile,
@@ -77,7 +78,7 @@ export class BatchFolder {
       version: 2,
       began: now.toISOString(),
       shards,
-      ...asked,
+      ...maskedValue(asked),
       shard: job === null ? shard : null,
     };
     const [kinds, name] = [resolve(resultsFolder, `${work.kind}s`), work.kind === "hunt" ? "" : work.name];

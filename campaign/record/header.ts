@@ -1,4 +1,5 @@
 // `batch.json`: which runs a campaign or a hunt has to make. Runs are numbered from 0.
+import { placeholder } from "../../history/index.js";
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { canaryNames } from "../../run/canary/index.js";
@@ -108,7 +109,8 @@ export type HuntWork = Readonly<v.InferOutput<typeof huntSchema>>;
 /** Equal for equal runs, options, builds and numbers of shards. Only such results add up. */
 export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): string =>
   createHash("sha256")
-    .update(JSON.stringify([work, shards]))
+    // Each machine draws its own placeholders for secrets.
+    .update(JSON.stringify([work, shards]).replaceAll(placeholder, "masked"))
     .digest("hex")
     .slice(0, 16);
 

@@ -3,7 +3,7 @@
 import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import { maxBytesOf } from "../../history/index.js";
+import { maskedValue, maxBytesOf } from "../../history/index.js";
 import {
   DamagedFile,
   exitCodes,
@@ -186,7 +186,7 @@ export class BatchRecord {
     this.tally.spent.elapsedMs += times.elapsed_ms;
     this.tally.spent.processorMs += times.processor_ms;
     const notTested = this.#line.valid.length === 0 ? undefined : (this.tally.notTested ?? undefined);
-    const line = `${JSON.stringify({ ...this.#line, ...times, not_tested: notTested })}\n`;
+    const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times, not_tested: notTested }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
     // A full disk can tear the line. Nothing may follow it in this file.

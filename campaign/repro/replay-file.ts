@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { patchSchema, findMutant, type Patch } from "../../system/index.js";
-import { makeFolder, quoted, readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
+import { makeFolder, quoted, readJson, UsageError, writeText, type Plan } from "../../run/index.js";
 import {
   allowingCode,
   checkedPlan,
@@ -78,7 +78,8 @@ export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
   const folder = join(parent, `patch-${hash.slice(0, 16)}`);
   makeFolder(folder);
   const path = join(folder, basename(named));
-  writeJson(path, patch);
+  // A patch is code, in which nothing may be masked.
+  writeText(path, JSON.stringify(patch, null, 2));
   return withKnownBad(plan, path);
 }
 

@@ -1,6 +1,8 @@
 // Joins a compose file and a client into the system and the backend of a test.
 import {
   either,
+  hideCommand,
+  hideSetting,
   nodeName,
   UsageError,
   type Backend,
@@ -20,6 +22,7 @@ import { ComposeCluster } from "./cluster.js";
 import { servicesOf } from "./file/model.js";
 import { readProject, type Project } from "./file/project.js";
 import type { ServiceChoice } from "./file/roles.js";
+import { hideVariables } from "./file/secrets.js";
 import { clientPartition } from "./links/client-partition.js";
 import { upgradeToImage } from "./upgrade.js";
 
@@ -52,6 +55,8 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
       `add --client COMMAND; \`minos init --compose ${file} --language python\` writes one`,
     );
   const project = await readProject(file, options, settings);
+  hideVariables(file, project.model, settings);
+  hideCommand(client ?? "");
   const described = client === undefined ? null : await describe(project, client, settings);
   const declared = described?.settings ?? [];
   const others = await project.unused(Object.keys(settings).filter((one) => !declared.includes(one)));
@@ -62,6 +67,7 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
       `write \${${others[0]}} in the file, or add "${others[0]}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
     );
   const rest = Object.fromEntries(Object.entries(settings).filter(([one]) => others.includes(one)));
+  for (const [one, value] of Object.entries(settings)) if (!others.includes(one)) hideSetting(one, value);
   const own = typeof given === "function" ? await given(rest) : given;
   const base = withOwnClient(own, described, name);
   const { nodes } = project.roles;

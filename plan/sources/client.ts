@@ -1,5 +1,5 @@
 // The sources of `--client`: a named system whose client it replaces, and a system that already runs.
-import { settingsText } from "../../cluster/index.js";
+import { hideSetting, settingsText } from "../../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../../cluster/clients/command/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import { unknownName, UsageError } from "../../run/index.js";
@@ -17,6 +17,7 @@ async function askClient(client: string, { on, settings }: SystemChoice) {
   const told = await describeClient(client, { environment: Object.fromEntries(pairs) });
   const others = pairs.filter(([setting]) => !told.settings.includes(setting));
   const environment = Object.fromEntries(pairs.filter((pair) => !others.includes(pair)));
+  for (const [name, value] of Object.entries(environment)) hideSetting(name, value);
   return { described: { ...told, environment }, others };
 }
 

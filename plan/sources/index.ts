@@ -1,4 +1,5 @@
 // Finds the source of a system. `source.ts` has the interface.
+import { hideCommand, keepSecretsOf, unmasked } from "../../cluster/index.js";
 import { quoted, UsageError } from "../../run/index.js";
 import { extensions } from "../checkers.js";
 import { notSimulated } from "./catalogue.js";
@@ -8,7 +9,25 @@ import { namedSource } from "./named.js";
 import type { SystemChoice, SystemSource } from "./source.js";
 
 /** The source of the system that a plan or a command names. It loads nothing, and so it never fails. */
-export function sourceOf(choice: SystemChoice): SystemSource {
+export const sourceOf = (choice: SystemChoice): SystemSource => ({ ...kindOf(choice), load: () => loadWithSecrets(choice) });
+
+/** The options that may hold secrets, and their flags. */
+const withSecrets = { settings: "--set", client: "--client", program: "--program" } as const;
+
+/** A stored plan has a placeholder for each secret. Only the system gets the secret itself. */
+async function loadWithSecrets(choice: SystemChoice): ReturnType<SystemSource["load"]> {
+  const options = Object.entries(withSecrets).flatMap(([name, flag]) => {
+    const text = choice[name as keyof typeof withSecrets];
+    return text === undefined ? [] : [[name, unmasked(text, flag)] as const];
+  });
+  const source = kindOf({ ...choice, ...Object.fromEntries(options) });
+  for (const command of source.commands) hideCommand(command);
+  const system = await source.load();
+  for (const [, text] of options) keepSecretsOf(text);
+  return system;
+}
+
+function kindOf(choice: SystemChoice): SystemSource {
   const [ofExtension] = extensions.flatMap((extension) => extension.sourceOf(choice) ?? []);
   if (ofExtension !== undefined) return ofExtension;
   const { program, compose, client } = choice;

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import * as v from "valibot";
 import type { Backend, System } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
+import { hideEnvironment, messageOf } from "../../history/index.js";
 import { kindsWith, type FaultDefinition } from "../../nemesis/index.js";
 import {
   actAs,
@@ -24,6 +24,7 @@ type Exports = Readonly<Record<string, unknown>>;
 /** Rejects with ModuleError if the module throws, else with UsageError. */
 export async function systemOfModule(path: string, choice: SystemChoice = {}): Promise<SystemWithParts> {
   const file = resolve(path);
+  hideEnvironment(process.env);
   const exported = await exportsOf(file, `--system ${path}`);
   const orRefusal = <T>(read: () => T): T => {
     try {

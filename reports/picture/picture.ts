@@ -1,5 +1,6 @@
 // A run as one SVG picture for chat and pull requests, drawn without a browser. It shows the
 // verdict, the counterexample, the whole run with its faults, and the command that repeats it.
+import { maskedValue } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
 import { pairs } from "../columns.js";
 import { endOf, gatherFaults } from "../gather.js";
@@ -64,7 +65,7 @@ function messagesOf({ verdict }: ReportInput): readonly string[] {
 export function drawPicture(input: ReportInput): Picture {
   printTimesOf(pageClock(input.plan));
   try {
-    return draw(input);
+    return draw(maskedValue(input, ["events", "status", "trace"]));
   } finally {
     printTimesOf();
   }

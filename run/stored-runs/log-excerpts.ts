@@ -1,12 +1,13 @@
 // Log excerpts for the report: the lines around the violation, or else the last lines.
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, openSync, readFileSync, readSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { logFile, logRestartsFile, logTimesFile, type LogMark } from "../../cluster/index.js";
+import { hiddenValues, masked } from "../../history/index.js";
 import type { LogExcerpt } from "../../reports/index.js";
 import { maxLineBytes } from "../read-lines.js";
 import { markSchema, timeOfLine } from "./node-logs.js";
-import { readJsonLines } from "./results-folder.js";
+import { readJsonLines, storedNodes, type RunDirectory } from "./results-folder.js";
 
 const linesBefore = 40;
 const linesAfter = 20;
@@ -54,6 +55,17 @@ export function logExcerpt({ folder, node, zeroMs, causeNs, isOneLife = false }:
     lines: lines.slice(from, end).map((line) => line.slice(0, maxLineBytes)),
     ...(times === null ? {} : { timesNs: times.slice(from, end) }),
   };
+}
+
+/** Masks the secrets in a run's logs, because a later report no longer knows them. Each line keeps its offset. */
+export function maskLogs(directory: RunDirectory): void {
+  if (hiddenValues().length === 0) return;
+  for (const name of ["compose.log", ...storedNodes(directory).map((node) => join("nodes", node, logFile))]) {
+    const file = join(directory.path, name);
+    const text = statSync(file, { throwIfNoEntry: false })?.isFile() === true ? readFileSync(file, "latin1") : "";
+    const without = masked(text, true);
+    if (without !== text) writeFileSync(file, without, "latin1");
+  }
 }
 
 function textAt(file: string, fromByte: number, length: number): string {

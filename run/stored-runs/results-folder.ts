@@ -14,7 +14,7 @@ import {
 import { dirname, join, relative, resolve } from "node:path";
 import * as v from "valibot";
 import { isNodeName, type NodeName } from "../../cluster/index.js";
-import { draftOf, maxBytesOf, messageOf, readBounded, writeAtomically } from "../../history/index.js";
+import { draftOf, maskedValue, maxBytesOf, messageOf, readBounded, writeAtomically } from "../../history/index.js";
 import { UsageError } from "../exit-code.js";
 import { DamagedFile, orDamage, readStoredText } from "./damage.js";
 
@@ -157,9 +157,9 @@ export function readJsonLines(path: string, schema: v.GenericSchema = v.unknown(
 export const jsonLines = (values: readonly unknown[]): string =>
   values.map((value) => `${JSON.stringify(value)}\n`).join("");
 
-/** Writes JSON as `writeAtomically` does. */
+/** Writes JSON as `writeAtomically` does, with its secrets masked. */
 export function writeJson(path: string, value: unknown, how: { readonly durable?: boolean } = {}): void {
-  writeAtomically(path, `${JSON.stringify(value, null, 2)}\n`, how);
+  writeAtomically(path, `${JSON.stringify(maskedValue(value), null, 2)}\n`, how);
 }
 
 export { writeAtomically as writeText };

@@ -3,7 +3,7 @@ import { createHash, randomUUID, type Hash } from "node:crypto";
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
 import { describeMeasure, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
-import { syncToDisk, writeAtomically } from "../../history/index.js";
+import { maskedValue, syncToDisk, writeAtomically } from "../../history/index.js";
 import { withCurrentKeys } from "../options/former-keys.js";
 import { storedOptionSchemas } from "../options/options.js";
 import type { Plan } from "../../cluster/index.js";
@@ -90,7 +90,7 @@ export function storeVerdict(
     orders.push(value);
     return mark;
   };
-  const pieces = `${JSON.stringify({ ...verdict, historySha256 }, marked, 2)}\n`.split(`"${mark}"`);
+  const pieces = `${JSON.stringify({ ...maskedValue(verdict), historySha256 }, marked, 2)}\n`.split(`"${mark}"`);
   writeAtomically(verdictFile, joined(pieces, orders));
 }
 

@@ -1,0 +1,97 @@
+// Secrets in settings and commands are masked, harmless values stay readable, and a rerun gets its secrets back.
+// All values are made up. Each test has its own, because a process never forgets a secret.
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { hideVariables } from "../docker/compose/file/secrets.js";
+import { masked, maskedValue } from "../history/index.js";
+import { chosenSettings } from "../plan/settings.js";
+import { quotedForPosix } from "../run/command-line.js";
+import { hideCommand, hideSetting, keepSecretsOf, unmasked } from "./secret-options.js";
+
+let cache = "";
+beforeEach(() => void vi.stubEnv("XDG_CACHE_HOME", (cache = mkdtempSync(join(tmpdir(), "minos-secrets-")))));
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(cache, { recursive: true });
+});
+
+test.each([
+  ["TOKEN=amber1 ./client", "amber1"],
+  ["ANYTHING=birchbark ./client", "birchbark"],
+  ["env DB_PASS='cedar two' ./client", "cedar two"],
+  ["API_KEY=dune,tail ./client", "tail"],
+  ["./client --password elm4", "elm4"],
+  ["./client --token=fern55", "fern55"],
+  ['./client --api-key "gorse 6"', "gorse 6"],
+  ["./client postgres://app:hazel7@db/shop", "hazel7"],
+  ["./client 'app:iris88@tcp(db)/shop'", "iris88"],
+  ["./client -H 'Authorization: Bearer juniper9'", "juniper9"],
+  ["./client -H 'X-Consul-Token: kelp10'", "kelp10"],
+  ["./client -u app:larch11", "larch11"],
+  ["./client -pmoss12", "moss12"],
+  ["./client --password 4711", "4711"],
+])("the command %s is masked, also when it is quoted, and can be restored", (command, secret) => {
+  hideCommand(command);
+  expect(masked(command)).not.toContain(secret);
+  expect(masked(quotedForPosix(command))).toBe(quotedForPosix(masked(command)));
+  expect(masked(masked(command))).toBe(masked(command));
+  expect(unmasked(masked(command), "--client")).toBe(command);
+});
+
+test.each([
+  "python3 -u client.py --keys 8 -p 5432",
+  "PYTHONPATH=lib READS=stale CACHE_SECONDS=1 ./client http://db:8080/items",
+  "TOKEN=$FROM_OUTSIDE ./client",
+])("the command %s stays readable", (command) => {
+  hideCommand(command);
+  expect(masked(command)).toBe(command);
+});
+
+test("a setting stays readable if it is a declared choice or plainly harmless, and no other does", () => {
+  const declared = { auth: ["none", "nettle"], variant: "plain", NAME: "", PIN: "" };
+  const pairs = Object.entries({ auth: "nettle", variant: "no-sync", NAME: "oleander", PIN: "q7" });
+  chosenSettings("jar", declared, pairs);
+  expect(masked(pairs.map((pair) => pair.join("=")).join(","))).toMatch(
+    /^auth=nettle,variant=no-sync,NAME=masked-\w{8},PIN=masked-\w{8}$/,
+  );
+  expect(masked("login with oleander failed on q7")).toMatch(/^login with masked-\w{8} failed on q7$/);
+});
+
+test("a document keeps its names and its data, and loses the secrets in its messages", () => {
+  hideSetting("WHAT", "poppyseed");
+  const data = { kind: "poppyseed", class: "a poppyseed", input: "password=quince" };
+  const said = { error: "poppyseed", lines: ["dial redis://:rowan13@db", '{"password":"sage14"}'] };
+  expect(maskedValue({ ...data, ...said })).toEqual({
+    ...data,
+    error: expect.stringMatching(/^masked-/),
+    lines: ["dial redis://:***@db", '{"password":"***"}'],
+  });
+  expect(masked("no poppyseed here", true)).toBe("no ********* here");
+});
+
+test("a secret of the environment is masked, and is stored only if an option holds it", () => {
+  vi.stubEnv("SHOP_TOKEN", "thistle-15");
+  hideCommand("./client");
+  expect([masked("denied: thistle-15"), readdirSync(cache)]).toEqual(["denied: ***", []]);
+  keepSecretsOf("./client thistle-15");
+  const stored = masked("thistle-15");
+  expect(unmasked(stored, "--client")).toBe("thistle-15");
+  expect(statSync(join(cache, "minos/secrets", stored)).mode & 0o077).toBe(0);
+});
+
+test("what a compose file takes from outside is masked, and the names of its services are not", () => {
+  writeFileSync(join(cache, ".env"), "LICENCE=umbel-16\nVARIANT=no-sync\n");
+  writeFileSync(join(cache, "compose.yaml"), "command: ${LICENCE} ${VARIANT}");
+  const services = { walnut: { environment: { DB_PASSWORD: "vetch-17", ROOT_PASSWORD: "walnut" } } };
+  hideVariables(join(cache, "compose.yaml"), { name: "shop", services }, {});
+  expect(masked("walnut no-sync umbel-16 vetch-17")).toBe("walnut no-sync *** ***");
+});
+
+test("on another machine, the user is told how to give the secret", () => {
+  const rerun = () => unmasked("NAME=masked-0123abcd", "--set");
+  expect(rerun).toThrow(expect.objectContaining({ hint: expect.stringContaining("MINOS_MASKED_0123ABCD") }));
+  vi.stubEnv("MINOS_MASKED_0123ABCD", "yarrow18");
+  expect(rerun()).toBe("NAME=yarrow18");
+});

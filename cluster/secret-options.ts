@@ -1,0 +1,92 @@
+// Finds the secrets in a run's settings and commands. Files show a placeholder for each. Its value stays in the user's
+// cache, outside of the folders that people share, so that the run can be repeated on this machine.
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { credentialForms, hiddenValues, hide, hideEnvironment, isPlainValue, isSecretName, placeholder } from "../history/index.js";
+import { namesIn, readText } from "./real/os/index.js";
+import { cacheFolder } from "./real/private-folder.js";
+import { UsageError } from "./usage-error.js";
+
+/** Any name may hold a secret. So we list the names that do not: those that choose a behaviour, a size or a place. */
+const harmlessName =
+  /(?:path|(?:^|[_-])(?:variant|mode|level|read|write|consistency|isolation|durability|f?sync|ack|engine|bug|mistake|version|tag|image|env|size|byte|limit|timeout|ms|folder|dir|file|home|host|port))s?$/i;
+
+const isPath = (value: string): boolean => /^\.{0,2}\/.+\//.test(value) && existsSync(dirname(value));
+
+const isHarmless = (name: string, value: string): boolean =>
+  !isSecretName(name) && (isPlainValue(value) || isPath(value) || harmlessName.test(name));
+
+const folder = (): string => join(cacheFolder(), "secrets");
+const variableOf = (name: string): string => `MINOS_${name.replace("-", "_").toUpperCase()}`;
+const placeholders = new Map<string, string>();
+
+/** A value keeps its placeholder, so that equal plans stay equal. It is random, because a hash would let people guess. */
+function placeholderOf(value: string): string {
+  const isIts = (name: string): boolean => readText(join(folder(), name)) === value;
+  const stored = placeholders.get(value) ?? namesIn(folder()).toSorted().find(isIts);
+  const name = stored ?? `masked-${randomBytes(4).toString("hex")}`;
+  placeholders.set(value, name);
+  if (stored !== undefined) return name;
+  try {
+    mkdirSync(folder(), { recursive: true, mode: 0o700 });
+    writeFileSync(join(folder(), name), value, { mode: 0o600 });
+  } catch {
+    // The runs of a campaign still get it.
+    process.env[variableOf(name)] = value;
+  }
+  return name;
+}
+
+/** `isNeeded`: the value is part of the plan. Otherwise a rerun finds it where this run did. */
+function hideFound(value: string, before: string, isNeeded: boolean): void {
+  const variable = /^\$\{?(\w+)\}?$/.exec(value)?.[1];
+  if (variable !== undefined) hideFound(process.env[variable] ?? "", before, false);
+  else if (value !== "" && !value.startsWith("$"))
+    hide(value, before, isNeeded ? placeholderOf(value) : undefined);
+}
+
+function hideForms(text: string, forms: readonly RegExp[], isNeeded: boolean): void {
+  for (const form of forms)
+    for (const [, before = "", value = ""] of text.matchAll(form)) hideFound(value, before, isNeeded);
+}
+
+/** Hides the value of a setting or a variable that may be any text, unless its name or its value is plainly harmless. */
+export function hideSetting(name: string, value: string, isNeeded = true): void {
+  if (!isHarmless(name, value)) hideFound(value, `${name}=`, isNeeded);
+  hideCredentials(value, isNeeded);
+}
+
+/** Hides only the parts of a value that have the form of a credential, such as the password in a URL. */
+export const hideCredentials = (value: string, isNeeded = false): void => hideForms(value, credentialForms, isNeeded);
+
+const assignment = /(?<![^\s;&(])([A-Za-z_]\w*)=(?:'([^']*)'|"([^"]*)"|([^\s;&|'"]+))/g;
+/** `-p secret`, `-u user:secret` and `user:secret@host`. */
+const shortForms = [/((?<=\s)-p ?['"]?)(?!\d{1,5}\b)([^\s'"]+)/g, /((?<=\s)(?:-u|--user)[ =]['"]?[\w.-]+:)([^\s'"]+)/g, /(\w:)([^\s/:'"]+)(?=@)/g];
+
+/** Hides the secrets in a shell command, and those in the environment that it inherits and may quote. */
+export function hideCommand(command: string): void {
+  for (const [, name = "", ...values] of command.matchAll(assignment)) hideSetting(name, values.join(""));
+  hideForms(command, [...credentialForms, ...shortForms], true);
+  hideEnvironment(process.env);
+}
+
+/** Gives a placeholder to each secret in an option that is known from elsewhere, as when the shell has expanded a variable. */
+export function keepSecretsOf(option: string): void {
+  for (const value of hiddenValues()) if (option.includes(value)) hide(value, "", placeholderOf(value));
+}
+
+/** Puts the secrets back into the value of an option. Throws UsageError if one is not known here. */
+export function unmasked(text: string, flag: string): string {
+  return text.replaceAll(placeholder, (name) => {
+    const given = process.env[variableOf(name)];
+    const value = given ?? readText(join(folder(), name));
+    if (value === null)
+      throw new UsageError(
+        `${flag} ${text}: ${name} stands for a secret, which only the machine of the first run has kept`,
+        `set the variable ${variableOf(name)} to its value, or pass ${flag} with the value itself`,
+      );
+    placeholders.set(value, name);
+    return value;
+  });
+}

@@ -1,0 +1,43 @@
+// A run is not valid if its clients talk to another copy of the system, or if a function never has an effect.
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { documentOf, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
+import { buildJarImage, jarFile, jarProgram, runJarInCompose } from "./jar.js";
+
+beforeAll(buildJarImage, 600_000);
+
+const withCause = (cause: string) => ({
+  valid: "unknown",
+  unknown: expect.arrayContaining([expect.objectContaining({ cause })]),
+});
+
+function startAnotherCopy(): void {
+  const copy = spawn(jarProgram("plain"), [temporaryFolder(), "127.0.0.1:7001"], { stdio: "ignore" });
+  onTestFinished(() => void copy.kill("SIGKILL"));
+}
+
+test.each(["kill", "pause"])("a client that dials localhost makes a run with only %s unknown", async (kind) => {
+  startAnotherCopy();
+  const args = ["--nemesis", kind, "--time-limit", "8s", "--seed", "1", ...lenientPlan()];
+  const ended = await runJarInCompose("one.yaml", args, { MISTAKE: "localhost" });
+  expect(documentOf(ended)).toMatchObject(withCause("answered-while-down"));
+});
+
+test("check-system pauses all servers, and finds a client that routes to another copy", async () => {
+  startAnotherCopy();
+  const routing = `sed 's/{"functions"/{"routes": True, "functions"/' ${jarFile("compose/client.py")} > routes.py`;
+  const cwd = temporaryFolder();
+  await new Promise((done) => spawn("sh", ["-c", routing], { cwd }).once("close", done));
+  const args = ["--compose", jarFile("compose/three.yaml"), "--client", "MISTAKE=localhost python3 routes.py"];
+  const { code, out } = await minos(["check-system", ...args], { cwd });
+  expect([code, out]).toEqual([2, expect.stringMatching(/^wrong .* succeeded while all servers were down/m)]);
+});
+
+test("a system whose delete never deletes is not valid", async () => {
+  const cwd = temporaryFolder();
+  const client = `python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch sys-never-deletes`;
+  const load = ["--workload", "watch", "--nemesis", "none", "--time-limit", "4s", "--concurrency", "4", "--seed", "1"];
+  const ended = await minos(["run", "--json", "--client", client, ...load], { cwd });
+  expect(documentOf(ended)).toMatchObject(withCause("function-fails"));
+});
