@@ -119,7 +119,8 @@ function jsonOutput(
   const replace = (name: string, one: unknown): unknown =>
     commandFields.has(name) ? (Array.isArray(one) ? one.map(typed) : typed(one)) : one;
   // The field `text` holds a file that has to work, such as the manifest of a job.
-  const text = (value: unknown, indent?: number): string => visible(JSON.stringify(maskedValue(value, ["text"]), replace, indent));
+  const text = (value: unknown, indent?: number): string =>
+    visible(JSON.stringify(maskedValue(value, ["text"]), replace, indent));
   return {
     document(value) {
       document = value;

@@ -3,7 +3,15 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { credentialForms, hiddenValues, hide, hideEnvironment, isPlainValue, isSecretName, placeholder } from "../history/index.js";
+import {
+  credentialForms,
+  hiddenValues,
+  hide,
+  hideEnvironment,
+  isPlainValue,
+  isSecretName,
+  placeholder,
+} from "../history/index.js";
 import { namesIn, readText } from "./real/os/index.js";
 import { cacheFolder } from "./real/private-folder.js";
 import { UsageError } from "./usage-error.js";
@@ -42,8 +50,7 @@ function placeholderOf(value: string): string {
 function hideFound(value: string, before: string, isNeeded: boolean): void {
   const variable = /^\$\{?(\w+)\}?$/.exec(value)?.[1];
   if (variable !== undefined) hideFound(process.env[variable] ?? "", before, false);
-  else if (value !== "" && !value.startsWith("$"))
-    hide(value, before, isNeeded ? placeholderOf(value) : undefined);
+  else if (value !== "" && !value.startsWith("$")) hide(value, before, isNeeded ? placeholderOf(value) : undefined);
 }
 
 function hideForms(text: string, forms: readonly RegExp[], isNeeded: boolean): void {
@@ -62,7 +69,11 @@ export const hideCredentials = (value: string, isNeeded = false): void => hideFo
 
 const assignment = /(?<![^\s;&(])([A-Za-z_]\w*)=(?:'([^']*)'|"([^"]*)"|([^\s;&|'"]+))/g;
 /** `-p secret`, `-u user:secret` and `user:secret@host`. */
-const shortForms = [/((?<=\s)-p ?['"]?)(?!\d{1,5}\b)([^\s'"]+)/g, /((?<=\s)(?:-u|--user)[ =]['"]?[\w.-]+:)([^\s'"]+)/g, /(\w:)([^\s/:'"]+)(?=@)/g];
+const shortForms = [
+  /((?<=\s)-p ?['"]?)(?!\d{1,5}\b)([^\s'"]+)/g,
+  /((?<=\s)(?:-u|--user)[ =]['"]?[\w.-]+:)([^\s'"]+)/g,
+  /(\w:)([^\s/:'"]+)(?=@)/g,
+];
 
 /** Hides the secrets in a shell command, and those in the environment that it inherits and may quote. */
 export function hideCommand(command: string): void {

@@ -11,7 +11,8 @@ function orEmpty(read: () => string): string {
   }
 }
 
-const briefly = (text: string, length: number): string => createHash("sha256").update(text).digest("hex").slice(0, length);
+const briefly = (text: string, length: number): string =>
+  createHash("sha256").update(text).digest("hex").slice(0, length);
 
 /** The number of a process's PID namespace. Empty if it is hidden, or if the system has no namespaces. */
 export const pidNamespaceOf = (pid: number | "self"): string =>

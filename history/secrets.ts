@@ -39,7 +39,8 @@ export function hide(value: string, before: string, shown = "***"): void {
   const isLong = value.length >= (isSecretName(before) && !isPlainValue(value) ? 4 : 6);
   const entry = hidden.get(value) ?? { patterns: new Set(), shown };
   if (lead !== "") entry.patterns.add(String.raw`(?<=${lead}['"\\\s]{0,8})${escaped(value)}(?![A-Za-z0-9])`);
-  if (isLong) entry.patterns.add(value.length >= 12 ? escaped(value) : `(?<![A-Za-z0-9])${escaped(value)}(?![A-Za-z0-9])`);
+  if (isLong)
+    entry.patterns.add(value.length >= 12 ? escaped(value) : `(?<![A-Za-z0-9])${escaped(value)}(?![A-Za-z0-9])`);
   if (entry.shown === "***") entry.shown = shown;
   hidden.set(value, entry);
   known = null;
@@ -61,7 +62,9 @@ export function masked(text: string, keepsLength = false): string {
   const instead = (value: string, shown = "***"): string => (keepsLength ? "*".repeat(value.length) : shown);
   const longestFirst = () => [...hidden].sort(([one], [other]) => other.length - one.length);
   known ??= new RegExp([placeholder.source, ...longestFirst().flatMap(([, one]) => [...one.patterns])].join("|"), "g");
-  let result = text.replaceAll(known, (value) => (hidden.has(value) ? instead(value, hidden.get(value)?.shown) : value));
+  let result = text.replaceAll(known, (value) =>
+    hidden.has(value) ? instead(value, hidden.get(value)?.shown) : value,
+  );
   for (const form of credentialForms)
     result = result.replaceAll(form, (all, before: string, value: string) =>
       /^(?:masked-|[$*<])/.test(value) || isPlainValue(value) || readable.has(value) ? all : before + instead(value),

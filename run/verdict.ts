@@ -1,5 +1,5 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
-import { answersOfDownNodes, judge, type JudgeInput, type Verdict } from "../checker/index.js";
+import { answersOfDownNodes, hasCallWhileDown, judge, type JudgeInput, type Verdict } from "../checker/index.js";
 import type { History } from "../history/index.js";
 import { damageChecker } from "../nemesis/index.js";
 import { signaturesOf } from "../workloads/index.js";
@@ -29,6 +29,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     faults: answersOfDownNodes(history, reach) === null ? faults : [],
     samples,
     snapshots,
+    mayMissNodes: faults.length > 0 && test.on.isVirtual !== true && !hasCallWhileDown(history, reach),
     isVirtual: test.on.isVirtual === true,
     isOpaque: test.subject?.hasStatus === false,
   });

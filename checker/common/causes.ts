@@ -60,7 +60,7 @@ export const causes = {
       "docs/clients.md; a module: docs/system-module.md); minos check-system tests that",
   ],
   "answered-while-down": [
-    "not-applicable",
+    "infrastructure",
     "the clients got answers from a node that was down, so they talk to something else",
     "let the client dial the address that Minos gives it for its node, and not localhost, another node or a store of " +
       'its own; if its library fails over by itself, declare that with `"routes": true` in its answer to describe, or ' +

@@ -5,7 +5,7 @@ import { circumstancesIn, findingsOf, resultsIn } from "../findings.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
 import { smallGet, smallRun, type SmallOperation } from "../testing/small-run.js";
-import { answersOfDownNodes } from "./down-nodes.js";
+import { answersOfDownNodes, hasCallWhileDown } from "./down-nodes.js";
 
 /** It is requested at `from` − 3, confirmed at `from`, and asked to end at `until`. */
 function fault(number: number, node: string, from: number, until: number, evidence?: JsonValue): FaultEvent[] {
@@ -61,6 +61,12 @@ test.each<[string, Partial<SmallOperation>, Others]>([
   ["the client routes, and one server was up", { node: null }, [...killed, ...fault(1, "n2", 17, 30)]],
 ])("an answer does not count if %s", (_, one, others) => {
   expect(isFound(one, others)).toBe(false);
+});
+
+test("only a call to a node that is down can show that the clients talk to it", () => {
+  const refused = smallGet("k", null, 15, { outcome: "fail" });
+  const couldShow = (others: Others) => hasCallWhileDown(History.of(smallRun([refused], others)), declared);
+  expect([couldShow(killed), couldShow(fault(0, "n1>n2", 10, 20, {}))]).toEqual([true, false]);
 });
 
 const { input } = wholeRun({ operations: 240, unknownShare: 0 });

@@ -55,25 +55,28 @@ const common = (some: readonly Interval[], others: readonly Interval[]): readonl
     ),
   );
 
-/**
- * Why the clients cannot be talking to the nodes of this run, or null. It looks for an `ok` whose node was down from
- * its call to its answer. If the clients route, all nodes of `routesTo` must have been down.
- */
-export function answersOfDownNodes(
-  history: History,
-  { signatures = {}, routesTo = [] }: Pick<Observed, "signatures" | "routesTo">,
-): UnknownReason | null {
+type Declared = Pick<Observed, "signatures" | "routesTo">;
+
+/** The operations whose node was down at their call. If the clients route, all nodes of `routesTo` must have been down. */
+function* callsWhileDown(history: History, { signatures = {}, routesTo = [] }: Declared) {
   const times = downTimes(history.others);
   const ofServers = routesTo.map((node) => times.get(node) ?? []);
-  const outages = [...times, [null, ofServers.length === 0 ? [] : ofServers.reduce(common)] as const];
-  let [count, first] = [0, Infinity];
-  for (const [node, intervals] of outages)
+  for (const [node, intervals] of [...times, [null, ofServers.length === 0 ? [] : ofServers.reduce(common)] as const])
     for (const [fromNs, untilNs] of intervals)
-      for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++) {
-        if (history.node(index) !== node || history.outcome(index) !== "ok") continue;
-        if (history.completedNs(index) >= untilNs || signatures[history.function(index)]?.buffered === true) continue;
-        [count, first] = [count + 1, Math.min(first, index)];
-      }
+      for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++)
+        if (history.node(index) === node && signatures[history.function(index)]?.buffered !== true)
+          yield { index, isAnswered: history.outcome(index) === "ok" && history.completedNs(index) < untilNs };
+}
+
+/** Whether the run could have noticed that its clients talk to something else. */
+export const hasCallWhileDown = (history: History, declared: Declared): boolean =>
+  callsWhileDown(history, declared).next().done !== true;
+
+/** Why the clients cannot be talking to the nodes of this run, or null. It looks for an `ok` that came before its node did. */
+export function answersOfDownNodes(history: History, declared: Declared): UnknownReason | null {
+  let [count, first] = [0, Infinity];
+  for (const { index, isAnswered } of callsWhileDown(history, declared))
+    if (isAnswered) [count, first] = [count + 1, Math.min(first, index)];
   if (count === 0) return null;
   const [node, atS] = [history.node(first), (history.callNs(first) / 1e9).toFixed(1)];
   const when = node === null ? "all servers were" : count === 1 ? "its node was" : "their node was";

@@ -150,7 +150,7 @@ test("finds a ballot, a length and a hash that never change", () => {
 });
 
 test("a client that goes to another node, that calls a timed-out write failed, or never answers", () => {
-  const passedBy = { code: "not-applicable", cause: "answered-while-down", sentence: "n1 answered" } as const;
+  const passedBy = { code: "infrastructure", cause: "answered-while-down", sentence: "n1 answered" } as const;
   expect(tried({ verdict: { violations: [], unknown: [passedBy] } })).toEqual(["wrong: n1 answered"]);
   const late: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "request timed out", tookS: 0.5 };
   expect(tried({}, [late])).toEqual(["wrong: 1 write ended in `fail` with an error such as `request timed out`"]);
@@ -229,7 +229,7 @@ test("a write that timed out before it was sent may fail", () => {
 });
 
 test("advice for a compose file and a client command names their settings, and no field of a module", () => {
-  const passedBy = { code: "not-applicable", cause: "answered-while-down", sentence: "n1 answered" } as const;
+  const passedBy = { code: "infrastructure", cause: "answered-while-down", sentence: "n1 answered" } as const;
   const timedOut: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "timed out", tookS: 0.5 };
   const events = [...[...calls, timedOut].flatMap(operation), ...faults];
   const text = JSON.stringify(

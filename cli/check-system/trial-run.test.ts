@@ -18,7 +18,7 @@ test.each([
 test("only a client that routes gets a time in which all nodes are paused", async () => {
   const store = await systemNamed("store");
   const lastFault = (clientsRoute: boolean) => trialRunOf({ ...store, clientsRoute }, {}).file?.faults?.at(-1);
-  expect(lastFault(true)).toMatchObject({ kind: "pause", target: { by: "all" } });
+  expect(lastFault(true)).toMatchObject({ kind: "pause", target: { nodes: ["n1", "n2", "n3"] } });
   expect(lastFault(false)).toMatchObject({ kind: "partition" });
 });
 

@@ -15,12 +15,15 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
   const gapMs = 4 * electionTimeoutMs;
   const isFixed = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
   const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
-  const group = nodesOn(backendNamed(flags.on ?? "auto", system), flags.replication ?? flags.nodes ?? nodes);
+  const on = backendNamed(flags.on ?? "auto", system);
+  const group = nodesOn(on, flags.replication ?? flags.nodes ?? nodes);
   const [first, ...others] = group;
   if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
   const named = (node = first) => ({ by: "name", nodes: [node] });
   // A node without clients, such as a database, has another role, and must be tried too.
   const behind = group.find((node) => system.servers?.includes(node) === false);
+  const all = nodesOn(on, flags.nodes ?? nodes);
+  const servers = all.filter((node) => (system.routesTo ?? system.servers ?? all).includes(node));
   // Two followers may never talk to each other, but the first node talks to someone in its group.
   const links = others.flatMap((other) => [`${first}>${other}`, `${other}>${first}`]);
   const faults = [
@@ -29,8 +32,8 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
     { kind: "pause", target: named() },
     ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
     // Only this shows whether a client that routes, or one of a proxy, talks to these nodes. A kill of all might lose data.
-    ...(others.length > 0 && (system.clientsRoute === true || behind !== undefined)
-      ? [{ kind: "pause", target: { by: "all" } }]
+    ...(others.length > 0 && servers.length > 0 && (system.clientsRoute === true || behind !== undefined)
+      ? [{ kind: "pause", target: { by: "name", nodes: servers } }]
       : []),
   ].map((fault, index) => ({ ...fault, at_ms: quietMs + index * (for_ms + gapMs), for_ms }));
   const workload = system.defaults?.workload ?? workloadFor(system);

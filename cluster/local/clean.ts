@@ -38,7 +38,11 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
   const claims = removeDeadClaims();
   if (claims > 0) removed.push(`${claims} port ${claims === 1 ? "claim" : "claims"}`);
   const folders = removeDeadFolders();
-  return { removed: [...removed, ...folders.removed], kept: [...kept, ...folders.kept], failed: [...failed, ...folders.failed] };
+  return {
+    removed: [...removed, ...folders.removed],
+    kept: [...kept, ...folders.kept],
+    failed: [...failed, ...folders.failed],
+  };
 }
 
 /** The ids of the runs whose owner is dead while one of their processes lives. */

@@ -50,7 +50,10 @@ export function fateOfProcess(
   { pid, place = placeOfProcess(), bootId }: Pick<Owner, "pid" | "place"> & Partial<Pick<Owner, "bootId">>,
   isSame: () => boolean,
 ): Fate {
-  const [[machine, namespace = "", clock], [ownMachine, ownNamespace, ownClock]] = [place.split("_"), placeOfProcess().split("_")];
+  const [[machine, namespace = "", clock], [ownMachine, ownNamespace, ownClock]] = [
+    place.split("_"),
+    placeOfProcess().split("_"),
+  ];
   const hidden = (where: string): Fate => ({ is: "hidden", why: `its owner, process ${pid} ${where}, may be alive` });
   if (bootId !== operatingSystem.bootId()) {
     if (machine !== ownMachine) return hidden("of another machine or container");

@@ -9,7 +9,10 @@ import { namedSource } from "./named.js";
 import type { SystemChoice, SystemSource } from "./source.js";
 
 /** The source of the system that a plan or a command names. It loads nothing, and so it never fails. */
-export const sourceOf = (choice: SystemChoice): SystemSource => ({ ...kindOf(choice), load: () => loadWithSecrets(choice) });
+export const sourceOf = (choice: SystemChoice): SystemSource => ({
+  ...kindOf(choice),
+  load: () => loadWithSecrets(choice),
+});
 
 /** The options that may hold secrets, and their flags. */
 const withSecrets = { settings: "--set", client: "--client", program: "--program" } as const;

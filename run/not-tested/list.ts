@@ -21,6 +21,11 @@ const spots = {
     topic: "which node answered",
     sentence: "A node with wrong data that no client chose to ask: the clients route, so the history names no node.",
   },
+  otherCopy: {
+    id: "clients-reach-nodes",
+    isUnknown: true,
+    sentence: "The clients may talk to another copy of the system: no request went to a node that was down or paused.",
+  },
   noElection: {
     id: "elections",
     topic: "elections",
@@ -56,7 +61,7 @@ const spots = {
 } as const satisfies Record<string, NotTested>;
 
 export interface Evidence extends WitnessInput {
-  readonly system: WitnessInput["system"] & Pick<System, "electsLeaders">;
+  readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand">;
   readonly workload: WitnessInput["workload"] & Pick<Workload, "cannotSee">;
   /** The isolation level that the run requires. */
   readonly isolation?: string | undefined;
@@ -66,6 +71,8 @@ export interface Evidence extends WitnessInput {
   readonly samples: readonly Pick<StatusSample, "node" | "status">[];
   /** What the logs show, if the run has counted that. */
   readonly snapshots?: SnapshotCounts | undefined;
+  /** The run had faults, and none could show that the clients talk to something else. */
+  readonly mayMissNodes?: boolean;
   /** The nodes are programs that Minos sees only from outside. The terminal then shows only what was asked for. */
   readonly isOpaque?: boolean;
 }
@@ -91,7 +98,11 @@ export function testedIn(evidence: Evidence) {
     "partitions",
     ...searches.flatMap(({ left, wasTried }) => (wasTried ? (left?.id ?? []) : [])),
   ]);
-  const notTested = [...ofFaults, ...ofWorkload, ...always, ...notTestedByStatuses(evidence)].map(
+  // The terminal shows it only for a client command, which dials by itself.
+  const ofClient =
+    evidence.system.clientCommand === undefined ? {} : { topic: "whether the clients reach these nodes" };
+  const ofReach = evidence.mayMissNodes === true && !isOpaque ? [{ ...spots.otherCopy, ...ofClient }] : [];
+  const notTested = [...ofFaults, ...ofWorkload, ...ofReach, ...always, ...notTestedByStatuses(evidence)].map(
     ({ topic, ...entry }: NotTested): NotTested =>
       topic === undefined || (isOpaque && !asked.has(entry.id)) ? entry : { ...entry, topic },
   );
