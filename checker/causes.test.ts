@@ -25,6 +25,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "disk-full": [endingBy("disk-full"), /n1 exited .* because of this/, /df -i/],
   "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /memory limit/],
   "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
+  "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
   "node-not-back": [

@@ -21,6 +21,11 @@ export interface Evidence {
   readonly failure?: UnknownEnd | undefined;
   /** A disk of the node that has lacked space or inodes. */
   readonly fullDisk?: string | undefined;
+  /**
+   * When the interceptor saw that a signal interrupted a call; absent without an interceptor. At its exit, that was
+   * the node's last call, or one of another thread that the exit has ended.
+   */
+  readonly interruptedCall?: "recently" | "at-exit" | "not-seen";
   /** The user has declared that the node ends by design. */
   readonly mayExit?: boolean;
   readonly restartPolicy?: "always" | "on-failure" | undefined;
@@ -47,6 +52,8 @@ const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exc
 const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/i;
 const handledSignal =
   /\b(?:received|caught|got)\b.{0,30}(?:\bSIG(?:TERM|INT)\b|signal\W+(?:terminated|interrupt|15)\b)/i;
+/** Some kernels leave no trace of a call that is interrupted just as the interceptor answers it. */
+const interrupted = /\bEINTR\b|interrupted system call/i;
 const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
 
 /** The codes with which runtimes end after an uncaught exception. After another code, it was only logged. */
@@ -58,12 +65,14 @@ const unknown = (cause: Cause, why: string) => ({ is: "unknown", unknown: { caus
 /** Judges an end that Minos did not ask for. It is a violation only if Minos, the machine and the design are ruled out. */
 export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
   if (evidence.hasReason === true) return { is: "expected", as: "reason" };
-  return byMachine(end, evidence) ?? byDesign(end, evidence) ?? violation;
+  return byMachine(end, evidence) ?? byDesign(end, evidence) ?? byInterceptor(end, evidence) ?? violation;
 }
 
+const linesOf = (end: NodeEnd): readonly string[] =>
+  end.type === "panic" ? [end.line] : [...end.logTail, end.panic?.line ?? ""];
+
 function byMachine(end: NodeEnd, { failure, fullDisk }: Evidence): Judgement | null {
-  const lines = end.type === "panic" ? [end.line] : [...end.logTail, end.panic?.line ?? ""];
-  const says = (pattern: RegExp): boolean => lines.some((line) => pattern.test(line));
+  const says = (pattern: RegExp): boolean => linesOf(end).some((line) => pattern.test(line));
   if (fullDisk !== undefined) return unknown("disk-full", fullDisk);
   if (says(noSpace)) return unknown("disk-full", "its disk had no room, as its log says");
   if (end.type === "exited" && end.outside === "out-of-memory")
@@ -96,6 +105,15 @@ function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   return hasListened === false && !isDeclaredServer
     ? { is: "expected", as: "job" }
     : unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");
+}
+
+function byInterceptor(end: NodeEnd, { interruptedCall }: Evidence): Judgement | null {
+  if (interruptedCall === undefined) return null;
+  // A panic is written before the exit, so what the exit interrupts cannot have caused it.
+  const isLastCall = interruptedCall === "at-exit" && end.type === "exited" && end.panic === undefined;
+  return interruptedCall === "recently" || isLastCall || linesOf(end).some((line) => interrupted.test(line))
+    ? unknown("call-interrupted", "a signal had interrupted a call of it that waited for the interceptor")
+    : null;
 }
 
 /** How the program itself ended. A shell or an init reports signal n as code 128 + n, and a companion kills its node. */

@@ -28,6 +28,11 @@ export const causes = {
     "a node ended by a signal that Minos did not send",
     "find out who sent the signal: dmesg shows the kernel's OOM killer, and docker events another client of the engine",
   ],
+  "call-interrupted": [
+    "infrastructure",
+    "a node ended after a signal had interrupted a call behind the interceptor, which no local disk does",
+    "give the node's signal handlers SA_RESTART, or test it without crash points, as `--nemesis kill,power-cut` does",
+  ],
   "not-simulated": [
     "not-applicable",
     "a program needs something that virtual time does not simulate, or it never waits",

@@ -173,7 +173,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     kill: (node) => this.#kill(node),
     terminate: async (node) => this.member(node).end(this.shared.system.stopSignal),
     pause: async (node) => this.interceptors.pausing(node, () => this.member(node).pause()),
-    resume: async (node) => this.member(node).resume(),
+    resume: async (node) => {
+      this.interceptors.of(node)?.beforeResume(await this.member(node).pids("known"));
+      await this.member(node).resume();
+    },
     observe: async (node) => this.member(node).observe(),
     pids: async (node, how = "known") => this.member(node).pids(how),
   };

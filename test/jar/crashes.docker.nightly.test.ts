@@ -33,6 +33,15 @@ test("a supervisor hides no panic", async () => {
   expect(verdictOf(ended).summary).toMatch(/crash\. Node db panicked at .*: panic: a planted panic/);
 });
 
+test("a node whose timer interrupts a write behind the interceptor is not accused", async () => {
+  const ended = await runJar("timer-signal", short("deep", "12s"));
+  // Whether a signal meets a waiting call is a race, which the node may survive.
+  expect([
+    [0, undefined],
+    [2, "call-interrupted"],
+  ]).toContainEqual(causeOf(ended));
+});
+
 test("an exit after a pause is unknown under a restart policy", async () => {
   const ended = await runJarInCompose("three.yaml", [...short("pause", "8s"), "--set", "VARIANT=lease-exit"]);
   expect(causeOf(ended)).toEqual([2, "may-exit-by-design"]);

@@ -9,13 +9,11 @@ import { within } from "../../common/limit.js";
 import { panicAsNotice, type ExpectedExits, type NodeEnd } from "../../expected-exits.js";
 import type { NodeName } from "../../names.js";
 import type { InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
+import { Interruptions } from "./interruptions.js";
 import { complaintIn, interceptorFailureCode, interceptorProgram } from "./program.js";
 
 const answerWithinMs = 10_000;
 const maxLineLength = 1_000;
-
-/** A signal can interrupt a call that the interceptor has not received yet. No local disk does that. */
-const interrupted = /\bEINTR\b|interrupted system call/i;
 
 /** Where a container mounts the `folder` of its interceptor. */
 export const interceptorInside = "/.minos-interceptor";
@@ -55,6 +53,7 @@ export class NodeInterceptor {
   #hasToldDenial = false;
   /** This incarnation has met an injected error, or a failure of its interceptor. */
   #mayEnd = false;
+  #interruptions = new Interruptions();
 
   constructor(private readonly options: NodeInterceptorOptions) {
     this.folder = join(options.directory, "shared");
@@ -62,6 +61,9 @@ export class NodeInterceptor {
     writeFileSync(join(this.folder, "minos-interceptor"), this.#program);
     for (const name of [".", "minos-interceptor"]) chmodSync(join(this.folder, name), 0o755);
     this.#descriptor = openSync(this.folder, "r");
+    options.exits.addEvidence((node) =>
+      node === options.node ? { interruptedCall: this.#interruptions.evidence } : {},
+    );
   }
 
   async open(): Promise<void> {
@@ -104,6 +106,7 @@ export class NodeInterceptor {
   async pausing<T>(pause: () => Promise<T>): Promise<T> {
     const session = this.#session;
     if (session === null) return pause();
+    this.#interruptions.beforePause();
     await this.#inForce(session, this.#ask(session, "rest"));
     session.isPaused = true;
     try {
@@ -111,6 +114,11 @@ export class NodeInterceptor {
     } finally {
       void this.#ask(session, "work").then(() => (session.isPaused = false));
     }
+  }
+
+  /** Call this at the end of a pause, while the node's processes are still stopped. */
+  beforeResume(pids: readonly number[]): void {
+    this.#interruptions.beforeResume(pids);
   }
 
   /** Call this before anything that may kill the interceptor with its node. */
@@ -127,6 +135,7 @@ export class NodeInterceptor {
   beforeStart(): void {
     this.#hangUp();
     this.#mayEnd = false;
+    this.#interruptions = new Interruptions();
     this.#isEndExpected = false;
   }
 
@@ -139,8 +148,6 @@ export class NodeInterceptor {
     // The node starts through this program, so it cannot start without it.
     if (isExit && !this.#hasProgram())
       this.#fail(`has lost its program: ${join(this.folder, "minos-interceptor")} was removed or changed`);
-    else if ((isExit ? end.logTail : [end.line]).some((line) => interrupted.test(line)))
-      this.#fail("may have ended its node: a signal has interrupted a call (EINTR)");
   }
 
   /** Call this once, when the node is gone. */
@@ -204,6 +211,7 @@ export class NodeInterceptor {
     const number = Number(digits);
     if (event === "seen") report({ type: "seen", node, point });
     else if (event === "reached" && session.order?.number === number) this.#reach(session, session.order.act, point);
+    else if (event === "interrupted") this.#interruptions.note(point);
     else if (event === "ended") session.hasEnded = true;
     else if (event === "done") {
       session.waiting.get(number)?.(true);

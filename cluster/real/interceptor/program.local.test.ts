@@ -1,19 +1,17 @@
 // The interceptor's program around shell scripts, without a cluster.
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { ExpectedExits } from "../../expected-exits.js";
-import { nodeName, scratchFolder, whyNoInterceptors, type ClusterEvent, type InterceptorOrder } from "../../index.js";
+import { nodeName, scratchFolder, whyNoInterceptors, type InterceptorOrder } from "../../index.js";
 import { elapse, until } from "../../testing/until.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 
-async function behindInterceptor(
-  script: string,
-  order?: InterceptorOrder,
-  emit = (event: ClusterEvent): void => expect.unreachable(JSON.stringify(event)),
-) {
+const crash = { type: "exited", node: nodeName("n1"), code: 3, signal: null, expected: false, logTail: [] } as const;
+
+async function behindInterceptor(script: string, order?: InterceptorOrder) {
   const folder = scratchFolder("interceptor");
   const data = join(folder, "data");
   mkdirSync(data);
@@ -24,7 +22,7 @@ async function behindInterceptor(
     directory: join(folder, "interceptor"),
     report: ({ type, point }) => void points[type].add(point),
     exits,
-    emit,
+    emit: (event) => expect.unreachable(JSON.stringify(event)),
   });
   onTestFinished(() => {
     interceptor.close();
@@ -98,17 +96,49 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
     expect(["x1", "x2", "x3"].map(has)).toEqual([true, false, true]);
   });
 
-  test("takes the blame for a panic about an interrupted call, and for no other", async () => {
-    const events: ClusterEvent[] = [];
-    const { interceptor, exits, ended } = await behindInterceptor(":", undefined, (event) => void events.push(event));
-    await ended;
-    const typeOf = (line: string) => {
-      const panic = { type: "panic", node: nodeName("n1"), line } as const;
-      interceptor.inspect(panic);
-      return exits.judge(panic)[0]?.type;
-    };
-    expect(["bad index", "fsync: Interrupted system call"].map(typeOf)).toEqual(["panic", "notice"]);
-    expect(events).toMatchObject([{ type: "error", endsRun: true }]);
+  // Perl's handlers lack SA_RESTART. The interceptor receives nothing while it rests, so the signal meets a waiting call.
+  test.each([
+    ["says something else", 'print STDERR "short write"'],
+    ["ends without a word", ""],
+  ])("takes the blame for an interrupted call, if the program %s", async (_, complaint) => {
+    const perl = `$SIG{ALRM} = sub {}; open F, ">file"; select undef, undef, undef, 0.01 until -e "../go";
+      alarm 1; syswrite F, "x" and exit; chmod 0, "file"; ${complaint}; exit 3`;
+    const { interceptor, exits, ended, has } = await behindInterceptor(`exec perl -e '${perl}'`);
+    const failed = expect(ended).rejects.toMatchObject({ code: 3 });
+    await until("the file is open", () => has("file"));
+    expect(exits.judge(crash)).toEqual([crash]);
+    await interceptor.pausing(async () => {
+      mkdirSync(join(interceptor.folder, "../../go"));
+      await until(
+        "the write has failed",
+        () => (statSync(join(interceptor.folder, "../../data/file")).mode & 0o777) === 0,
+      );
+    });
+    await failed;
+    expect(exits.judge(crash)).toMatchObject([{ unknown: { cause: "call-interrupted" } }]);
+  });
+
+  test.each([
+    ["no handler", "", []],
+    ["a handler of SIGCONT", "$SIG{CONT} = sub {};", ["call-interrupted"]],
+  ])("blames itself after a pause only if a handler can run: %s", async (_, handler, causes) => {
+    const perl = `${handler} open F, ">file"; syswrite F, $$; select undef, undef, undef, 0.01 until -e "../go";
+      syswrite F, " "; exit 3`;
+    const { interceptor, exits, ended, has } = await behindInterceptor(`exec perl -e '${perl}'`);
+    const failed = expect(ended).rejects.toMatchObject({ code: 3 });
+    const pidOf = () => Number(has("file") && readFileSync(join(interceptor.folder, "../../data/file"), "utf8"));
+    const shows = (entry: string, text: string) => readFileSync(`/proc/${pidOf()}/${entry}`, "utf8").includes(text);
+    await until("the program runs", () => pidOf() > 0);
+    await interceptor.pausing(async () => {
+      mkdirSync(join(interceptor.folder, "../../go"));
+      await until("the write waits", () => shows("syscall", process.arch === "x64" ? "1 0x3 " : "64 0x3 "));
+      process.kill(pidOf(), "SIGSTOP");
+      await until("the program is stopped", () => shows("status", "(stopped)"));
+    });
+    interceptor.beforeResume([pidOf()]);
+    process.kill(pidOf(), "SIGCONT");
+    await failed;
+    expect(exits.judge(crash).flatMap((end) => ("unknown" in end ? [end.unknown?.cause] : []))).toEqual(causes);
   });
 
   test("ends by the signal of its program, and still serves a daemon", async () => {
