@@ -34,6 +34,21 @@ test.each(rowsOf("readers"))(
   },
 );
 
+/** The rows whose second exit code is the most that Minos can know. */
+const secondBest = [
+  // The numbers may also be ids of sessions, which need not rise.
+  "f1-numbers-fall.edn",
+];
+
+test.each(rowsOf("edges"))(
+  "minos check %s %s exits with the best of %s",
+  async (file, options = "", exits = "", text = "") => {
+    const exit = Number(exits.split(",")[secondBest.includes(file) ? 1 : 0]);
+    const answer = await check(`edges/${file}`, options.split(" ").filter(Boolean));
+    expect(answer).toMatchObject({ exit, printed: expect.stringContaining(text) as string });
+  },
+);
+
 test.each(rowsOf("unknown-outcomes"))(
   "minos check %s exits with %s, for a %s, and does not say: %s",
   async (file, exit, name = "", untrue = "") => {
