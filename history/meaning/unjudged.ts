@@ -33,12 +33,12 @@ export class Unjudged {
   take(name: string, extras: readonly Extra[], input: JsonValue, answer: JsonValue, place: string): void {
     const isWrite = writing.has(name);
     for (const extra of extras) this.#field(extra, false, isWrite, place);
-    if (!isWrite && !acknowledging.has(name) && name !== "lease-acquire" && name !== "put-entry") return;
+    if (!isWrite && !acknowledging.has(name) && name !== "lease-acquire") return;
     // A model compares written values as a whole.
     if (!takesValue.has(name) && name !== "cas")
       for (const field of fieldsIn(input) ?? [])
         if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#field(field, true, isWrite, place);
-    if (name !== "put-entry") for (const field of fieldsIn(answer) ?? []) this.#field(field, true, isWrite, place);
+    for (const field of fieldsIn(answer) ?? []) this.#field(field, true, isWrite, place);
   }
 
   /** Names something other than a field, once for each `subject`. */

@@ -15,6 +15,7 @@ import {
   type LogStep,
   type JsonValue,
   type Operation,
+  refusedAnswer,
 } from "../../history/index.js";
 
 export type Pair = readonly [offset: number, value: JsonValue];
@@ -91,7 +92,7 @@ export function validateLogOperation(operation: Operation): string | null {
         ? null
         : "a poll without an offset answers a map from keys to lists of [offset, value]";
     case "commit":
-      return isMapOf(input, isOffset) ? null : "commit takes a map from keys to offsets";
+      return isMapOf(input, isOffset) ? refusedAnswer(operation) : "commit takes a map from keys to offsets";
     case "list-committed":
       return isSilent || isMapOf(output, () => true) ? null : "list-committed answers a map from keys to offsets";
     case logTransaction:

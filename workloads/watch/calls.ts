@@ -1,6 +1,6 @@
 // The form of the functions of `watch`. docs/models.md describes them.
 import { watchFunctions, type EntryInput } from "../../cluster/index.js";
-import { fieldOf, type JsonValue, type Operation } from "../../history/index.js";
+import { fieldOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 
 /** The load sends no transactions, but a file may have them. */
 export const judgedFunctions = [...watchFunctions, "change-entries"];
@@ -95,7 +95,8 @@ export function problemOfAnswer({
   outcome,
   output,
 }: Pick<Operation, "function" | "input" | "outcome" | "output">): string | null {
-  if (outcome !== "ok" || name === "watch") return null;
+  if (outcome !== "ok") return null;
+  if (name === "watch") return refusedAnswer({ function: name, input, outcome, output });
   if (name !== "events") {
     const changes = (fieldOf(input, "changes") ?? []) as readonly EntryChange[];
     const isIdle = output === null && name !== "put-entry" && changes.every(([, value]) => value === null);
