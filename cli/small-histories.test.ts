@@ -34,8 +34,11 @@ test.each(rowsOf("readers"))(
   },
 );
 
-/** The rows whose second exit code is the most that Minos can know. */
+/** The rows whose verdict is unknown, though a better one is listed. */
 const secondBest = [
+  // The eventual models refuse an initial value.
+  "a1-counter-loses-its-start.edn",
+  "a4-set-keeps-first-element.edn",
   // The numbers may also be ids of sessions, which need not rise.
   "f1-numbers-fall.edn",
 ];

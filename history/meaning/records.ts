@@ -88,7 +88,12 @@ export function foundQueueEmpty(
 }
 
 /** What is wrong with the answer of a write, if its model would pass over a part that matters. */
-export function refusedAnswer({ function: called, input, outcome, output }: Pick<Operation, "function" | "input" | "outcome" | "output">): string | null {
+export function refusedAnswer({
+  function: called,
+  input,
+  outcome,
+  output,
+}: Pick<Operation, "function" | "input" | "outcome" | "output">): string | null {
   if (outcome !== "ok" || output === null) return null;
   const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(called)?.includes(name));
   for (const [name, value] of fields ?? []) {
