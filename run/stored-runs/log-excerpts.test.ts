@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { logFile, logTimesFile } from "../../cluster/index.js";
+import { logFile, logRestartsFile, logTimesFile } from "../../cluster/index.js";
 import { logExcerpt } from "./log-excerpts.js";
 
 const zeroMs = Date.parse("2025-01-14T03:12:07.000Z");
@@ -63,4 +63,10 @@ test("a node without a log, or with an empty one, has no excerpt", () => {
   expect(logExcerpt({ folder, node: "n1", zeroMs, causeNs: null })).toBeNull();
   writeFileSync(join(folder, logFile), "\n");
   expect(logExcerpt({ folder, node: "n1", zeroMs, causeNs: null })).toBeNull();
+});
+
+test("the excerpt of a crash has only the life in which the node ended", () => {
+  writeFileSync(join(folder, logFile), "one\ntwo\nthree\n");
+  writeFileSync(join(folder, logRestartsFile), `[4,${zeroMs + 1000}]\n[8,${zeroMs + 3000}]\n`);
+  expect(logExcerpt({ folder, node: "n1", zeroMs, causeNs: 2e9, isOneLife: true })?.lines).toEqual(["two"]);
 });

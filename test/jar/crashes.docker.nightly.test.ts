@@ -42,6 +42,15 @@ test("a node whose timer interrupts a write behind the interceptor is not accuse
   ]).toContainEqual(causeOf(ended));
 });
 
+test("a server behind a shell that ends with 0 is no job", async () => {
+  const cwd = temporaryFolder();
+  const command = ["/bin/sh", "-c", "/bin/plain /data :7001 & /bin/sleep 8"];
+  const services = { other: { image: "minos.local/jar", command, volumes: ["/data"] } };
+  const args = project(cwd, "exec /bin/plain /data :7001", { services });
+  const ended = await minos([...args, ...short("none", "10s")], { cwd });
+  expect(verdictOf(ended).summary).toMatch(/crash\. Node other exited at .* with code 0/);
+});
+
 test("an exit after a pause is unknown under a restart policy", async () => {
   const ended = await runJarInCompose("three.yaml", [...short("pause", "8s"), "--set", "VARIANT=lease-exit"]);
   expect(causeOf(ended)).toEqual([2, "may-exit-by-design"]);
