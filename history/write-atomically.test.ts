@@ -35,7 +35,7 @@ test("the draft names its writer, so that a clean-up can find it", () => {
     oldFile((path) => names.push(fs.readdirSync(join(path, "..")).sort())),
     "new",
   );
-  expect(names[0]?.map(writerOfDraft)).toEqual([null, process.pid]);
+  expect(names[0]?.map(writerOfDraft)).toEqual([null, { pid: process.pid, place: expect.any(String) }]);
 });
 
 test("a failed sync keeps the old file and leaves no draft", () => {

@@ -10,10 +10,11 @@ import { testedIn, type Evidence } from "./list.js";
 
 /** A step makes its events at a time in nanoseconds. Steps follow each other at 100 ms. */
 type Step = (time: number, place: number) => readonly HistoryEvent[];
+type Fields = Partial<{ key: JsonValue; node: string; input: JsonValue; isOk: boolean }>;
 const ms = 1e6;
 
 const operation =
-  (name: string, { key = "k" as JsonValue, node = "n1", input = null as JsonValue, isOk = true } = {}): Step =>
+  (name: string, { key = "k", node = "n1", input = null, isOk = true }: Fields = {}): Step =>
   (time, process) => [
     { type: "invoke", time, process, thread: 0, node, function: name, key, input },
     { type: isOk ? "ok" : "fail", time: time + ms, process, function: name, key, output: input },

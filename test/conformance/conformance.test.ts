@@ -18,7 +18,7 @@ function sampleOf(model: string): Sample {
 }
 
 describe.each(allModels)("%s", (model) => {
-  for (const rule of rules) test(`${rule.claim}`, () => expect(outcomeOf(model, rule).failures).toEqual([]));
+  for (const rule of rules) test(rule.claim, () => expect(outcomeOf(model, rule).failures).toEqual([]));
 });
 
 test("docs/models.md has these results (npx tsx tools/generated-docs.ts)", () =>

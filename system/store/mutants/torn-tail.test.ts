@@ -124,7 +124,8 @@ function verdictOf(read: Value): Verdict {
 test("the shipped store cuts the torn batch and reads what was durable", () => {
   const { result } = readAfterRestart(shipped, tornDirectory("shipped"));
   expect(result).toMatchObject({ function: "get", found: false });
-  expect(verdictOf(null).valid).toBe(true);
+  // The only write was never acknowledged, so this is no violation, and proves nothing either.
+  expect(verdictOf(null)).toMatchObject({ valid: "unknown", violations: [] });
 });
 
 test("M22 serves a value that no client wrote, and is caught", async () => {
