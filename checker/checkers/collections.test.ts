@@ -290,3 +290,8 @@ test("set: an initial element that no read shows is lost", () => {
     { class: "lost write", sentence: 'The set began with "b", and no read shows it.' },
   ]);
 });
+
+test("set: a history without a read, or without an acknowledged add, is unknown", () => {
+  const histories = [history([1, "add", "a", null, 0, 1]), history([2, "get", null, [], 2, 3])];
+  expect(histories.map((one) => checkSet(one, null).valid)).toEqual(["unknown", "unknown"]);
+});

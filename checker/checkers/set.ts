@@ -1,5 +1,6 @@
 // Reports every element of a set that is lost, stale, duplicated or from nowhere.
 import type { JsonValue, Operation } from "../../history/index.js";
+import { unknownReason } from "../common/causes.js";
 import { splitByKey } from "../common/keys.js";
 import { addsOrShowsElement, unknownUnlessWritten } from "../common/model-traits.js";
 import { show } from "../common/values.js";
@@ -27,7 +28,10 @@ export function checkSet(operations: readonly Operation[], initial: JsonValue): 
       counts[name] += found.filter(({ kind }) => kind === name).length;
     violations = violations.concat(violationsOf("set", found, own), lostFromStart("set", elements, own));
   }
-  return unknownUnlessWritten(resultOf("set", violations, counts), operations, initial, addsOrShowsElement);
+  const isRead = operations.some(({ function: name, outcome }) => outcome === "ok" && name === "get");
+  const unread = unknownReason("no-observation", "no read was answered, so no answer could show a lost element");
+  const unknown = isRead || violations.length > 0 ? [] : [unread];
+  return unknownUnlessWritten(resultOf("set", violations, counts, unknown), operations, initial, addsOrShowsElement);
 }
 
 /** The first initial element that no read shows. `trackElements` follows only those that some answer proves. */

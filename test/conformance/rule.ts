@@ -1,11 +1,20 @@
 // What the rules share: the subject of a rule, and the transformations of its sample.
 import { getOrCreate } from "../../checker/index.js";
 import type { Asked } from "../../plan/index.js";
+import { isNightly } from "../testing/cases.js";
 import { checked, type Answer, type Format } from "./formats.js";
 import type { Sample, Step } from "./samples.js";
 
 /** One format for each reader. The rule about formats tries the others. */
-export const readers: readonly Format[] = ["jsonl", "edn", "jepsen-txt", "porcupine"];
+export const readers: readonly Format[] = [
+  "jsonl",
+  "edn",
+  "porcupine",
+  ...(isNightly ? (["jepsen-txt"] as const) : []),
+];
+
+/** What the checker decides is the same behind each reader, so the day tries only Minos' own and Jepsen's. */
+export const someReaders = isNightly ? readers : readers.slice(0, 2);
 
 export type Verdicts = readonly Answer["verdict"][];
 export const notValid: Verdicts = ["violation", "unknown"];
@@ -30,7 +39,7 @@ export class Subject {
   }
 
   /** Requires one of these verdicts in each of the formats. */
-  expect(name: string, steps: readonly Step[], allowed: Verdicts, formats = readers, options?: Asked): void {
+  expect(name: string, steps: readonly Step[], allowed: Verdicts, formats = someReaders, options?: Asked): void {
     for (const format of formats) {
       const { verdict, text } = this.check(format, steps, options);
       if (!allowed.includes(verdict))
