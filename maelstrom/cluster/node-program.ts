@@ -3,7 +3,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import {
   ClusterError,
@@ -21,7 +21,7 @@ import {
 import { markedCommand, markOf, type RunProcesses } from "../../cluster/local/index.js";
 import { isWindows, launchOf, type Command } from "./command.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "./node.js";
-import { isNamedStateless } from "../guest/files/stateless-names.js";
+import { isNamedAsState } from "./state-names.js";
 
 export interface NodeProgramOptions extends NodeHooks {
   readonly command: Command;
@@ -90,8 +90,9 @@ export class NodeProgram implements ProgramNode {
   /** Minos does not see what a process reads, so it goes by the name. */
   stateFile(): string | undefined {
     try {
-      const entries = readdirSync(join(this.options.directory, "data"), { recursive: true, withFileTypes: true });
-      return entries.find((entry) => entry.isFile() && !isNamedStateless(entry.name))?.name;
+      const home = join(this.options.directory, "data");
+      const files = readdirSync(home, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+      return files.map(({ parentPath, name }) => relative(home, join(parentPath, name))).find(isNamedAsState);
     } catch {
       // The node has not started, or has just removed a folder.
       return undefined;

@@ -20,7 +20,7 @@ import type {
   Injection,
   Trigger,
 } from "../../nemesis/index.js";
-import { isNamedStateless } from "../guest/files/stateless-names.js";
+import { isNamedAsState } from "../cluster/state-names.js";
 import type { Traffic } from "./traffic.js";
 
 export interface ProgramsInside {
@@ -76,8 +76,8 @@ export class ProgramHost implements FaultHost {
         }));
       const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];
       const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
-      // In virtual time the node has read the file back, so only a name such as that of a log leaves a doubt.
-      if (file !== undefined && (this.run.cluster.runtime === undefined || isNamedStateless(file)))
+      // In virtual time the node has read the file back, so only its name can leave a doubt.
+      if (file !== undefined && (this.run.cluster.runtime === undefined || !isNamedAsState(file)))
         warnings.push(killedWarning(file));
       return { ...resultOf("rough-faults", [], undefined, unknownReasons), warnings };
     },

@@ -2,7 +2,7 @@
 //
 // Its first life does not show that: `if (existsSync(file))` may lead to a read, or to the removal of an old log.
 // So a copy of the node restarts on a copy of its disk, on a clock of its own. A file holds state if that restart
-// reads bytes from it, and the node could not have made them anew.
+// reads bytes from it that the node could not have made anew, and then sends other messages than on an empty disk.
 import { basename, relative } from "node:path";
 import { EventQueue } from "../../cluster/simulation/index.js";
 import { createRandom } from "../../history/index.js";
@@ -43,34 +43,39 @@ export class StateProbe {
 
   #probe(): string | undefined {
     const [present, copy] = [this.disk.files(), this.disk.copy({ isEmpty: false })];
-    // Some programs read a file only when a request needs it.
-    const restarted = this.#start(copy, this.#inputs.slice(1).join(""));
+    const restarted = this.#start(copy);
     const read = [...copy.filesRead]
       .map((path) => relative(copy.home, path))
-      .filter((path) => present.get(path)?.length);
+      .filter((path) => present.has(path) || restarted.files.has(path));
     if (read.length === 0) return undefined;
-    const fresh = this.#start(this.disk.copy({ isEmpty: true }), "");
+    const fresh = this.#start(this.disk.copy({ isEmpty: true }));
+    // A program may read its old log or its statistics, and nobody else learns of it.
+    if (restarted.sent === fresh.sent) return undefined;
     // A pid, a lock and default settings are the same after every start. A count of the starts is not.
-    const path = read.find((one) => differs(one, present, this.#afterInit) || differs(one, restarted, fresh));
+    const path = read.find(
+      (one) => differs(one, present, this.#afterInit) || differs(one, restarted.files, fresh.files),
+    );
     return path && basename(path);
   }
 
-  /** Returns the files as they are after `init`. */
-  #start(disk: GuestDisk, laterInput: string): Files {
+  /** Returns the files as they are after `init`, and what the copy has sent in answer to all input. */
+  #start(disk: GuestDisk): { readonly files: Files; readonly sent: string } {
     const clock = new EventQueue();
-    const unheard = { onOutput: () => undefined, onError: () => undefined, onEnd: () => undefined };
-    const guest = startGuest({ program: this.program, disk, clock, random: createRandom(0, "probe"), ...unheard });
-    const give = (text = ""): void => {
-      if (text === "") return;
-      const untilNs = clock.nowNs + phase.durationNs;
-      clock.after(0, () => guest.input(text));
+    let sent = "";
+    const hooks = { onOutput: (text: string) => void (sent += text), onError: () => undefined, onEnd: () => undefined };
+    const guest = startGuest({ program: this.program, disk, clock, random: createRandom(0, "probe"), ...hooks });
+    const give = (text: string, atNs: number): void => {
+      const untilNs = atNs + phase.durationNs;
+      clock.at(atNs, () => guest.input(text));
       for (let left = phase.maxEvents; left > 0 && (clock.nextNs ?? Infinity) < untilNs; left -= 1) clock.step();
     };
-    give(this.#inputs[0]);
+    give(this.#inputs[0] ?? "", 0);
     const files = disk.files();
-    give(laterInput);
+    // Some programs read a file only when a request needs it.
+    give(this.#inputs.slice(1).join(""), phase.durationNs);
     guest.kill();
-    return files;
+    // Work on the disk takes time, so the times in the messages differ in any case.
+    return { files, sent: sent.replaceAll(/\d{12,}(?:\.\d+)?/g, "") };
   }
 }
 
