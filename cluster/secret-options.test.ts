@@ -1,13 +1,15 @@
 // Secrets in settings and commands are masked, harmless values stay readable, and a rerun gets its secrets back.
 // All values are made up. Each test has its own, because a process never forgets a secret.
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { hideVariables } from "../docker/compose/file/secrets.js";
 import { masked, maskedValue } from "../history/index.js";
 import { chosenSettings } from "../plan/settings.js";
 import { quotedForPosix } from "../run/command-line.js";
+import { maskLogs } from "../run/stored-runs/log-excerpts.js";
+import { runDirectoryAt } from "../run/stored-runs/results-folder.js";
 import { hideCommand, hideSetting, keepSecretsOf, unmasked } from "./secret-options.js";
 
 let cache = "";
@@ -19,7 +21,8 @@ afterEach(() => {
 
 test.each([
   ["TOKEN=amber1 ./client", "amber1"],
-  ["ANYTHING=birchbark ./client", "birchbark"],
+  ["ANYTHING=birch8ark ./client", "birch8ark"],
+  ["ANYTHING=topsecret ./client", "topsecret"],
   ["env DB_PASS='cedar two' ./client", "cedar two"],
   ["API_KEY=dune,tail ./client", "tail"],
   ["./client --password elm4", "elm4"],
@@ -44,6 +47,9 @@ test.each([
   "python3 -u client.py --keys 8 -p 5432",
   "PYTHONPATH=lib READS=stale CACHE_SECONDS=1 ./client http://db:8080/items",
   "TOKEN=$FROM_OUTSIDE ./client",
+  "STORAGE=rocksdb CODEC=lz4 TREE=WiredTiger JAVA_OPTS=-Xmx1g SEGMENT=1048576 BROKER=http://kafka:9092 ./client",
+  "USE_TOKENS=no NUM_TOKENS=256 ./client --auth none",
+  "mkdir -p data && cargo run -p client -- -port 7001 -prefix=a1b2c3 --key counter",
 ])("the command %s stays readable", (command) => {
   hideCommand(command);
   expect(masked(command)).toBe(command);
@@ -59,8 +65,31 @@ test("a setting stays readable if it is a declared choice or plainly harmless, a
   expect(masked("login with oleander failed on q7")).toMatch(/^login with masked-\w{8} failed on q7$/);
 });
 
+test("a secret that is a word garbles no message, path or option, and neither does a fencing token", () => {
+  for (const word of ["stale", "minos", "quinoa"]) hideSetting("PASSWORD", word);
+  const text = "stale read with token=1234567; minos run --quinoa --compose examples/quinoa/quinoa.yaml";
+  expect(masked(text)).toBe(text);
+  expect(masked("PASSWORD=stale, but quinoa is wrong")).not.toMatch(/stale|quinoa/);
+});
+
+test("the logs of clients and nodes lose a secret, also as JSON or a URL spells it, and keep their offsets", () => {
+  const secret = 'zin"nïa 19';
+  hideSetting("PASSWORD", secret);
+  const logs = ["client", "nodes/n1"].map((folder) => join(cache, folder, "log.txt"));
+  const text = `${secret} ${JSON.stringify(secret)} ${encodeURIComponent(secret)}`;
+  for (const log of logs) {
+    mkdirSync(dirname(log), { recursive: true });
+    writeFileSync(log, text);
+  }
+  maskLogs(runDirectoryAt(cache));
+  for (const log of logs) {
+    expect(readFileSync(log, "utf8")).toMatch(/^[*" ]+$/);
+    expect(statSync(log).size).toBe(Buffer.byteLength(text));
+  }
+});
+
 test("a document keeps its names and its data, and loses the secrets in its messages", () => {
-  hideSetting("WHAT", "poppyseed");
+  hideSetting("SECRET", "poppyseed");
   const data = { kind: "poppyseed", class: "a poppyseed", input: "password=quince" };
   const said = { error: "poppyseed", lines: ["dial redis://:rowan13@db", '{"password":"sage14"}'] };
   expect(maskedValue({ ...data, ...said })).toEqual({

@@ -18,12 +18,24 @@ import { UsageError } from "./usage-error.js";
 
 /** Any name may hold a secret. So we list the names that do not: those that choose a behaviour, a size or a place. */
 const harmlessName =
-  /(?:path|(?:^|[_-])(?:variant|mode|level|read|write|consistency|isolation|durability|f?sync|ack|engine|bug|mistake|version|tag|image|env|size|byte|limit|timeout|ms|folder|dir|file|home|host|port))s?$/i;
+  /(?:path|opt|option|flag|(?:^|[_-])(?:variant|mode|level|read|write|consistency|isolation|durability|f?sync|ack|engine|arg|bug|mistake|version|tag|image|env|size|byte|limit|timeout|ms|folder|dir|file|home|host|port))s?$/i;
+/** Under these names, even a word or a number may be a secret. */
+const unclearName = /^name$|(?:^|[_-])(?:key|pin|salt|licen[cs]e)$|pw$/i;
+
+/** Secrets look random. Other values are up to three words (`WiredTiger`), a name (`lz4`), a quantity or an address. */
+const ordinaryValues = [
+  /^(?!.*(?:[Ss]ecret|SECRET|[Pp]assw|PASSW))(?=.{0,20}$)(?:(?:[A-Z]?[a-z]+|[A-Z]{2,})[_.-]?){1,3}$/,
+  /^(?:[a-z]{1,4}\d|[\d.]{1,12}[a-z%]{0,3})$/i,
+  /^(?:\w+:\/\/)?[\w.-]*:\d{1,5}(?:\/[a-z]*)?$/,
+];
 
 const isPath = (value: string): boolean => /^\.{0,2}\/.+\//.test(value) && existsSync(dirname(value));
 
-const isHarmless = (name: string, value: string): boolean =>
-  !isSecretName(name) && (isPlainValue(value) || isPath(value) || harmlessName.test(name));
+function isHarmless(name: string, value: string): boolean {
+  if (isSecretName(name)) return false;
+  const isOrdinary = !unclearName.test(name) && ordinaryValues.some((form) => form.test(value));
+  return isOrdinary || isPath(value) || harmlessName.test(name);
+}
 
 const folder = (): string => join(cacheFolder(), "secrets");
 const variableOf = (name: string): string => `MINOS_${name.replace("-", "_").toUpperCase()}`;
@@ -50,7 +62,8 @@ function placeholderOf(value: string): string {
 function hideFound(value: string, before: string, isNeeded: boolean): void {
   const variable = /^\$\{?(\w+)\}?$/.exec(value)?.[1];
   if (variable !== undefined) hideFound(process.env[variable] ?? "", before, false);
-  else if (value !== "" && !value.startsWith("$")) hide(value, before, isNeeded ? placeholderOf(value) : undefined);
+  else if (value !== "" && !value.startsWith("$") && !isPlainValue(value))
+    hide(value, before, isNeeded ? placeholderOf(value) : undefined);
 }
 
 function hideForms(text: string, forms: readonly RegExp[], isNeeded: boolean): void {
@@ -68,17 +81,17 @@ export function hideSetting(name: string, value: string, isNeeded = true): void 
 export const hideCredentials = (value: string, isNeeded = false): void => hideForms(value, credentialForms, isNeeded);
 
 const assignment = /(?<![^\s;&(])([A-Za-z_]\w*)=(?:'([^']*)'|"([^"]*)"|([^\s;&|'"]+))/g;
-/** `-p secret`, `-u user:secret` and `user:secret@host`. */
-const shortForms = [
-  /((?<=\s)-p ?['"]?)(?!\d{1,5}\b)([^\s'"]+)/g,
-  /((?<=\s)(?:-u|--user)[ =]['"]?[\w.-]+:)([^\s'"]+)/g,
-  /(\w:)([^\s/:'"]+)(?=@)/g,
-];
+/** `-u user:secret` and `user:secret@host`. */
+const logins = [/((?<=\s)(?:-u|--user)[ =]['"]?[\w.-]+:)([^\s'"]+)/g, /(\w:)([^\s/:'"]+)(?=@)/g];
+/** These often mean something else, as in `mkdir -p data` or `-port`. */
+const unclearOptions = /((?<=\s)(?:-p ?|--key[ =])['"]?)([^\s'"]+)/g;
 
 /** Hides the secrets in a shell command, and those in the environment that it inherits and may quote. */
 export function hideCommand(command: string): void {
   for (const [, name = "", ...values] of command.matchAll(assignment)) hideSetting(name, values.join(""));
-  hideForms(command, [...credentialForms, ...shortForms], true);
+  hideForms(command, [...credentialForms, ...logins], true);
+  for (const [, option = "", value = ""] of command.matchAll(unclearOptions))
+    if (!isHarmless("", value.replace(/=.*/, ""))) hideFound(value, option, true);
   hideEnvironment(process.env);
 }
 

@@ -7,9 +7,9 @@ const secretName = new RegExp(secretWord, "i");
 /** Whether a name such as `DB_PASS` announces a secret. Other names may hold one too. */
 export const isSecretName = (name: string): boolean => secretName.test(name);
 
-/** A switch or a small number, with or without a unit. */
+/** A switch, or a number that is too short for a PIN. It is no secret, whatever its name. */
 export const isPlainValue = (value: string): boolean =>
-  /^(?:true|false|yes|no|on|off|none|null|auto|\d{1,5}(?:\.\d+){0,2}[a-z%]{0,3})$/i.test(value);
+  /^(?:true|false|yes|no|on|off|enabled|disabled|none|null|auto|\d{1,3}(?:m?s|m|h)?)$/i.test(value);
 
 /** What stands for a secret that a rerun needs. Any other becomes `***`. */
 export const placeholder = /masked-[\da-f]{8}/g;
@@ -20,7 +20,7 @@ const word = String.raw`((?<=')[^'\\\n][^'\n]*|(?<=")[^"\\\n][^"\n]*|[^\s'"&,;\\
 export const credentialForms: readonly RegExp[] = [
   String.raw`(://[^\s/:@]{0,256}:)([^\s/'"]{1,256})(?=@)`,
   String.raw`(${secretWord}[\w-]{0,32}(?:=['"]?|": ?"))${word}`,
-  String.raw`(--(?:[\w-]{0,32}${secretWord}[\w-]{0,32}|key) +['"]?)(?!-)${word}`,
+  String.raw`(--[\w-]{0,32}${secretWord}[\w-]{0,32} +['"]?)(?!-)${word}`,
   String.raw`((?:authorization|password|cookie|api-key|\bx-[\w-]{0,32}${secretWord}): ?(?:(?:bearer|basic|token) )?|\bbearer )(?!(?:bearer|basic|token) )${word}`,
 ].map((source) => new RegExp(source, "gi"));
 
@@ -30,17 +30,33 @@ let known: RegExp | null = null;
 
 const escaped = (text: string): string => text.replaceAll(/[^\w\s]/g, (one) => (one > "~" ? one : `\\${one}`));
 
+/** The passwords of examples, and the words of verdicts. A mask for them would garble commands and messages. */
+const commonWord =
+  /^(?:minos|test|admin|root|user|password|example|postgres|mysql|redis|client|read|write|stale|lost|valid|unknown)$/i;
+
+/** Matches a value that appears without its name. A word must stand alone, and not in a path, an option or a name. */
+function patternOf(value: string): string {
+  if (/^[a-z]{1,11}$/i.test(value)) return String.raw`(?<![\w/.-])${value}(?![\w/-]|\.\w)`;
+  return value.length >= 12 ? escaped(value) : `(?<![A-Za-z0-9])${escaped(value)}(?![A-Za-z0-9])`;
+}
+
+/** The value as JSON, a shell and a URL quote it, each also as the bytes of a log. */
+function spellingsOf(value: string): readonly string[] {
+  const inUrl = encodeURIComponent(Buffer.from(value).toString());
+  const texts = [value, JSON.stringify(value).slice(1, -1), value.replaceAll("'", String.raw`'\''`), inUrl];
+  return texts.flatMap((text) => [text, Buffer.from(text).toString("latin1")]);
+}
+
 /**
- * From now on, `value` is shown as `shown`. A short value is masked only behind the text `before`, such as `PIN=`,
- * because elsewhere it is more likely something else.
+ * From now on, `value` is shown as `shown`. A short or common value is masked only behind the text `before`, such as
+ * `PIN=`, because elsewhere it is more likely something else.
  */
 export function hide(value: string, before: string, shown = "***"): void {
   const lead = escaped(before.replace(/['"\s]+$/, ""));
-  const isLong = value.length >= (isSecretName(before) && !isPlainValue(value) ? 4 : 6);
+  const isRare = value.length >= (isSecretName(before) && /\D/.test(value) ? 4 : 6) && !commonWord.test(value);
   const entry = hidden.get(value) ?? { patterns: new Set(), shown };
   if (lead !== "") entry.patterns.add(String.raw`(?<=${lead}['"\\\s]{0,8})${escaped(value)}(?![A-Za-z0-9])`);
-  if (isLong)
-    entry.patterns.add(value.length >= 12 ? escaped(value) : `(?<![A-Za-z0-9])${escaped(value)}(?![A-Za-z0-9])`);
+  if (isRare) for (const spelling of spellingsOf(value)) entry.patterns.add(patternOf(spelling));
   if (entry.shown === "***") entry.shown = shown;
   hidden.set(value, entry);
   known = null;
@@ -52,7 +68,8 @@ export const keepReadable = (value: string): void => void readable.add(value);
 /** A client inherits the environment, and may quote it in an error. */
 export function hideEnvironment(environment: Readonly<Record<string, string | undefined>>): void {
   for (const [name, value = ""] of Object.entries(environment))
-    if (isSecretName(name) && value.length >= 8 && !value.startsWith("/")) hide(value, `${name}=`);
+    if (isSecretName(name) && value.length >= 8 && !/^(?:\/|\d+$)/.test(value) && !isPlainValue(value))
+      hide(value, `${name}=`);
 }
 
 export const hiddenValues = (): readonly string[] => [...hidden.keys()];
@@ -63,11 +80,14 @@ export function masked(text: string, keepsLength = false): string {
   const longestFirst = () => [...hidden].sort(([one], [other]) => other.length - one.length);
   known ??= new RegExp([placeholder.source, ...longestFirst().flatMap(([, one]) => [...one.patterns])].join("|"), "g");
   let result = text.replaceAll(known, (value) =>
-    hidden.has(value) ? instead(value, hidden.get(value)?.shown) : value,
+    value.startsWith("masked-") ? value : instead(value, hidden.get(value)?.shown),
   );
+  // A number that nobody has declared a secret is more likely a fencing token.
   for (const form of credentialForms)
     result = result.replaceAll(form, (all, before: string, value: string) =>
-      /^(?:masked-|[$*<])/.test(value) || isPlainValue(value) || readable.has(value) ? all : before + instead(value),
+      /^(?:masked-|[$*<]|[\d.]+\W*$)/.test(value) || isPlainValue(value) || readable.has(value)
+        ? all
+        : before + instead(value),
     );
   return result;
 }

@@ -11,6 +11,7 @@ import { Execution } from "./execution.js";
 import { unknownName } from "./exit-code.js";
 import { untilInterrupted } from "./interrupt.js";
 import { judgeRun } from "./judge-run.js";
+import { maskLogs } from "./stored-runs/log-excerpts.js";
 import { watchMachine } from "./machine-load.js";
 import { prepare, withKindsLoaded } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
@@ -122,6 +123,7 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
   const cluster = await on.create(clusterOptions);
   const cpuBefore = process.cpuUsage();
   const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
+    maskLogs(directory);
     if (!folder.hasBooted) await assertClocksHarmless(on, clusterOptions, input.signal, error);
     throw explainBootFailure(directory.path, error);
   });

@@ -1,7 +1,7 @@
 // Polls the status of every node, and writes it to `nodes/<n>/status.jsonl`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../history/index.js";
+import { masked, messageOf } from "../../history/index.js";
 import type { Cluster } from "../cluster.js";
 import { withLimit } from "../common/limit.js";
 import { LimitedFile } from "./limited-file.js";
@@ -108,7 +108,7 @@ async function takeSample(
   const { cluster, signal, nowNs } = options;
   const answer = await withLimit(signal, answerTimeoutMs, (limited) => cluster.status(node, limited)).then(
     (status) => ({ status, error: null }),
-    (error: unknown) => ({ status: null, error: messageOf(error) }),
+    (error: unknown) => ({ status: null, error: masked(messageOf(error)) }),
   );
   // Observing may be slow. With a later time, the status would show a replica that lags.
   const answeredNs = nowNs();

@@ -1,7 +1,8 @@
 // Tells a file of state by its name, where nothing else can. A wrong yes brings kills that accuse a correct program,
 // and a wrong no only leaves kills untested, which the verdict says.
 
-const ofState = /state|stor(?:e|age)|data|db|raft|paxos|snap|vote|persist|checkpoint|(?<![a-z])(?:wal|term|kv)(?![a-z])/i;
+const ofState =
+  /state|stor(?:e|age)|data|db|raft|paxos|snap|vote|persist|checkpoint|(?<![a-z])(?:wal|term|kv)(?![a-z])/i;
 const ofOthers = /\.(?:log|out|err|pid|lock)$|logs?\.txt$|debug|trace|stderr|dump|metric|config/i;
 
 /** `path` leads from the node's folder to the file. */

@@ -62,9 +62,17 @@ test.each([
   ["a log that is read at the start", `cache = read("a")`, append],
   ["a log that is read and then emptied", `cache = read("a"); fs.writeFileSync("a", "")`, append],
   ["a file that is read when a request needs it", "", `cache ??= read("a"); ${append}`],
-  ["a file that is replaced", `fs.readFile("a", "utf8", (_, text) => (cache = text))`, `fs.writeFileSync("b", line); fs.renameSync("b", "a")`],
+  [
+    "a file that is replaced",
+    `fs.readFile("a", "utf8", (_, text) => (cache = text))`,
+    `fs.writeFileSync("b", line); fs.renameSync("b", "a")`,
+  ],
   ["a file in a listed folder", `cache = fs.readdirSync(".").map(read)`, append],
-  ["a file that is read under another name", `if (fs.existsSync("b")) fs.renameSync("b", "a"); cache = read("a")`, `fs.appendFileSync("b", line)`],
+  [
+    "a file that is read under another name",
+    `if (fs.existsSync("b")) fs.renameSync("b", "a"); cache = read("a")`,
+    `fs.appendFileSync("b", line)`,
+  ],
   ["a count of the starts", `fs.writeFileSync("a", (cache = String(Number(read("a")) + 1)))`, ""],
 ])("%s is state", async (_, atStart, onRequest) => {
   expect(await stateFileOf(atStart, onRequest)).toBe("a");

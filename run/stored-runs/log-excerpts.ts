@@ -60,11 +60,12 @@ export function logExcerpt({ folder, node, zeroMs, causeNs, isOneLife = false }:
 /** Masks the secrets in a run's logs, because a later report no longer knows them. Each line keeps its offset. */
 export function maskLogs(directory: RunDirectory): void {
   if (hiddenValues().length === 0) return;
-  for (const name of ["compose.log", ...storedNodes(directory).map((node) => join("nodes", node, logFile))]) {
+  const ofNodes = storedNodes(directory).map((node) => join("nodes", node, logFile));
+  for (const name of ["compose.log", join("client", logFile), ...ofNodes]) {
     const file = join(directory.path, name);
     const text = statSync(file, { throwIfNoEntry: false })?.isFile() === true ? readFileSync(file, "latin1") : "";
     const without = masked(text, true);
-    if (without !== text) writeFileSync(file, without, "latin1");
+    if (without !== text) writeFileSync(file, without, { encoding: "latin1", flag: "r+" });
   }
 }
 
