@@ -21,7 +21,7 @@ import {
 import { markedCommand, markOf, type RunProcesses } from "../../cluster/local/index.js";
 import { isWindows, launchOf, type Command } from "./command.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "./node.js";
-import { isNamedAsState } from "./state-names.js";
+import { isNamedAsState } from "../rough/state-names.js";
 
 export interface NodeProgramOptions extends NodeHooks {
   readonly command: Command;

@@ -20,7 +20,7 @@ import type {
   Injection,
   Trigger,
 } from "../../nemesis/index.js";
-import { isNamedAsState } from "../cluster/state-names.js";
+import { isNamedAsState } from "./state-names.js";
 import type { Traffic } from "./traffic.js";
 
 export interface ProgramsInside {
