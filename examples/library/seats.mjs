@@ -25,6 +25,7 @@ const seats = defineWorkload({
   name: "seats",
   functions: ["book"],
   reads: [],
+  effects: { book: ({ output }) => output === true },
   // Several clients want each seat.
   begin: () => ({ next: ({ random, asked }) => ({ function: "book", input: random.integer(0, asked) }) }),
   finalReads: (keys) => keys.map((key) => ({ function: "book", key, input: 0 })),
