@@ -96,6 +96,8 @@ export interface Power {
   cut(node: NodeName, how: PowerCut): Promise<Marker>;
   /** How long ago the node had last changed a file with data, before its last cut. Null: there was none. Undefined: unknown. */
   writtenMsAgo?(node: NodeName): number | null | undefined;
+  /** For each cut so far: how long ago the node had changed the newest of the files that it read again after that cut. */
+  readBackMsAgo?(node: NodeName): Promise<readonly number[]>;
 }
 
 /** The limits of a node's processors, memory and disk. */
@@ -163,8 +165,6 @@ export interface ProcessObservation {
   readonly cpuTimeMs: number | null;
   /** Memory in use, if it is cheap to read. */
   readonly residentBytes?: number | null;
-  /** The node is not asked for its status, so it may use no CPU time while it runs. */
-  readonly mayIdle?: boolean;
   readonly exitCode: number | null;
   readonly exitSignal: string | null;
   /** Whether the kernel killed the process for lack of memory. Absent if unknown. */

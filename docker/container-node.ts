@@ -16,8 +16,8 @@ import { ask, EngineError, inspect, startLimit } from "./engine.js";
 import { endsContainer, type ContainerEvent } from "./events.js";
 import { ContainerLog } from "./log.js";
 import { NodeLimits, type NodeLimitsOptions } from "./node-limits.js";
-import { cpuTimeOfTree, diskPathsOf, isFrozen, readCgroups, throttledTime, treeOf } from "./process.js";
-import { continueProcesses, processesOf, stopProcesses } from "./signals.js";
+import { cpuTimeOf, diskPathsOf, isFrozen, processesOf, readCgroups, throttledTime } from "./process.js";
+import { continueProcesses, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
   readonly follower: LogFollower;
@@ -217,7 +217,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
       state: never ? "never-started" : ended ? "exited" : paused ? "paused" : "running",
       pid,
       incarnation: never ? null : `${Id.slice(0, 12)} started ${State.StartedAt}`,
-      cpuTimeMs: pid === null ? null : cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeOfTree(pid),
+      cpuTimeMs: cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeOf(cgroups),
       throttledMs: cgroups === null ? (engineStats?.throttledMs ?? null) : throttledTime(cgroups),
       outOfMemory: ended && !never && (this.#incarnation?.outOfMemory ?? false),
       exitCode: never || !ended || signal !== null ? null : State.ExitCode,
@@ -225,10 +225,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     };
   }
 
-  async pids(how: "known" | "search"): Promise<readonly number[]> {
-    if (how === "known") return (this.#cgroups && processesOf(this.#cgroups)) ?? [];
-    const { Id, State } = await this.inspect();
-    return readCgroups(State.Pid, Id) === null ? [] : treeOf(State.Pid);
+  async pids(): Promise<readonly number[]> {
+    return (this.#cgroups && processesOf(this.#cgroups)) ?? [];
   }
 
   /** Asks the engine for CPU times, for hosts whose own kernel does not run the container. */

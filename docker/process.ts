@@ -1,10 +1,13 @@
 // Reads a container's processes from the host's kernel. The answers are null if the host cannot see
 // them, as with an engine in a virtual machine. Reads take microseconds and are synchronous.
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import type Docker from "dockerode";
-import { namesIn, parseCgroups, parseThrottling, readProcess, readText, type Cgroups } from "../cluster/index.js";
+import { parseCgroups, parseThrottling, readProcess, readText, type Cgroups } from "../cluster/index.js";
 
 const root = "/sys/fs/cgroup";
-const maxProcesses = 1_000;
+/** The limit of nested control groups to search. */
+const maxGroups = 1_000;
 
 /** The control groups of a process; null if it does not belong to this container. */
 export function readCgroups(pid: number, containerId: string): Cgroups | null {
@@ -59,23 +62,33 @@ export function throttledTime(cgroups: Cgroups): number | null {
   return null;
 }
 
-/** User and system time of a process and its descendants. The first process is only an init. */
-export function cpuTimeOfTree(pid: number): number | null {
-  if (readProcess(pid) === null) return null;
-  return treeOf(pid).reduce((sum, one) => sum + (readProcess(one)?.cpuTimeMs ?? 0), 0);
+/** User and system time of all processes of a container. */
+export const cpuTimeOf = (cgroups: Cgroups): number | null =>
+  processesOf(cgroups)?.reduce((sum, pid) => sum + (readProcess(pid)?.cpuTimeMs ?? 0), 0) ?? null;
+
+/** The processes of a control group and its subgroups; null if none are visible. */
+export function processesOf(cgroups: Cgroups): readonly number[] | null {
+  for (const root of foldersOf(cgroups, "freezer")) {
+    const processes = listProcesses(root);
+    // The kernel lists processes of other namespaces as 0, and signalling 0 would hit us.
+    if (processes.length > 0) return processes.includes(0) ? null : processes;
+  }
+  return null;
 }
 
-/** A process and its descendants. */
-export function treeOf(pid: number): readonly number[] {
-  const tree = [pid];
-  for (const one of tree) if (tree.length < maxProcesses) tree.push(...childrenOf(one));
-  return tree;
+function listProcesses(root: string): readonly number[] {
+  const processes: number[] = [];
+  const open = [root];
+  for (let count = 0; count < maxGroups; count++) {
+    const group = open.pop();
+    if (group === undefined) break;
+    try {
+      processes.push(...readFileSync(join(group, "cgroup.procs"), "utf8").split("\n").filter(Boolean).map(Number));
+      for (const entry of readdirSync(group, { withFileTypes: true }))
+        if (entry.isDirectory()) open.push(join(group, entry.name));
+    } catch {
+      // The group has ended, or this machine has none there.
+    }
+  }
+  return processes;
 }
-
-function childrenOf(pid: number): readonly number[] {
-  return namesIn(`/proc/${pid}/task`).flatMap((thread) =>
-    numbersIn(readText(`/proc/${pid}/task/${thread}/children`) ?? ""),
-  );
-}
-
-export const numbersIn = (text: string): readonly number[] => text.split(/\s+/).filter(Boolean).map(Number);

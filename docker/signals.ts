@@ -1,12 +1,9 @@
 // Stops and continues a container's processes by signals, which is much faster than the engine's
 // pause. This works only if the local kernel runs them and this user may signal them.
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Cgroups } from "../cluster/index.js";
-import { foldersOf, isFrozen, numbersIn } from "./process.js";
+import { isFrozen, processesOf } from "./process.js";
 
-/** The limit of nested control groups to search. */
-const maxGroups = 1_000;
 const stopWithinMs = 1_000;
 const pollEveryMs = 1;
 
@@ -48,33 +45,6 @@ function signal(processes: readonly number[], name: "SIGSTOP" | "SIGCONT"): bool
     }
   }
   return allowed;
-}
-
-/** The processes of a control group and its subgroups; null if none are visible. */
-export function processesOf(cgroups: Cgroups): readonly number[] | null {
-  for (const root of foldersOf(cgroups, "freezer")) {
-    const processes = listProcesses(root);
-    // The kernel lists processes of other namespaces as 0, and signalling 0 would hit us.
-    if (processes.length > 0) return processes.includes(0) ? null : processes;
-  }
-  return null;
-}
-
-function listProcesses(root: string): readonly number[] {
-  const processes: number[] = [];
-  const open = [root];
-  for (let count = 0; count < maxGroups; count++) {
-    const group = open.pop();
-    if (group === undefined) break;
-    try {
-      processes.push(...numbersIn(readFileSync(join(group, "cgroup.procs"), "utf8")));
-      for (const entry of readdirSync(group, { withFileTypes: true }))
-        if (entry.isDirectory()) open.push(join(group, entry.name));
-    } catch {
-      // The group has ended, or this machine has none there.
-    }
-  }
-  return processes;
 }
 
 /** Every thread is stopped, or has ended. */

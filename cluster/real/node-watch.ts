@@ -113,9 +113,7 @@ export class NodeWatch {
   }
 
   async #findServers(): Promise<void> {
-    const member = this.options.member();
-    // In a container the search misses children on some kernels, and its control group knows them.
-    const pids = (this.#pids = [...new Set([...(await member.pids("search")), ...(await member.pids("known"))])]);
+    const pids = (this.#pids = await this.options.member().pids("search"));
     // The program of a zombie or of another user's process cannot be read, and neither can its sockets.
     const programs = pids
       .map((pid) => [pid, linkOf(`/proc/${pid}/exe`)] as const)

@@ -179,7 +179,6 @@ export class NodeProgram implements ProgramNode {
       pid: child?.pid ?? null,
       incarnation,
       cpuTimeMs: living.length === 0 ? null : living.reduce((sum, { cpuTimeMs }) => sum + cpuTimeMs, 0),
-      mayIdle: true,
       exitCode: child?.exitCode ?? null,
       exitSignal: child?.signalCode ?? null,
     };

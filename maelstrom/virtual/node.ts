@@ -122,7 +122,6 @@ export class VirtualNode implements ProgramNode {
       pid: null,
       incarnation: last === null ? null : String(this.#starts),
       cpuTimeMs: 0,
-      mayIdle: true,
       exitCode: last?.exit?.code ?? null,
       exitSignal: last?.exit?.signal ?? null,
     };

@@ -291,6 +291,14 @@ describe("against a defective cluster", () => {
     expect(stages().slice(0, 3)).toEqual(nothingSeen);
   });
 
+  test("the pause of an idle node is seen to end", async () => {
+    const { time, nemesis, stages } = setUp([everyKind.find(([name]) => name === "pause")?.[1] ?? partition("drop")], {
+      defects: { idles: true },
+    });
+    await time.drive(nemesis.run(never));
+    expect(stages().at(-1)).toBe("0 confirmed-off");
+  });
+
   test("a restarted node that never gets ready is not confirmed, and the evidence says why it was not ready", async () => {
     const { time, nemesis, stages, stage } = setUp([everyKind[0]?.[1] ?? partition("drop")], {
       defects: { neverReady: true },

@@ -82,7 +82,7 @@ export const processFaults = [
       ...lasting,
       description: "Pauses the target with SIGSTOP, or with the freezer of the container engine.",
       confirmedOn: "all processes of the node are stopped, and their CPU time does not grow",
-      confirmedOff: "the process runs and has used CPU time since, and the node reports that it is ready",
+      confirmedOff: "no process of the node is stopped, and the node reports that it is ready",
       ends: (_, targets) => `Resumed: ${targets.slice(0, 4).join(", ")}`,
       tests: ["paused-leaders"],
       layer: "processes",
@@ -91,7 +91,7 @@ export const processFaults = [
         begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
         end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
         confirmOn: ({ observationMs }) => confirmPaused(nodes, observationMs),
-        confirmOff: (_, beforeHeal) => confirmResumed(nodes, beforeHeal),
+        confirmOff: () => confirmResumed(nodes),
       })),
     },
   ),
@@ -206,18 +206,9 @@ function confirmPaused(nodes: readonly NodeName[], observationMs: number): Confi
   });
 }
 
-/** The process runs, has used CPU time since unless it may be idle, and reports that it is ready. */
-const confirmResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Confirmation =>
+/** The process is no longer stopped, and reports that it is ready. CPU time shows nothing here: an idle node uses none. */
+const confirmResumed = (nodes: readonly NodeName[]): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
-    const was = beforeHeal.processes.get(node)?.cpuTimeMs ?? null;
-    const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
-    const ready = sample.ready.get(node) ?? false;
-    const mayIdle = sample.processes.get(node)?.mayIdle === true;
-    // A node that may exit can be in a new process by now.
-    const moved =
-      mayIdle || isRenewed(node, beforeHeal, sample) || (was !== null && cpuTimeMs !== null && cpuTimeMs > was);
-    return {
-      confirmed: state === "running" && moved && ready,
-      evidence: { state, cpu_time_ms: [was, cpuTimeMs], ready },
-    };
+    const [state = "unseen", ready = false] = [sample.processes.get(node)?.state, sample.ready.get(node)];
+    return { confirmed: state === "running" && ready, evidence: { state, ready } };
   });

@@ -24,6 +24,8 @@ export interface Defects {
   readonly instead?: (link: DirectedLink) => DirectedLink;
   /** A process reports "paused" while its CPU time grows. */
   readonly pausesInNameOnly?: boolean;
+  /** Not a defect: the processes use no CPU time. */
+  readonly idles?: boolean;
   /** A restart brings a process that is never ready. */
   readonly neverReady?: boolean;
   /** Not a defect: the time from start to ready, and from the stop signal to the exit. */
@@ -92,7 +94,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
   function step(atMs: number): void {
     for (const process of processes.values())
       if (process.state === "running" || (process.state === "paused" && defects.pausesInNameOnly))
-        process.cpuTimeMs += 1;
+        process.cpuTimeMs += defects.idles === true ? 0 : 1;
     for (const link of links.values()) {
       while (link.late[0] !== undefined && link.late[0].dueMs <= atMs) link.delivered += link.late.shift()?.bytes ?? 0;
       const ends = [processOf(link.link.from), processOf(link.link.to)];
