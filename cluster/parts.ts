@@ -2,6 +2,7 @@
 //
 // A method that changes something resolves when the underlying API reports success. Only an
 // observation confirms the effect. Every method waits at most ten seconds.
+import type { JsonValue } from "../history/index.js";
 import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
@@ -94,10 +95,11 @@ export interface Disks {
 export interface Power {
   /** Kills the node and drops what it has not synced to its disk. */
   cut(node: NodeName, how: PowerCut): Promise<Marker>;
-  /** How long ago the node had last changed a file with data, before its last cut. Null: there was none. Undefined: unknown. */
-  writtenMsAgo?(node: NodeName): number | null | undefined;
-  /** For each cut so far: how long ago the node had changed the newest of the files that it read again after that cut. */
-  readBackMsAgo?(node: NodeName): Promise<readonly number[]>;
+  /**
+   * For each cut so far: how long ago it was (`cut_ms_ago`), and how long ago the node had last changed any file
+   * before it (`written_ms_ago`) and one that it read again after it (`read_back_ms_ago`). Null: there was none.
+   */
+  cuts?(node: NodeName): Promise<readonly JsonValue[]>;
 }
 
 /** The limits of a node's processors, memory and disk. */

@@ -24,7 +24,7 @@ import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
-import { untilFirstWrite, waitsForWrite, watchLinks } from "./not-tested/during-run.js";
+import { untilFirstWrite, waitsForWrite, watchWork } from "./not-tested/during-run.js";
 import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
 import { servingIn } from "./prepare.js";
@@ -236,7 +236,7 @@ export class Execution {
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
     const readerOptions = { plan, driver, recorder, nodes, clientsRoute, run };
-    const noteLinks = plan.nemesis.faults.length > 0 && !this.#isVirtual ? watchLinks(this.cluster, recording) : null;
+    const noteWork = plan.nemesis.faults.length > 0 && !this.#isVirtual ? watchWork(this.cluster, recording) : null;
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
@@ -262,7 +262,7 @@ export class Execution {
       stopChecks?.();
     });
     if (end === null) return;
-    if (noteLinks !== null) await noteLinks();
+    if (noteWork !== null) await noteWork();
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
     this.#decisions = (await this.#collector?.finish(end.groups, recording.note)) ?? [];
   }

@@ -3,7 +3,7 @@ import { scriptText } from "../common/script-text.js";
 import { findProgram } from "./programs.js";
 
 /** What the disk holder runs. */
-export const diskHolderPrograms = ["perl", "mkfs.ext4", "mknod", "mount", "umount", "sync", "find"] as const;
+export const diskHolderPrograms = ["perl", "mkfs.ext4", "mknod", "mount", "umount", "sync", "find", "touch"] as const;
 
 /** The disk holder reads one request per line, and answers `ok RESULT` or `error REASON`. */
 export type DiskHolderRequest =
@@ -13,7 +13,7 @@ export type DiskHolderRequest =
   | "empty"
   | "hang"
   | "thaw"
-  | "age"
+  | "cuts"
   | "cut"
   | "flush-and-cut";
 

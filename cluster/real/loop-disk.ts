@@ -2,6 +2,7 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
+import type { JsonValue } from "../../history/index.js";
 import { ClusterError, type ClusterEvent } from "../cluster.js";
 import type { DiskHolderRequest } from "./disk-holder.js";
 import type { NodeName } from "../names.js";
@@ -32,8 +33,6 @@ export class LoopDisk {
   /** The disk holds files from Minos that may not be durable yet. */
   #isTouched = true;
   #isClosed = false;
-  /** When a file with data had last changed before the last cut, by `performance.now`. Null: there was none. */
-  #writtenMs: number | null | undefined;
 
   constructor(private readonly options: LoopDiskOptions) {
     // A disk holder that has ended shows by its missing answer.
@@ -88,15 +87,12 @@ export class LoopDisk {
       await elapse(exitPollMs);
     }
     this.touch();
-    // The disk may be on another machine, so its holder gives an age and no time.
-    const age = await this.#ask("age");
-    this.#writtenMs = age === "none" ? null : /^\d+$/.test(age) ? performance.now() - Number(age) : undefined;
     return (await this.#ask(flush ? "flush-and-cut" : "cut")) === "lost" ? "lost" : "kept";
   }
 
-  /** See `Power.writtenMsAgo`. */
-  writtenMsAgo(): number | null | undefined {
-    return typeof this.#writtenMs === "number" ? Math.round(performance.now() - this.#writtenMs) : this.#writtenMs;
+  /** See `Power.cuts`. */
+  async cuts(): Promise<readonly JsonValue[]> {
+    return JSON.parse(await this.#ask("cuts")) as JsonValue[];
   }
 
   /** Ends the disk holder, which thaws the disk first. */

@@ -235,7 +235,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
       return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, how);
     },
-    writtenMsAgo: (node) => this.loopDisks.get(node)?.writtenMsAgo(),
+    cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
   };
 
   readonly clocks: Clocks = {

@@ -7,7 +7,7 @@ my ($folder, $device_name, $disk_bytes) = @ARGV;
 my ($LOOP_CTL_GET_FREE, $LOOP_CONFIGURE, $LO_FLAGS_AUTOCLEAR) = (0x4C82, 0x4C0A, 4);
 my ($FIFREEZE, $FITHAW, $EXT4_IOC_SHUTDOWN) = (0xC0045877, 0xC0045878, 0x8004587D);
 my ($FLUSH_ALL, $FLUSH_NOTHING, $O_RDWR, $O_CREAT, $O_EXCL) = (0, 2, 2, 0100, 0200);
-my ($loop, $device, $frozen);
+my ($loop, $device, $frozen, @cuts, @watched);
 $0 = "minos-disk $folder";
 $| = 1;
 $ENV{PATH} .= ":/usr/sbin:/sbin:/usr/bin:/bin";
@@ -80,20 +80,41 @@ sub create {
   empty();
 }
 
-# The milliseconds since a file with data last changed. The counters of the device would miss what is not synced.
 # Perl's own times are whole seconds, so find reads them, and a new pipe gives the present.
-sub age {
-  root();
-  my $times = eval { run("find", $folder, "-xdev", "-type", "f", "-size", "+0", "-printf", '%T@ ') } // return "unknown";
-  my ($newest) = sort { $b <=> $a } split " ", $times;
-  defined $newest or return "none";
-  my $now = eval { run("find", "-L", "/proc/self/fd/1", "-printf", '%T@') } // return "unknown";
-  $now > $newest ? int(1000 * ($now - $newest)) : 0;
+sub now { run("find", "-L", "/proc/self/fd/1", "-printf", '%T@') }
+
+# The files with data that changed last, as [time, path]. The counters of the device would miss what is not synced.
+sub newest_files {
+  my $files = run("find", $folder, "-xdev", "-type", "f", "-size", "+0", "-printf", '%T@ %p\0');
+  grep defined, (sort { $b->[0] <=> $a->[0] } map { [split " ", $_, 2] } split /\0/, $files)[0 .. 99];
+}
+
+# A node reads its data again after a cut, but not its text log. The access time shows that, and a handle keeps
+# it when the node removes the file.
+sub watch_reads {
+  eval { run("touch", "-a", "-c", "-d", '@0', map $_->[1], @_) } // return;
+  @watched = map { my $file; open($file, "<", $_->[1]) ? [$_->[0], $file] : () } @_;
+}
+sub collect_reads {
+  my ($read) = grep { (stat $_->[1])[8] > 0 } splice @watched;
+  $cuts[-1][2] = $read->[0] if $read;
+}
+
+# Answers with the JSON of `Power.cuts`. The disk may be on another machine, so it gives ages and no times.
+sub cuts {
+  collect_reads();
+  my $now = eval { now() } // return "[]";
+  my $ago = sub { defined $_[0] ? int(1000 * ($now - $_[0])) : "null" };
+  my $form = '{"cut_ms_ago":%s,"written_ms_ago":%s,"read_back_ms_ago":%s}';
+  "[" . join(",", map { sprintf $form, $ago->($_->[0]), $ago->($_->[1]), $ago->($_->[2]) } @cuts) . "]";
 }
 
 sub cut {
   my ($flag) = @_;
   my ($root, $path, $text) = (root(), "$folder/.minos-marker", "" . rand);
+  collect_reads();
+  # Without these times the cut tests less, and that is no reason to fail it.
+  my @files = eval { my @found = newest_files(); push @cuts, [now(), @found ? $found[0][0] : undef]; @found };
   open my $marker, ">", $path or die "marker: $!\n";
   syswrite $marker, $text or die "marker: $!\n";
   control($root, $EXT4_IOC_SHUTDOWN, $flag);
@@ -105,6 +126,7 @@ sub cut {
   if (open $marker, "<", $path) { sysread($marker, $found, 100) // die "marker: $!\n" }
   elsif ($! != 2) { die "marker: $!\n" }
   unlink $path;
+  watch_reads(@files);
   $found eq $text ? "kept" : "lost";
 }
 
@@ -115,7 +137,7 @@ my %requests = (
   empty => \&empty,
   hang => sub { control($frozen = root(), $FIFREEZE, 0) },
   thaw => \&thaw,
-  age => \&age,
+  cuts => \&cuts,
   cut => sub { cut($FLUSH_NOTHING) },
   "flush-and-cut" => sub { cut($FLUSH_ALL) },
 );

@@ -1,14 +1,6 @@
 // Injects a fault into a node just before it changes a file or writes a log line. Its interceptor confirms the point.
 import * as v from "valibot";
-import {
-  allOrFirstError,
-  partOf,
-  pointCalls,
-  type Marker,
-  type NodeName,
-  type Point,
-  type Power,
-} from "../../cluster/index.js";
+import { allOrFirstError, partOf, pointCalls, type Marker, type NodeName, type Point } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
 import { PointWait, heldMs, isNamed, defaultReleaseMs, type PointSpec } from "./points/wait-at-point.js";
@@ -17,7 +9,6 @@ import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
-import { lastWrites } from "./power-cut.js";
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 
 const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
@@ -94,7 +85,6 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
   const nodes = [...targeted, ...behind, ...upToDate];
   const reached = new Map<NodeName, Point | null>();
   const markers = new Map<NodeName, Marker>();
-  let power: Power | undefined;
   const interceptors = confirmNodes(targeted, {}, (node) => {
     const evidence = { point: reached.get(node) ?? null, marker: markers.get(node) ?? null };
     const isAtPoint = evidence.point !== null || !isNamed(spec.point);
@@ -102,7 +92,6 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
   });
   return {
     async begin(cluster, control) {
-      if (spec.power_cut === true) power = cluster.power;
       const [first, second] = spec.starting === true ? [targeted, behind] : [behind, []];
       await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
       await control.wait(spec.behind_ms ?? 0);
@@ -127,7 +116,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
     hasSteps: true,
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
-      const all = confirmAll({ interceptors, processes: confirmStopped(nodes, last), ...lastWrites(targeted, power) });
+      const all = confirmAll({ interceptors, processes: confirmStopped(nodes, last) });
       return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !interceptors.see(sample).confirmed }) };
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),

@@ -1,8 +1,8 @@
 // Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
-import { allOrFirstError, partOf, type Marker, type NodeName, type Power, type PowerCut } from "../../cluster/index.js";
+import { allOrFirstError, partOf, type Marker, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { confirmAll, confirmNodes, type Confirmation } from "./confirmation.js";
+import { confirmAll, confirmNodes } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { flag, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
@@ -48,13 +48,6 @@ export const powerCutFaults = [
   ),
 ] as const;
 
-/** Adds to the evidence of a power cut when each node had last written to its disk. Null: never. */
-export function lastWrites(cut: readonly NodeName[], power: Power | undefined): Record<string, Confirmation> {
-  const known = cut.filter((node) => power?.writtenMsAgo?.(node) !== undefined);
-  const ago = confirmNodes(known, {}, (node) => ({ confirmed: true, evidence: power?.writtenMsAgo?.(node) ?? null }));
-  return known.length === 0 ? {} : { disk_written_ms_ago: ago };
-}
-
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
 function powerCut(
   cut: readonly NodeName[],
@@ -65,10 +58,8 @@ function powerCut(
   const nodes = [...cut, ...behind, ...upToDate];
   /** What each disk showed after the cut. */
   const markers = new Map<NodeName, Marker>();
-  let power: Power | undefined;
   return {
     async begin(cluster, control) {
-      power = cluster.power;
       await killAll(cluster, behind);
       if (behindMs > 0) await control.wait(behindMs);
       await allOrFirstError(
@@ -85,12 +76,10 @@ function powerCut(
         evidence: markers.get(node) ?? null,
       }));
       const killed = { confirmed: true, evidence: { before: behind, after: upToDate } };
-      const processes = confirmStopped(nodes, last);
       return confirmAll({
         markers: disks,
         killed: { probes: () => ({}), see: () => killed },
-        processes,
-        ...lastWrites(cut, power),
+        processes: confirmStopped(nodes, last),
       });
     },
     confirmOff: ({ last }) => confirmRestarted(nodes, last),

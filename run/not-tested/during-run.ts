@@ -1,4 +1,4 @@
-// What a run on real nodes does so that its faults can test something: it waits for a write, and counts traffic.
+// What a run on real nodes does so that its faults can test something: it waits for a write, and notes their work.
 import { linkName, type Cluster, type Runtime } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import type { Recording } from "../recording.js";
@@ -36,13 +36,20 @@ export async function untilFirstWrite(
   return false;
 }
 
-/** Begins to count the bytes between the nodes. The returned function notes which links have carried some since. */
-export function watchLinks(cluster: Cluster, recording: Pick<Recording, "record">): () => Promise<void> {
+/**
+ * Begins to count the bytes between the nodes. The returned function notes which links have carried some since,
+ * and what the nodes did with their disks around power cuts.
+ */
+export function watchWork(cluster: Cluster, recording: Pick<Recording, "record">): () => Promise<void> {
   // A cluster that carries the messages itself counts them anyway.
   const links = cluster.messages === undefined ? cluster.links : undefined;
   const observe = async () => (cluster.nodes.length < 2 ? undefined : links?.observe().catch(() => undefined));
   const first = observe();
   return async () => {
+    for (const node of cluster.nodes) {
+      const cuts = (await cluster.power?.cuts?.(node).catch(() => undefined)) ?? [];
+      if (cuts.length > 0) recording.record({ type: "runner", what: "note", detail: { node, cuts } });
+    }
     const [before, after] = await Promise.all([first, observe()]);
     if (before === undefined || after === undefined) return;
     const offered = new Map(before.map(({ link, offeredBytes }) => [linkName(link), offeredBytes]));

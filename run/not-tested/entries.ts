@@ -26,7 +26,7 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
   },
   "paused-leaders": {
     topic: "paused leaders",
-    sentence: "Leaders that wake up late were not tested. That takes a pause.",
+    sentence: "Leaders that wake up late were not tested. That takes a pause of a leader.",
   },
   partitions: {
     topic: "partitions",

@@ -6,6 +6,7 @@ import { testedIn, type Evidence } from "./list.js";
 
 const [n1, n2] = [nodeName("n1"), nodeName("n2")];
 const sample = (group: Partial<GroupStatus>, node = n1) => ({
+  time_ns: 0,
   node,
   status: { node, ready: true, groups: [{ group: 0, members: [n1, n2], ...group }] },
 });

@@ -1,7 +1,7 @@
 // What a run has tested, and what it has not. Everything starts as not tested, and leaves that list only with a witness.
 import { unknownReason, withCommonestError } from "../../checker/index.js";
 import type { FaultSpan, NotTested, UnknownReason, Witness } from "../../checker/index.js";
-import type { StatusSample, System } from "../../cluster/index.js";
+import type { System } from "../../cluster/index.js";
 import { fieldOf, type Operation } from "../../history/index.js";
 import { builtInKinds, type TestedByFault } from "../../nemesis/index.js";
 import type { Workload } from "../../workloads/index.js";
@@ -67,8 +67,6 @@ export interface Evidence extends WitnessInput {
   readonly isolation?: string | undefined;
   /** The faults that took effect, once for each kind that they count as. */
   readonly faults: readonly FaultSpan[];
-  /** The statuses since the load began. */
-  readonly samples: readonly Pick<StatusSample, "node" | "status">[];
   /** What the logs show, if the run has counted that. */
   readonly snapshots?: SnapshotCounts | undefined;
   /** The run had faults, and none could show that the clients talk to something else. */

@@ -1,9 +1,9 @@
 // Finds the acknowledged writes before a fault, and the reads after it. It makes only the operations that it looks at.
 import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../checker/index.js";
-import type { History, JsonValue, Operation, TimeNs } from "../../history/index.js";
+import { hasOne, type History, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
 import type { Workload } from "../../workloads/index.js";
 
-export type Functions = Pick<Workload, "functions" | "reads" | "overwrites">;
+export type Functions = Pick<Workload, "functions" | "reads" | "overwrites" | "signatures">;
 
 /** The keys that an acknowledged operation has changed. */
 export const keysChanged = (one: Pick<Operation, "function" | "key" | "input" | "output">, { reads }: Functions) =>
@@ -76,13 +76,30 @@ export class Operations {
       for (const key of this.#keysShown(read)) {
         if (spent.has(canonical(key))) continue;
         const write = lastWriteOf(key);
-        if (write !== undefined && counts(write, key)) return { write, read };
+        if (write !== undefined && counts(write, key) && !this.#isDelivered(write, backNs)) return { write, read };
         spent.add(canonical(key));
       }
       for (const key of this.#keysReplaced(read)) spent.add(canonical(key));
       if (read.key !== null && spent.size >= history.keys.length) break;
     }
     return undefined;
+  }
+
+  /**
+   * If reads were answered while nodes were down, a cache, a replica or another shard has data too.
+   * Then only those keys depend on these nodes whose reads all failed in that time.
+   */
+  keysThatNeedNodes(fromNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => boolean {
+    const { history, workload } = this;
+    const [answered, failed] = [new Set<string>(), new Set<string>()];
+    for (let [index, end] = [history.calledBy(fromNs), history.calledBy(untilNs)]; index < end; index++) {
+      const one = history.at(index);
+      if (one === undefined || one.function === "cas" || workload.signatures?.get(one.function)?.buffered === true)
+        continue;
+      const isAnswered = one.outcome === "ok" && history.completedNs(index) < untilNs;
+      for (const key of this.#keysShown(one)) (isAnswered ? answered : failed).add(canonical(key));
+    }
+    return (key) => answered.size === 0 || (failed.has(canonical(key)) && !answered.has(canonical(key)));
   }
 
   /** Whether an operation that was called between these times did not succeed. */
@@ -93,6 +110,12 @@ export class Operations {
     return false;
   }
 
+  /** Nobody misses a message that has left its queue. */
+  #isDelivered({ function: name, callNs, input }: Operation, untilNs: TimeNs): boolean {
+    const isOwn = (one: Operation): boolean => one.function === "dequeue" && one.output === input;
+    return name === "enqueue" && hasOne(this.#acknowledged(callNs, untilNs), isOwn);
+  }
+
   *#acknowledged(fromNs: TimeNs, untilNs: TimeNs): Generator<Operation> {
     const { history } = this;
     for (let [index, end] = [history.calledBy(fromNs - 1), history.calledBy(untilNs)]; index < end; index++) {
@@ -101,11 +124,12 @@ export class Operations {
     }
   }
 
-  /** A cas shows the value that it finds. In a workload without reads, each write shows the state, as a new id does. */
+  /** A cas that succeeds shows the value that it found. In a workload without reads, each write shows the state, as a new id does. */
   #keysShown(one: Operation): readonly JsonValue[] {
     if (isTransaction(one)) return keysRead(one);
     const { reads } = this.workload;
-    return one.function === "cas" || reads?.length === 0 || keysWritten(one, reads).length === 0 ? [one.key] : [];
+    if (one.function === "cas") return isRefusedCas(one) ? [] : [one.key];
+    return reads?.length === 0 || keysWritten(one, reads).length === 0 ? [one.key] : [];
   }
 
   #keysReplaced(one: Operation): readonly JsonValue[] {

@@ -55,8 +55,28 @@ const fault =
     ];
   };
 /** A node that stored the step before the cut has written less than 110 ms before its confirmation. */
-const cut = (ago: Record<string, number | null> = { n1: 109 }, targets = Object.keys(ago)) =>
-  fault("power-cut", targets, { disk_written_ms_ago: ago });
+const cut =
+  (
+    ago: Record<string, number | null> = { n1: 109 },
+    targets = Object.keys(ago),
+    { readBack = ago, spec = {}, during }: { readBack?: typeof ago; spec?: object; during?: Step } = {},
+  ): Step =>
+  (time, place) => [
+    ...fault(
+      "power-cut",
+      targets,
+      null,
+      null,
+      during,
+    )(time, place).map((event) =>
+      event.type === "fault" ? { ...event, spec: { kind: "power-cut", ...spec } } : event,
+    ),
+    ...Object.entries(ago).flatMap(([node, writtenMs]) => {
+      const later = (agoMs: number | null = null) => (agoMs === null ? null : agoMs + 50);
+      const cuts = [{ cut_ms_ago: 50, written_ms_ago: later(writtenMs), read_back_ms_ago: later(readBack[node]) }];
+      return note({ node, cuts })(time + 60 * ms, place);
+    }),
+  ];
 const note =
   (detail: JsonValue): Step =>
   (time) => [{ type: "runner", time, what: "note", detail }];
@@ -188,6 +208,68 @@ test("replicas that keep running hide a missing fsync", () => {
   const nodes = ["n1", "n2", "n3"];
   expect(judged([put, cut(), get], { nodes }).ids).toEqual(["recovery-from-disk"]);
   expect(judged([put, cut({ n1: 109 }, nodes), get], { nodes }).ids).toContain("missing-fsyncs");
+});
+
+test("where statuses name a leader, only its pause tests paused leaders", () => {
+  const [node, nodes] = [nodeName("n1"), ["n1", "n2"]];
+  const idsUnder = (leader: string) => {
+    const status = { node, ready: true, groups: [{ group: 0, members: [node], leader: nodeName(leader) }] };
+    return judged([put, fault("pause"), get], { nodes, samples: [{ time_ns: 0, node, status }] }).ids;
+  };
+  expect(nodes.map(idsUnder)).toEqual([["paused-leaders"], []]);
+});
+
+describe("a power cut tests no fsync", () => {
+  const nodes = ["n1", "n2", "n3"];
+  const all = nodes.map(nodeName);
+  const idle: Step = () => [];
+  const other = (name: string, isOk = true) => operation(name, { key: "other", isOk });
+  const refusedCas = operation("cas", { input: { status: "mismatch" } });
+
+  test.each<[string, readonly Step[], Change?]>([
+    [
+      "if the node has not read its files again, as with a text log",
+      [put, cut(undefined, undefined, { readBack: {} }), get],
+    ],
+    [
+      "if it has read only a file from its boot again",
+      [put, cut(undefined, undefined, { readBack: { n1: 200 } }), get],
+    ],
+    ["after a hang, which syncs the disk", [put, cut(undefined, undefined, { spec: { hang_ms: 400 } }), get]],
+    ["long after the write", [put, ...Array<Step>(60).fill(idle), cut(), get]],
+    ["if only a refused cas has met the value", [put, cut(), refusedCas, put, get]],
+    ["if a cache answers while the node is down", [put, cut(undefined, undefined, { during: get }), get]],
+    ["if a cache may have the key", [put, cut(undefined, undefined, { during: other("get") }), get]],
+    [
+      "if the replica that was to lag has missed no write",
+      [put, cut({ n1: 109 }, nodes, { spec: { behind_ms: 1 } }), get],
+      { nodes },
+    ],
+    ["if the other replicas keep their data elsewhere", [put, cut({ n1: 109, n2: null, n3: null }), get], { nodes }],
+    ["if the other replicas get no faults", [put, cut(), get], { system: { routesTo: all } }],
+    [
+      "if the other replicas start differently",
+      [put, cut(), get],
+      { nodes, system: { routesTo: all, services: { n1: "a", n2: "b", n3: "c" } } },
+    ],
+    [
+      "of a queue that was empty",
+      [operation("enqueue", { input: 1 }), operation("dequeue", { input: 1 }), cut({ n1: 209 }), operation("dequeue")],
+      { workload: builtInWorkloads.queue },
+    ],
+  ])("%s", (_, steps, change) => {
+    const { entry, why } = judged(steps, change);
+    expect([entry("missing-fsyncs")?.sentence, why]).toEqual([
+      expect.stringMatching(/a power cut\. Fault \d+ does not count/),
+      null,
+    ]);
+  });
+
+  test("of another shard, but of its own", () => {
+    const during: Step = (time, place) => [...get(time, place), ...other("get", false)(time + 2 * ms, place + 100)];
+    const steps = [other("put"), put, cut(undefined, undefined, { during }), get, other("get")];
+    expect(judged(steps).tested[1]).toMatchObject({ id: "missing-fsyncs", write: 0 });
+  });
 });
 
 describe("where services differ", () => {

@@ -2,16 +2,18 @@
 // write, and a later read could have shown the damage. Every kind of fault passes through here.
 import { fieldOf, type History, type HistoryEvent, type JsonValue, type Operation } from "../../history/index.js";
 import { listOf, numberIn, type FaultSpan } from "../../checker/index.js";
-import type { GroupLayout, System } from "../../cluster/index.js";
+import type { GroupLayout, StatusSample, System } from "../../cluster/index.js";
 import type { TestedByFault } from "../../nemesis/index.js";
 import { entriesOfFaults } from "./entries.js";
 import { hasWrites, Operations, type Functions } from "./operations.js";
 
 export interface WitnessInput {
   readonly history: History;
-  readonly system: Pick<System, "services" | "servers" | "clientsRoute" | "groupOfKey">;
+  readonly system: Pick<System, "services" | "servers" | "routesTo" | "clientsRoute" | "groupOfKey">;
   readonly workload: Functions;
   readonly groups: readonly GroupLayout[];
+  /** The statuses since the load began. */
+  readonly samples: readonly Pick<StatusSample, "time_ns" | "node" | "status">[];
   /** A node in virtual time has no file beside its disk. */
   readonly isVirtual: boolean;
 }
@@ -28,6 +30,12 @@ export type Finding = Miss | { readonly write: Operation | null; readonly read: 
 export const nodesOf = ({ targets }: FaultSpan): readonly string[] => [
   ...new Set(targets.flatMap((target) => target.split(">"))),
 ];
+
+/** Linux may write older data to the disk by itself: ext4 commits its journal this often. */
+const maxUnsyncedNs = 5e9;
+
+const isDuring = ({ requested, confirmedOff }: FaultSpan, timeNs: number): boolean =>
+  timeNs >= (requested ?? 0) && timeNs <= (confirmedOff ?? Infinity);
 
 const inVain = (why: string): Miss => ({ why, isInVain: true });
 
@@ -68,13 +76,16 @@ export class Witnesses {
     const miss = this.#whyIdle(fault, node) ?? this.#whyNoEffect(fault, node, id);
     if (miss !== null) return miss;
     if (id === undefined || entriesOfFaults[id].isLoss !== true) return { write, read };
-    // Whatever a node has written before its last start may be durable for other reasons.
-    const sinceNs = id === "missing-fsyncs" ? this.#readyNs(fault, node) : 0;
+    const isCut = id === "missing-fsyncs";
+    const sinceNs = isCut ? this.#unsyncedSinceNs(fault, node) : 0;
+    const needsNode = isCut ? this.#operations.keysThatNeedNodes(fault.confirmedOn ?? hitNs, backNs) : () => true;
     const { system, groups } = this.input;
     const own = groups.find(({ members }) => members.some((member) => member === node))?.group;
     const counts = ({ callNs }: Operation, key: JsonValue): boolean =>
-      callNs >= sinceNs && (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
-    const why = "no read after it asked for a value from before it: each was overwritten first, or never read";
+      callNs >= sinceNs &&
+      needsNode(key) &&
+      (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
+    const why = `each value that it could have lost was overwritten first, never read, or also kept outside of ${node}`;
     return this.#operations.readOfSurvivor(fault.requested ?? hitNs, backNs, counts) ?? { why };
   }
 
@@ -89,9 +100,8 @@ export class Witnesses {
       const isUsed = links.some((link) => used?.includes(link) ?? true);
       return isUsed ? null : inVain(`its links of ${node} carried nothing during the load`);
     }
-    const disks = this.#evidence(fault, "confirmed-on", "disk_written_ms_ago");
-    const cut = nodesOf(fault).filter((one) => fieldOf(disks, one) !== undefined);
-    const unused = cut.filter((one) => !this.#hasWritten(fault, one));
+    const cut = nodesOf(fault).filter((one) => this.#diskOf(fault, one) !== undefined);
+    const unused = cut.filter((one) => this.#diskOf(fault, one)?.isWritten === false);
     // The nodes that are killed around a power cut only serve that cut.
     if (unused.includes(node) || (cut.length > 0 && unused.length === cut.length))
       return inVain(`${unused.join(", ")} had written nothing to the disk that lost its power while clients wrote`);
@@ -113,6 +123,13 @@ export class Witnesses {
     const on = (name: string) => fieldOf(this.#evidence(fault, "confirmed-on", name), node) ?? null;
     if (id === "crash-points" && (fieldOf(on("interceptors"), "point") ?? null) === null)
       return { why: `${node} did not reach its crash point` };
+    if (id === "paused-leaders") {
+      const leadersIn = (sample?: WitnessInput["samples"][number]) =>
+        sample?.status?.groups.flatMap(({ leader }) => leader ?? []) ?? [];
+      const told = this.input.samples.filter((one) => leadersIn(one).length > 0);
+      const last = told.findLast((one) => one.node === node && one.time_ns <= (fault.confirmedOn ?? 0));
+      return told.length === 0 || leadersIn(last).some((one) => one === node) ? null : { why: `${node} was no leader` };
+    }
     if (id === "damaged-disks") {
       const hasRefused = fieldOf(this.#evidence(fault, "confirmed-off", node), "refused") === true;
       const isLost = this.#hasNodeEvent(node, "refused", { ...fault, confirmedOff: null });
@@ -125,25 +142,50 @@ export class Witnesses {
       const hasEnded = this.#hasNodeEvent(node, "exited", fault);
       return hasFailed || hasEnded ? null : inVain(`nothing shows that a write of ${node} found its disk full`);
     }
-    if (id !== "missing-fsyncs") return null;
-    if (
-      !this.input.isVirtual &&
-      fieldOf(this.#evidence(fault, "confirmed-on", "disk_written_ms_ago"), node) === undefined
-    )
-      return { why: `nothing shows that ${node} lost a disk that it had written to` };
-    const { system, groups } = this.input;
-    const members: readonly string[] = groups.find((one) => one.members.some((name) => name === node))?.members ?? [];
-    const copies = members.filter((member) => serviceOf(system, member) === serviceOf(system, node));
-    const isHidden = 2 * copies.filter((member) => !fault.targets.includes(member)).length >= copies.length;
-    return isHidden ? { why: `other replicas of ${node} kept running, and they hide what it lost` } : null;
+    return id === "missing-fsyncs" ? this.#whyNoLoss(fault, node) : null;
   }
 
-  /** A lock file changes at the start. Data also changes after a client has sent a write to the ready node. */
-  #hasWritten(fault: FaultSpan, node: string): boolean {
-    const agoMs = numberIn(this.#evidence(fault, "confirmed-on", "disk_written_ms_ago"), node);
-    const first = this.#operations.firstWrite(this.#readyNs(fault, node), this.#timesOf(fault).hitNs);
+  /** Why a power cut may have taken nothing from the system, even if the node never syncs. */
+  #whyNoLoss(fault: FaultSpan, node: string): Miss | null {
+    const { system, groups, isVirtual } = this.input;
+    if (this.#specNumber(fault, "hang_ms") > 0) return { why: "a disk that hangs is synced first" };
+    if (!isVirtual && this.#diskOf(fault, node)?.isReadBack !== true)
+      return { why: `nothing shows that ${node} keeps its data on a disk that lost its power` };
+    const members = groups.find((one) => one.members.some((name) => name === node))?.members ?? [];
+    // Those of `routesTo` run one program, also if they start differently or get no faults.
+    const alike = groups.length === 1 && system.routesTo?.some((one) => one === node) === true ? system.routesTo : [];
+    const copies = [
+      ...new Set([...members.filter((one) => serviceOf(system, one) === serviceOf(system, node)), ...alike]),
+    ];
+    const whole = copies.filter(
+      (one) => !fault.targets.includes(one) || this.#diskOf(fault, one)?.isReadBack === false,
+    );
+    return 2 * whole.length < copies.length ? null : { why: `${whole.join(", ")} lost nothing, and may hide the loss` };
+  }
+
+  /** A write that was called earlier may be safe for other reasons: from an earlier life, or on a replica that was killed to miss it. */
+  #unsyncedSinceNs(fault: FaultSpan, node: string): number {
+    const behindNs = this.#specNumber(fault, "behind_ms") > 0 ? (fault.requested ?? 0) : 0;
+    return Math.max(this.#readyNs(fault, node), this.#timesOf(fault).hitNs - maxUnsyncedNs, behindNs);
+  }
+
+  /**
+   * Whether the disk that the node lost in this fault had changed during the load, and whether the node read that again.
+   * A lock file changes only at the start, and a text log is never read. Undefined: no disk is known to have lost its power.
+   */
+  #diskOf(fault: FaultSpan, node: string) {
+    const note = this.#events.find(
+      (one) =>
+        one.type === "runner" && fieldOf(one.detail, "node") === node && fieldOf(one.detail, "cuts") !== undefined,
+    );
+    if (note?.type !== "runner") return undefined;
+    const timeOf = (cut: JsonValue, name: string): number => note.time - (numberIn(cut, name) ?? Infinity) * 1e6;
+    const cut = listOf(fieldOf(note.detail, "cuts") ?? null).find((one) => isDuring(fault, timeOf(one, "cut_ms_ago")));
+    if (cut === undefined) return undefined;
     // Without a write since its start, a node has had nothing to store.
-    return agoMs !== null && (first === undefined || (fault.confirmedOn ?? 0) - agoMs * 1e6 >= first.callNs);
+    const first = this.#operations.firstWrite(this.#readyNs(fault, node), this.#timesOf(fault).hitNs);
+    const isOfLoad = (name: string): boolean => timeOf(cut, name) > (first?.callNs ?? -Infinity);
+    return { isWritten: isOfLoad("written_ms_ago"), isReadBack: isOfLoad("read_back_ms_ago") };
   }
 
   /** When the node was last seen to be back from an earlier fault, or else when it started. */
@@ -169,10 +211,9 @@ export class Witnesses {
     };
   }
 
-  #hasNodeEvent(node: string, what: "exited" | "refused", { requested, confirmedOff }: FaultSpan): boolean {
-    const isDuring = (timeNs: number): boolean => timeNs >= (requested ?? 0) && timeNs <= (confirmedOff ?? Infinity);
+  #hasNodeEvent(node: string, what: "exited" | "refused", fault: FaultSpan): boolean {
     return this.#events.some(
-      (one) => one.type === "node" && one.node === node && one.what === what && isDuring(one.time),
+      (one) => one.type === "node" && one.node === node && one.what === what && isDuring(fault, one.time),
     );
   }
 
@@ -188,6 +229,11 @@ export class Witnesses {
     const event = this.#events.find((one) => one.type === "fault" && one.fault === fault && one.stage === stage);
     const evidence = event?.type === "fault" ? event.evidence : null;
     return fieldOf(fieldOf(evidence, "seen") ?? evidence, name) ?? null;
+  }
+
+  #specNumber({ fault }: FaultSpan, name: string): number {
+    const event = this.#events.find((one) => one.type === "fault" && one.fault === fault);
+    return (event?.type === "fault" ? numberIn(event.spec, name) : null) ?? 0;
   }
 
   #noted(name: string): JsonValue | undefined {

@@ -24,6 +24,16 @@ await describeWithCompose("what a power cut of Jar has tested", () => {
     expect(result.not_tested).toContainEqual(fsyncs);
   });
 
+  test.each([
+    ["/data", true],
+    ["/elsewhere", false],
+  ])("with a text log in the volume and the data in %s, a cut tests fsyncs: %s", async (folder, isTested) => {
+    const { valid, tested = [] } = resultOf(
+      await runJarInCompose("text-log.yaml", [...cut, "--set", `FOLDER=${folder}`]),
+    );
+    expect([valid, tested.some(({ id }) => id === "missing-fsyncs")]).toEqual([true, isTested]);
+  });
+
   test("a cut waits for a system that takes writes late, and minos check has the run's witnesses", async () => {
     const result = resultOf(await runJarInCompose("one.yaml", cut, { SLOW_START: join(temporaryFolder(), "start") }));
     expect(result).toMatchObject({ valid: true, tested: expect.arrayContaining([fsyncs]) as unknown });
