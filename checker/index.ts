@@ -18,7 +18,7 @@ export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { answers as describeAnswers } from "./explain/describe-claims.js";
 export { formatExplanation } from "./explain/format.js";
 export { formatErrors, type ErrorCount } from "./common/errors.js";
-export { answersOfDownNodes, downTimes, hasCallWhileDown } from "./strength/down-nodes.js";
+export { answersOfDownNodes, downTimes, showsWhomClientsReach } from "./strength/down-nodes.js";
 export { anyAnswer, type Effect, type JudgedSignature } from "./strength/effects.js";
 export * from "./strength/floors.js";
 export * from "./common/judge-input.js";

@@ -1,5 +1,5 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
-import { answersOfDownNodes, hasCallWhileDown, judge, type JudgeInput, type Verdict } from "../checker/index.js";
+import { answersOfDownNodes, judge, showsWhomClientsReach, type JudgeInput, type Verdict } from "../checker/index.js";
 import type { History } from "../history/index.js";
 import { damageChecker } from "../nemesis/index.js";
 import { signaturesOf } from "../workloads/index.js";
@@ -29,7 +29,10 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     faults: answersOfDownNodes(history, reach) === null ? faults : [],
     samples,
     snapshots,
-    mayMissNodes: faults.length > 0 && test.on.isVirtual !== true && !hasCallWhileDown(history, reach),
+    mayMissNodes:
+      faults.length > 0 &&
+      test.on.isVirtual !== true &&
+      !showsWhomClientsReach(history, reach, servingIn(test).answering),
     isVirtual: test.on.isVirtual === true,
     isOpaque: test.subject?.hasStatus === false,
   });

@@ -5,7 +5,7 @@ import { circumstancesIn, findingsOf, resultsIn } from "../findings.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
 import { smallGet, smallRun, type SmallOperation } from "../testing/small-run.js";
-import { answersOfDownNodes, hasCallWhileDown } from "./down-nodes.js";
+import { answersOfDownNodes, showsWhomClientsReach } from "./down-nodes.js";
 
 /** It is requested at `from` − 3, confirmed at `from`, and asked to end at `until`. */
 function fault(number: number, node: string, from: number, until: number, evidence?: JsonValue): FaultEvent[] {
@@ -65,8 +65,18 @@ test.each<[string, Partial<SmallOperation>, Others]>([
 
 test("only a call to a node that is down can show that the clients talk to it", () => {
   const refused = smallGet("k", null, 15, { outcome: "fail" });
-  const couldShow = (others: Others) => hasCallWhileDown(History.of(smallRun([refused], others)), declared);
+  const couldShow = (others: Others) =>
+    showsWhomClientsReach(History.of(smallRun([refused], others)), declared, ["n1"]);
   expect([couldShow(killed), couldShow(fault(0, "n1>n2", 10, 20, {}))]).toEqual([true, false]);
+});
+
+test("clients that all fail with one node may all have dialled it", () => {
+  const refused = smallGet("k", null, 15, { outcome: "fail" });
+  const shows = (outcome: "ok" | "fail") => {
+    const history = History.of(smallRun([refused, smallGet("k", null, 17, { node: "n2", outcome })], killed));
+    return showsWhomClientsReach(history, declared, ["n1", "n2"]);
+  };
+  expect([shows("ok"), shows("fail")]).toEqual([true, false]);
 });
 
 const { input } = wholeRun({ operations: 240, unknownShare: 0 });

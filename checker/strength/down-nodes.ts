@@ -1,6 +1,6 @@
 // A node that is down cannot answer. If a client gets an `ok` from it all the same, it talks to something else,
 // and the faults of the run have tested nothing.
-import { plural, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
+import { hasOne, plural, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Observed } from "../common/judge-input.js";
 import { fieldOf, getOrCreate } from "../common/values.js";
@@ -57,26 +57,35 @@ const common = (some: readonly Interval[], others: readonly Interval[]): readonl
 
 type Declared = Pick<Observed, "signatures" | "routesTo">;
 
-/** The operations whose node was down at their call. If the clients route, all nodes of `routesTo` must have been down. */
+/**
+ * The operations that were called while a node was down. `isOwn`: through that node.
+ * If the clients route, all nodes of `routesTo` must have been down.
+ */
 function* callsWhileDown(history: History, { signatures = {}, routesTo = [] }: Declared) {
   const times = downTimes(history.others);
   const ofServers = routesTo.map((node) => times.get(node) ?? []);
   for (const [node, intervals] of [...times, [null, ofServers.length === 0 ? [] : ofServers.reduce(common)] as const])
     for (const [fromNs, untilNs] of intervals)
       for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++)
-        if (history.node(index) === node && signatures[history.function(index)]?.buffered !== true)
-          yield { index, isAnswered: history.outcome(index) === "ok" && history.completedNs(index) < untilNs };
+        if (signatures[history.function(index)]?.buffered !== true) {
+          const isAnswered = history.outcome(index) === "ok" && history.completedNs(index) < untilNs;
+          yield { index, isAnswered, isOwn: history.node(index) === node };
+        }
 }
 
-/** Whether the run could have noticed that its clients talk to something else. */
-export const hasCallWhileDown = (history: History, declared: Declared): boolean =>
-  callsWhileDown(history, declared).next().done !== true;
+/**
+ * Whether the run could have noticed that its clients talk to something else. If they are given different `nodes`,
+ * one of those must also have answered while another was down, since all clients may dial the same one.
+ */
+export const showsWhomClientsReach = (history: History, declared: Declared, nodes: readonly string[]): boolean =>
+  hasOne(callsWhileDown(history, declared), ({ isOwn }) => isOwn) &&
+  (nodes.length < 2 || hasOne(callsWhileDown(history, declared), ({ isAnswered }) => isAnswered));
 
 /** Why the clients cannot be talking to the nodes of this run, or null. It looks for an `ok` that came before its node did. */
 export function answersOfDownNodes(history: History, declared: Declared): UnknownReason | null {
   let [count, first] = [0, Infinity];
-  for (const { index, isAnswered } of callsWhileDown(history, declared))
-    if (isAnswered) [count, first] = [count + 1, Math.min(first, index)];
+  for (const { index, isAnswered, isOwn } of callsWhileDown(history, declared))
+    if (isAnswered && isOwn) [count, first] = [count + 1, Math.min(first, index)];
   if (count === 0) return null;
   const [node, atS] = [history.node(first), (history.callNs(first) / 1e9).toFixed(1)];
   const when = node === null ? "all servers were" : count === 1 ? "its node was" : "their node was";

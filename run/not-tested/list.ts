@@ -24,7 +24,8 @@ const spots = {
   otherCopy: {
     id: "clients-reach-nodes",
     isUnknown: true,
-    sentence: "The clients may talk to another copy of the system: no request went to a node that was down or paused.",
+    sentence:
+      "The clients may talk to another copy of the system, or all to one node: no kill or pause has shown whom they reach.",
   },
   noElection: {
     id: "elections",
