@@ -320,7 +320,12 @@ test("a cause does not make a run weak that has no test-strength requirements", 
 test("an unavailable system names the node that did not come back, and is unknown after a full disk", () => {
   const { events, checker } = restarting(waitedOut(servingNothing));
   expect(judged({ events, checker }).summary).toMatch(/unavailable\..* Node n1 did not come back/);
-  const full = { type: "runner", time: endNs + 6e9, what: "note", detail: { full_disk: "no room" } } as const;
+  const full = {
+    type: "runner",
+    time: endNs + 6e9,
+    what: "note",
+    detail: { unknown: { cause: "disk-full", why: "no room" } },
+  } as const;
   expect(judged({ events: [...events, full], checker }).unknown[0]?.cause).toBe("disk-full");
 });
 

@@ -52,6 +52,8 @@ export interface Cluster extends Partial<Parts> {
   status(node: NodeName, signal: AbortSignal): Promise<NodeStatus>;
   /** Ends the faults of all parts, and resumes or starts all nodes. */
   healEverything(): Promise<void>;
+  /** Reports what the nodes have logged in the last moment. The run calls it before its history ends. */
+  readLogs?(): Promise<void>;
   /** Stops and removes everything. Safe to call twice, and after a failed boot. */
   teardown(): Promise<TeardownReport>;
 }
@@ -130,8 +132,8 @@ export type ClusterEvent =
   | { readonly type: "proxy-died"; readonly detail: string }
   /** `endsRun`: the machine has failed, or a client if `cause` says so. Later events say nothing about the system. */
   | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }
-  /** A harmless event for the run's record, such as a recreated proxy. After `isDiskFull`, no node is blamed for a delay. */
-  | { readonly type: "notice"; readonly detail: string; readonly isDiskFull?: true };
+  /** A harmless event for the run's record, such as a recreated proxy. After one with a `cause`, no node is blamed for a delay. */
+  | { readonly type: "notice"; readonly detail: string; readonly cause?: UnknownEnd["cause"] };
 
 export interface BootReport {
   readonly bootMs: number;

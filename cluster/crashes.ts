@@ -17,15 +17,19 @@ export interface UnknownEnd {
 export interface Evidence {
   /** Minos gave this life of the node a reason to end, such as an injected error. */
   readonly hasReason?: boolean;
+  /** Minos has injected errors into disks earlier in the run, which a log may quote at any time. */
+  readonly wereErrorsInjected?: boolean;
+  /** What the node has logged in its last seconds. Default: its last line. */
+  readonly recentLog?: string;
   /** What has failed earlier in the test or on the machine. */
   readonly failure?: UnknownEnd | undefined;
   /** A disk of the node that has lacked space or inodes. */
   readonly fullDisk?: string | undefined;
   /**
-   * When the interceptor saw that a signal interrupted a call; absent without an interceptor. At its exit, that was
+   * When the interceptor saw that a signal interrupted a call; absent if no such call can fail. At its exit, that was
    * the node's last call, or one of another thread that the exit has ended.
    */
-  readonly interruptedCall?: "recently" | "at-exit" | "not-seen";
+  readonly interruptedCall?: "recently" | "at-exit" | "not-seen" | undefined;
   /** The user has declared that the node ends by design. */
   readonly mayExit?: boolean;
   readonly restartPolicy?: "always" | "on-failure" | undefined;
@@ -49,7 +53,7 @@ const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTR
 
 /** A node's log is the only witness of a disk that Minos cannot see, and of a signal that the node has handled. */
 const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exceeded/i;
-const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/i;
+const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/im;
 const handledSignal =
   /\b(?:received|caught|got)\b.{0,30}(?:\bSIG(?:TERM|INT)\b|signal\W+(?:terminated|interrupt|15)\b)/i;
 /** Some kernels leave no trace of a call that is interrupted just as the interceptor answers it. */
@@ -68,22 +72,24 @@ export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
   return byMachine(end, evidence) ?? byDesign(end, evidence) ?? byInterceptor(end, evidence) ?? violation;
 }
 
-const linesOf = (end: NodeEnd): readonly string[] =>
-  end.type === "panic" ? [end.line] : [...end.logTail, end.panic?.line ?? ""];
+/** An error that the node has outlived, such as a warning at its start, says nothing about its end. */
+const lastOutputOf = (end: NodeEnd, { recentLog }: Evidence): string =>
+  (end.type === "panic" ? [end.line, recentLog] : [end.panic?.line, recentLog ?? end.logTail.at(-1)]).join("\n");
 
-function byMachine(end: NodeEnd, { failure, fullDisk }: Evidence): Judgement | null {
-  const says = (pattern: RegExp): boolean => linesOf(end).some((line) => pattern.test(line));
+function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
+  const { failure, fullDisk, wereErrorsInjected = false } = evidence;
+  const output = lastOutputOf(end, evidence);
   if (fullDisk !== undefined) return unknown("disk-full", fullDisk);
-  if (says(noSpace)) return unknown("disk-full", "its disk had no room, as its log says");
+  if (!wereErrorsInjected && noSpace.test(output)) return unknown("disk-full", "its disk had no room, as its log says");
   if (end.type === "exited" && end.outside === "out-of-memory")
     return unknown("out-of-memory", "the kernel killed one of its processes for lack of memory");
-  if (says(noMemory)) return unknown("out-of-memory", "the machine gave it no more memory, as its log says");
+  if (noMemory.test(output)) return unknown("out-of-memory", "the machine gave it no more memory, as its log says");
   if (failure !== undefined) return { is: "unknown", unknown: failure };
   if (end.type === "panic") return null;
   const { code, signal } = statusOf(end);
   if (outsideSignals.some((one) => one === signal))
     return unknown("killed-from-outside", `it got ${signal}, which Minos did not send`);
-  const isStopped = end.outside === "signal" || (code === 0 && says(handledSignal));
+  const isStopped = end.outside === "signal" || (code === 0 && handledSignal.test(end.logTail.join("\n")));
   return isStopped ? unknown("killed-from-outside", "it got a stop signal that Minos did not send") : null;
 }
 
@@ -91,27 +97,26 @@ function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   if (end.type === "panic")
     return evidence.mayExit === true && end.isException === true ? { is: "expected", as: "design" } : null;
   const { mayExit, restartPolicy, isDuringFault, isDeclaredServer = true, hasListened } = evidence;
-  const { code } = statusOf(end);
+  const { code, signal } = statusOf(end);
   const panic = codesOfPanics.has(code) || end.panic?.isCertain === true ? end.panic : undefined;
-  if (code === null) return null;
+  if (signal !== null) return null;
   // In Python, Java or Node.js, an uncaught exception is the usual way to give up.
   if (mayExit === true && (panic?.isException ?? true)) return { is: "expected", as: "design", restarts: true };
   if (panic !== undefined) return null;
-  if (restartPolicy === "always" || (restartPolicy === "on-failure" && code !== 0))
-    return isDuringFault === true
-      ? { ...unknown("may-exit-by-design", "it has a restart policy, and ended during a fault"), restarts: true }
-      : null;
+  if (code === 0 && hasListened === false && !isDeclaredServer)
+    return { is: "expected", as: "job", ...(restartPolicy === "always" && { restarts: true }) };
+  if (isDuringFault === true && (restartPolicy === "always" || (restartPolicy === "on-failure" && code !== 0)))
+    return { ...unknown("may-exit-by-design", "it has a restart policy, and ended during a fault"), restarts: true };
   if (code !== 0 || (hasListened ?? isDeclaredServer)) return null;
-  return hasListened === false && !isDeclaredServer
-    ? { is: "expected", as: "job" }
-    : unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");
+  return unknown("may-be-a-job", "it was never seen to listen on a port, so it may be a job");
 }
 
-function byInterceptor(end: NodeEnd, { interruptedCall }: Evidence): Judgement | null {
+function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
+  const { interruptedCall } = evidence;
   if (interruptedCall === undefined) return null;
   // A panic is written before the exit, so what the exit interrupts cannot have caused it.
   const isLastCall = interruptedCall === "at-exit" && end.type === "exited" && end.panic === undefined;
-  return interruptedCall === "recently" || isLastCall || linesOf(end).some((line) => interrupted.test(line))
+  return interruptedCall === "recently" || isLastCall || interrupted.test(lastOutputOf(end, evidence))
     ? unknown("call-interrupted", "a signal had interrupted a call of it that waited for the interceptor")
     : null;
 }

@@ -58,3 +58,11 @@ test("after a failure of the machine, the end of another node is unknown too", (
   exits.judge({ ...exit, outside: "out-of-memory" });
   expect(exits.judge({ ...panic, node: nodeName("n2") })).toMatchObject([{ unknown: { cause: "out-of-memory" } }]);
 });
+
+test("a job that has finished may fail when Minos starts it again", () => {
+  const exits = new ExpectedExits();
+  exits.addEvidence(() => ({ isDeclaredServer: false, hasListened: false }));
+  const end = (code: number) => exits.judge({ ...exit, code })[0];
+  expect([end(1), end(0), end(1)]).toMatchObject([{ expected: false }, { expected: true }, { expected: true }]);
+  expect(exits.isFinishedJob(node)).toBe(true);
+});

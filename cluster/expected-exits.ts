@@ -7,7 +7,7 @@ import type { NodeName } from "./names.js";
 export type { NodeEnd };
 
 /** Why a node may end. If several rules allow an end, the first cause in this list reports it. */
-const causes = ["interceptor", "membership", "damaged-disk"] as const;
+const causes = ["interceptor", "membership", "damaged-disk", "finished-job"] as const;
 
 export interface ExitRule {
   /** A node has one rule for each cause, so a new one replaces the old one. */
@@ -31,10 +31,11 @@ export class ExpectedExits {
   readonly #rules = new Map<NodeName, Partial<Record<ExitRule["cause"], ExitRule>>>();
   readonly #sources: ((node: NodeName) => Evidence)[] = [];
   readonly #starts = new Map<NodeName, number>();
-  /** The first failure of the test or the machine. Any later end may follow from it. */
-  #failure: UnknownEnd | undefined;
+  /** What holds for all nodes. Any later end may follow from the first failure of the test or the machine. */
+  readonly #run: { failure?: UnknownEnd; wereErrorsInjected?: boolean } = {};
 
   expectExit(node: NodeName, rule: ExitRule): void {
+    this.#run.wereErrorsInjected ||= rule.cause === "interceptor" || rule.cause === "damaged-disk";
     this.#rules.set(node, { ...this.#rules.get(node), [rule.cause]: rule });
   }
 
@@ -43,6 +44,8 @@ export class ExpectedExits {
     const starts = this.#starts.get(node);
     return () => this.#starts.get(node) !== starts;
   }
+
+  readonly isFinishedJob = (node: NodeName): boolean => this.#rules.get(node)?.["finished-job"] !== undefined;
 
   /** `source` is asked at each end that Minos did not ask for. A field of a later source replaces that of an earlier one. */
   addEvidence(source: (node: NodeName) => Evidence): void {
@@ -53,13 +56,13 @@ export class ExpectedExits {
   judge(event: ClusterEvent): readonly ClusterEvent[] {
     if (event.type === "started") this.#starts.set(event.node, (this.#starts.get(event.node) ?? 0) + 1);
     if (event.type === "proxy-died" || (event.type === "error" && event.endsRun === true && event.cause === undefined))
-      this.#failure ??= { cause: "test-failed", why: `a part of the test had failed: ${event.detail.split("\n")[0]}` };
+      this.#run.failure ??= { cause: "test-failed", why: `the test itself had failed: ${event.detail.split("\n")[0]}` };
     if (event.type !== "panic" && (event.type !== "exited" || event.expected)) return [event];
     const { node } = event;
     const rule = causes
       .map((cause) => this.#rules.get(node)?.[cause])
       .find((one) => one !== undefined && one.until?.() !== true && one.allows?.(event) !== false);
-    const known: Evidence = { hasReason: rule !== undefined, failure: this.#failure };
+    const known: Evidence = { ...this.#run, hasReason: rule !== undefined };
     const judged = judgeEnd(
       event,
       this.#sources.reduce((all, source) => ({ ...all, ...source(node) }), known),
@@ -68,19 +71,16 @@ export class ExpectedExits {
     const restarts = judged.restarts && { restarts: judged.restarts };
     if (judged.is === "unknown") {
       const { cause, why } = judged.unknown;
-      if (isOfMachine(judged.unknown)) this.#failure ??= { cause, why: `${node} had ended before: ${why}` };
+      if (isOfMachine(judged.unknown)) this.#run.failure ??= { cause, why: `${node} had ended before: ${why}` };
       return [{ ...event, ...restarts, unknown: judged.unknown }];
     }
     if (event.type === "panic") return (rule === undefined ? panicAsNotice("by design") : rule.report)?.(event) ?? [];
+    // The end of a fault may start it again, and that run may rightly fail.
+    if (judged.as === "job" && !restarts) this.expectExit(node, { cause: "finished-job" });
     const reports: Record<typeof judged.as, readonly ClusterEvent[]> = {
       reason: rule?.report?.(event) ?? [],
       design: [{ type: "notice", detail: `${node} ended with code ${event.code}, as its declared design allows` }],
-      job: [
-        {
-          type: "output",
-          line: `${node} is a job and has finished; list it in x-minos.exclude, so that it runs only once`,
-        },
-      ],
+      job: [{ type: "output", line: `${node} is a job and has finished, so list it in x-minos.exclude` }],
     };
     return [{ ...event, ...restarts, expected: true }, ...reports[judged.as]];
   }

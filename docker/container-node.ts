@@ -173,7 +173,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     if (how === null) return this.limits.restoreMemory();
     if (this.#incarnation === null) throw new ClusterError(`${this.node} has not been started`);
     this.#incarnation.asked = "out-of-memory";
-    this.options.follower.expectEnd();
+    this.options.follower.expectEnd("out-of-memory");
     this.options.interceptor?.expectEnd("out-of-memory");
     await this.limits.exhaustMemory();
   }

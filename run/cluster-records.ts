@@ -55,8 +55,10 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       return { type: "runner", what: "note", detail: event.line };
     case "proxy-died":
       return { type: "runner", what: "proxy-died", detail: event.detail };
-    case "notice":
-      return { type: "runner", what: "note", detail: event.isDiskFull ? { full_disk: event.detail } : event.detail };
+    case "notice": {
+      const { detail: why, cause } = event;
+      return { type: "runner", what: "note", detail: cause === undefined ? why : { unknown: { cause, why } } };
+    }
     case "error":
       return { type: "runner", what: "cluster-error", detail: event.detail };
   }

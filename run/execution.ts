@@ -197,6 +197,7 @@ export class Execution {
       // The cluster now reports what went wrong during its boot, so the history must be open.
       messages?.loadBegins(() => driver.now());
       await this.#runtime.drive(() => this.#phases(recorder, driver));
+      await this.cluster.readLogs?.();
       if (messages !== undefined)
         recording.record({ type: "runner", what: "note", detail: { messages: messages.counts() } });
       // The end goes to the file with the findings, so the file of a run that is killed before has none.

@@ -76,3 +76,13 @@ test("an unasked node is missing, unless only asked nodes count", () => {
   expect(missing()).toEqual({ nodes: ["n1", "n2"], groups: [0] });
   expect(missing(true)).toEqual({ nodes: ["n2"], groups: [] });
 });
+
+test("a node that starts again by design after the final heal does not prolong the run", () => {
+  const { heard } = settling();
+  const start = (at: number) =>
+    heard.see({ type: "node", time: at * second, node: "n1", what: "started", expected: true, detail: null });
+  start(1);
+  heard.see({ type: "phase", time: 2 * second, phase: "quiet" });
+  start(3);
+  expect(heard.countsFromNs).toBe(6 * second);
+});

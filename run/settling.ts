@@ -34,6 +34,8 @@ export class Settling {
   #returnedNs: TimeNs | null = null;
   /** Every node and every group has answered, so further operations add nothing. */
   #isWhole = false;
+  /** The final heal is over. A node that ends by design may start again and again, and must not prolong the run. */
+  #isQuiet = false;
 
   constructor(private readonly options: SettlingOptions) {}
 
@@ -55,7 +57,8 @@ export class Settling {
   see(event: HistoryEvent): void {
     if (event.type === "invoke") this.#called(event);
     else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
-    else if (event.type === "node" && event.what === "started") this.returned(event.time);
+    else if (event.type === "phase") this.#isQuiet = event.phase === "quiet";
+    else if (event.type === "node" && event.what === "started" && !this.#isQuiet) this.returned(event.time);
     // The final heal retries faults whose end was not confirmed.
     else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed"))
       this.returned(event.time);

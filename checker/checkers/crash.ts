@@ -36,19 +36,23 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
       violations.push(systemViolation("crash", "crash", what, time, sentence));
       continue;
     }
-    const [stored, why] = ["cause", "why"].map((name) => quoted(fieldOf(fieldOf(detail, "unknown"), name)));
+    const { cause, why } = unknownIn(detail);
     const sentence = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
-    // A file may name any cause.
-    const cause = causeOf({ code: "infrastructure", cause: stored as Cause, sentence });
     if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, sentence));
   }
   return resultOf("crash", violations, undefined, [...unknown.values()]);
 }
 
-/** Describes a disk of a node that was seen to be full without a fault, or gives null. */
-export function fullDiskIn(events: readonly HistoryEvent[]): string | null {
-  const notes = events.map((event) => (event.type === "runner" ? fieldOf(event.detail, "full_disk") : undefined));
-  return notes.find((note) => typeof note === "string") ?? null;
+/** What may have kept a correct node from serving although no fault asked for it, such as a full disk. */
+export function hindranceIn(events: readonly HistoryEvent[]): ReturnType<typeof unknownIn> | undefined {
+  const note = events.find((event) => event.type === "runner" && fieldOf(event.detail, "unknown") !== undefined);
+  return note?.type === "runner" ? unknownIn(note.detail) : undefined;
+}
+
+function unknownIn(detail: JsonValue): { readonly cause: Cause; readonly why: string } {
+  const [stored, why = ""] = ["cause", "why"].map((name) => quoted(fieldOf(fieldOf(detail, "unknown"), name)));
+  // A file may name any cause.
+  return { cause: causeOf({ code: "infrastructure", cause: stored as Cause, sentence: why }), why };
 }
 
 function howOf(detail: JsonValue): string {

@@ -56,12 +56,44 @@ test("the tail is the last lines, whole, and empty without a log", async () => {
 
 const panic = "panic: bad\n\ngoroutine 1 [running]:\nmain.f()\n";
 
-test("a panic behind a supervisor is reported after a moment, unless the node was asked to end", async () => {
+test("only a certain panic counts while a node is stopped, and none while Minos takes its memory", async () => {
+  const seen: string[] = [];
+  const follower = new LogFollower(
+    log,
+    [],
+    (line) => seen.push(line),
+    untroubled,
+    null,
+    () => true,
+  );
+  for (const [how, text] of [
+    ["signal", "Traceback (most recent call last):\n  f()\nKeyboardInterrupt\n"],
+    ["out-of-memory", panic.replace("bad", "no thread")],
+    ["signal", panic],
+  ] as const) {
+    follower.expectEnd(how);
+    appendFileSync(log, text);
+    await follower.endLife(() => undefined);
+    await follower.beginLife();
+  }
+  expect(seen).toEqual(["panic: bad"]);
+  await follower.stop();
+});
+
+test("a line is recent for three seconds", async () => {
+  const follower = new LogFollower(log, [], untroubled, untroubled);
+  appendFileSync(log, "old\n");
+  await follower.catchUp();
+  await vi.advanceTimersByTimeAsync(3_000);
+  appendFileSync(log, "new\n");
+  await follower.catchUp();
+  expect(follower.recent).toBe("new\n");
+  await follower.stop();
+});
+
+test("a panic behind a supervisor is reported after a moment", async () => {
   const seen: string[] = [];
   const follower = new LogFollower(log, [], (line) => seen.push(line), untroubled);
-  follower.expectEnd();
-  appendFileSync(log, panic.replace("bad", "stopped"));
-  await follower.beginLife();
   appendFileSync(log, panic);
   await follower.catchUp();
   await vi.advanceTimersByTimeAsync(500);

@@ -17,6 +17,8 @@ const maxLineLength = 16 * 1024;
 const maxReports = 20;
 /** By then a panic has printed its trace, and its process has ended. */
 const panicWithinMs = 500;
+/** A program that gives up over an error has ended by then, or names it again. */
+const recentMs = 3_000;
 
 export const tailLines = 40;
 const tailBytes = 16 * 1024;
@@ -45,8 +47,9 @@ export class LogFollower {
   #panicTimer: NodeJS.Timeout | undefined;
   /** Where the present life of the node begins. */
   #lifeOffset = 0;
-  /** Minos has asked this life to end. */
-  #isStopping = false;
+  /** How Minos has asked this life to end. */
+  #stop: "signal" | "out-of-memory" | null = null;
+  #recent: { readonly text: string; readonly atMs: number }[] = [];
   /** Matches that wait until the exit is reported. */
   #held: string[] | null = null;
   #reading: Promise<void> | null = null;
@@ -93,11 +96,16 @@ export class LogFollower {
     return readTail(this.path, this.#lifeOffset);
   }
 
+  /** What this life has logged in the last seconds. */
+  get recent(): string {
+    return this.#recent.flatMap(({ text, atMs }) => (steadyUnixMs() - atMs < recentMs ? text : [])).join("");
+  }
+
   /** Call this before each start, while the rules of the last life are in force. */
   async beginLife(): Promise<void> {
     await this.finishLine();
-    this.#reportPanic();
-    [this.#lifeOffset, this.#reports, this.#isStopping] = [this.#offset, 0, false];
+    this.reportPanic();
+    [this.#lifeOffset, this.#reports, this.#stop, this.#recent] = [this.#offset, 0, null, []];
     try {
       if (this.#offset > 0)
         appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);
@@ -106,11 +114,11 @@ export class LogFollower {
     }
   }
 
-  /** Call this before a signal that asks the node to end. Many correct programs panic while they are stopped. */
-  expectEnd(): void {
+  /** Call this before Minos ends the node. From then on, only a certain panic counts, and none for lack of memory. */
+  expectEnd(how: "signal" | "out-of-memory" = "signal"): void {
     void this.catchUp();
-    this.#reportPanic();
-    this.#isStopping = true;
+    this.reportPanic();
+    this.#stop = how;
   }
 
   /** Gives `report` what the log says about an exit. Matches in the last lines are reported after it. */
@@ -119,23 +127,19 @@ export class LogFollower {
   ): Promise<void> {
     const held: string[] = (this.#held = []);
     // A long log takes long to read, and must not delay a fault.
-    if (this.#isStopping) void this.finishLine();
+    if (this.#stop !== null) void this.finishLine();
     else await this.finishLine();
-    const panic = this.#findPanic(() => true);
+    const panic = this.#stop === null ? this.#panics.find(() => true) : undefined;
     report({ logTail: await this.tail(), ...(panic && { panic }) });
     this.#held = null;
     for (const line of held) this.onMatch(line, false);
   }
 
-  #findPanic(hasEnded: (program: RegExp) => boolean): Panic | undefined {
+  /** Reports a panic in the lines so far, without waiting for more of them. */
+  reportPanic(): void {
     clearTimeout(this.#panicTimer);
-    const panic = this.#panics.find(hasEnded);
-    return this.#isStopping ? undefined : panic;
-  }
-
-  #reportPanic(): void {
-    const panic = this.#findPanic(this.hasEnded);
-    if (panic === undefined || this.#isOwn(panic.line)) return;
+    const panic = this.#panics.find((program) => this.#stop === null && this.hasEnded(program));
+    if (panic === undefined || this.#stop === "out-of-memory" || this.#isOwn(panic.line)) return;
     if (this.#reports++ < maxReports) this.onMatch(panic.line, panic.isException);
   }
 
@@ -147,7 +151,7 @@ export class LogFollower {
   async stop(): Promise<void> {
     this.#stopPolling();
     await this.finishLine();
-    this.#reportPanic();
+    this.reportPanic();
     this.times?.close();
   }
 
@@ -188,6 +192,8 @@ export class LogFollower {
   }
 
   #take(text: string): void {
+    this.#recent.push({ text: text.slice(-4 * tailBytes), atMs: steadyUnixMs() });
+    if (this.#recent.length > recentMs / pollEveryMs) this.#recent.shift();
     const lines = (this.#rest + text).split("\n");
     this.#rest = (lines.pop() ?? "").slice(0, maxLineLength);
     for (const line of lines) this.judge(line);
@@ -197,8 +203,8 @@ export class LogFollower {
   judge(text: string): void {
     const line = text.replace(/\r$/, "");
     if (this.notes.has(line)) return;
-    if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.#reportPanic(), panicWithinMs).unref();
-    if (this.#panics.isFull) this.#reportPanic();
+    if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.reportPanic(), panicWithinMs).unref();
+    if (this.#panics.isFull) this.reportPanic();
     if (this.#reports >= maxReports || !this.#isOwn(line)) return;
     this.#reports += 1;
     if (this.#held === null) this.onMatch(line.slice(0, maxLineLength), false);

@@ -57,7 +57,7 @@ export class NodeWatch {
 
   evidence(): Evidence {
     this.#checkDisks();
-    return { fullDisk: this.#fullDisk, hasListened: this.#hasListened };
+    return { fullDisk: this.#fullDisk, hasListened: this.#hasListened, recentLog: this.log.recent };
   }
 
   /** Takes the judged events of its node. */
@@ -109,7 +109,7 @@ export class NodeWatch {
     const full = this.#fullDisk === undefined ? member().diskPaths().find(lacksRoom) : undefined;
     if (full === undefined) return;
     this.#fullDisk = `the disk of ${node} had no room for more bytes or files (${full})`;
-    emit({ type: "notice", detail: this.#fullDisk, isDiskFull: true });
+    emit({ type: "notice", detail: this.#fullDisk, cause: "disk-full" });
   }
 
   async #findServers(): Promise<void> {

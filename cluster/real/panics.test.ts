@@ -21,6 +21,8 @@ test.for([
   "db: log.c:12: append: Assertion `n > 0' failed.",
   "==12==ERROR: AddressSanitizer: heap-use-after-free on address 0x1",
   "# A fatal error has been detected by the Java Runtime Environment:",
+  "Unhandled exception. System.NullReferenceException: bad",
+  "SIGABRT: abort\nPC=0x46f1c1 m=0 sigcode=0",
   "Segmentation fault",
   "/run.sh: line 3:    12 Aborted                 (core dumped) db",
   "2027-01-01 10:00:00,000 WARN exited: db (terminated by SIGSEGV (core dumped); not expected)",
@@ -32,6 +34,13 @@ test.for([
   [python, "/usr/bin/python3.11", "KeyError: 3"],
   [java, "/opt/jdk/bin/java", "IllegalStateException"],
   ["a.js:1\nf()\n^\n\nTypeError: bad\n    at f (a.js:1:1)\n\nNode.js v20.1.0", "/bin/node", "TypeError: bad"],
+  ["a.js:1\nf()\n^\n\n[Error: ENOENT: open 'x'] {\n}\n\nNode.js v20.1.0", "/bin/node", "ENOENT"],
+  [python.replace("KeyError: 3", "KeyError: 'timeout'"), "python", "timeout"],
+  [
+    python.replace("KeyError: 3", "AttributeError: 'Connection' object has no attribute 'connect'"),
+    "python",
+    "connect",
+  ],
   ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
   ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
   ["0|db | panic: bad index", "/bin/db", "panic: bad index"],
@@ -56,6 +65,9 @@ test.for([
   "LOG:  server process (PID 7) was terminated by signal 9: Killed\nFATAL:  terminating connection",
   "[Warning] Aborted connection 3 to db\nKilled\nTerminated",
   python.replace("KeyError: 3", "psycopg2.OperationalError: server closed the connection"),
+  python.replace("KeyError: 3", "socket.timeout: timed out"),
+  java.replace("IllegalStateException: bad", "RuntimeException: java.net.ConnectException: Connection refused"),
+  "a.js:1\nf()\n^\n\nError: Connection terminated unexpectedly\n    at f (a.js:1:1)\n\nNode.js v20.1.0",
   `${python}\n\nDuring handling of the above exception, another exception occurred:\n\n${python.replace("Key", "Connection")}`,
 ])("this is no panic even if a server ends: %j", (log) => {
   expect(panicIn(log, "python java node beam")).toBeUndefined();

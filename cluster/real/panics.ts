@@ -15,11 +15,12 @@ const anyProgram = /^/;
 const patterns: readonly Pattern[] = [
   // Go. The trace of a recovered panic has no empty line before it, or has the call of `panic` near its top.
   { text: /^(?<line>(?:panic|fatal error): .*)\n(?:.+\n){0,20}\n(?:goroutine \d+ .*|runtime stack):\n(?!runtime\/debug\.Stack|(?:.*\n){0,6}panic\()/m },
+  { text: /^SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS): .*(?=\nPC=)/m },
   { text: /^(?<line>thread 'main'(?: \(\d+\))? panicked at .*(?::\n.*)?)$/m },
   { text: /^(?:fatal runtime error: |terminate called |libc\+\+abi: terminating|\*\*\* (?:stack smashing|buffer overflow) detected).*/m },
   { text: /^(?:\S+: \S+:\d+: .+: Assertion `.*' failed\.|double free or corruption \(.+\)|(?:free|malloc|realloc)\(\): (?:invalid|corrupted|double free).*)$/m },
   { text: /^(?:==\d+== ?(?:ERROR|WARNING): (?:Address|Memory|UndefinedBehavior)|WARNING: Thread)Sanitizer: .*/m },
-  { text: /^(?:# A fatal error has been detected by the Java Runtime|Fatal Python error: |FATAL ERROR: .*JavaScript heap out of memory).*/m },
+  { text: /^(?:# A fatal error has been detected by the Java Runtime|Fatal Python error: |Unhandled exception\. [\w.]+Exception|FATAL ERROR: .*JavaScript heap out of memory).*/m },
   // dash and BusyBox print the bare text; bash adds the script, the line, the pid and the command.
   { text: /^(?:\S+: line \d+: +\d+ (?:Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)\b.*|(?:Segmentation fault|Bus error|Illegal instruction|Floating point exception)(?: \(core dumped\))?|Aborted \(core dumped\))$/m },
   // supervisord, PostgreSQL and nginx report the fatal signal of a child.
@@ -28,17 +29,17 @@ const patterns: readonly Pattern[] = [
   { text: /^(?:(?:.{0,60} )?(?:panic: |fatal error: |thread '.*'(?: \(\d+\))? panicked at ).*|Aborted)$/m, endOf: anyProgram },
   { text: /^Traceback \(most recent call last\):\n(?: .*\n)+(?<line>\S.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true },
   { text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
-  { text: /^(?<line>\w*Error\b.*)\n(?:(?!\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
+  { text: /^ *\^+\n+(?<line>.+)\n(?:(?! *\^+\n).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
   { text: /^(?:Kernel pid terminated|Crash dump is being written to).*/m, endOf: /beam/, isException: true },
 ];
 
 /** Each pattern has a line that this matches. It is all that an ordinary line costs. */
 const suspicious =
-  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|^Traceback|^Exception in|^Node\.js|^Crash dump/;
+  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|^Traceback|^Exception in|^Unhandled|^SIG|^Node\.js|^Crash dump/;
 
-/** A program that gives up when it loses a connection has made no mistake. */
+/** A program that gives up when it loses a connection has made no mistake. A variable named `connection` does not match. */
 const lostConnection =
-  /connect|\bECONN|\bEPIPE\b|BrokenPipe|time[d ]*out|OperationalError|ENOTFOUND|EAI_AGAIN|UnknownHost/i;
+  /(?:connect|timeout|socket|brokenpipe|operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|no route to host/i;
 
 const linesBefore = 64;
 const maxLines = 2_000;

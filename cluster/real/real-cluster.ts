@@ -134,6 +134,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
+  async readLogs(): Promise<void> {
+    await Promise.all([...this.#watches.values()].map(({ log }) => log.catchUp().then(() => log.reportPanic())));
+  }
+
   async teardown(): Promise<TeardownReport> {
     const began = performance.now();
     const wasRunning = this.stage === "running";
@@ -202,7 +206,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.interceptors.release(member.node);
       await member.clock?.set(null);
       await this.#watches.get(member.node)?.cancelRestart();
-      await member.restore();
+      if (!this.exits.isFinishedJob(member.node)) await member.restore();
     });
     const [healed] = await allOrFirstError([this.mesh().healEverything(), ...restored]);
     this.#reportRecreated(healed);

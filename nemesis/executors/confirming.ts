@@ -311,7 +311,8 @@ class ConfirmingExecutor implements Executor {
     const problem = await this.#call("healing everything", () => this.#cluster.healEverything());
     note(problem === null ? null : `healing everything: ${problem}`);
     note(await this.#control.settleMembers());
-    const whole = this.#cluster.nodes.filter((node) => !this.#control.damaged.has(node));
+    const { nodes, exits } = this.#cluster;
+    const whole = nodes.filter((node) => !this.#control.damaged.has(node) && exits?.isFinishedJob(node) !== true);
     const { unusedMs } = this.#limits;
     const confirmation = confirmWhole(
       whole,

@@ -72,6 +72,19 @@ test("a job that ends with 0 during the load is no crash", async () => {
   expect(verdictOf(ended).violations).toEqual([]);
 });
 
+test("a job is not run again after the faults, and one that repeats does not prolong the run", async () => {
+  const cwd = temporaryFolder();
+  const job = { image: "minos.local/jar", command: ["/bin/sleep", "6"] };
+  const args = project(cwd, "exec /bin/plain /data :7001", {
+    services: { once: job, cron: { ...job, restart: "always" } },
+  });
+  const faults = [{ kind: "pause", target: { by: "name", nodes: ["db"] }, at_ms: 7_000, for_ms: 500 }];
+  writeFileSync(join(cwd, "plan.json"), JSON.stringify({ time_limit_ms: 9_000, seed: 1, faults }));
+  const ended = await minos([...args, "--plan", "plan.json"], { cwd });
+  expect(ended.err.match(/once is a job/g)).toHaveLength(1);
+  expect(ended.code, ended.out).toBe(0);
+});
+
 test("a crash quotes the last life of its node", async () => {
   const ended = await runJar("stale-temporary-file", short("deep", "20s"));
   expect(verdictOf(ended).summary).toMatch(/Its log says: .*snapshot\.tmp: file exists/);

@@ -8,14 +8,19 @@ import type { Evidence } from "../../crashes.js";
 const endsWithinMs = 5_000;
 
 export class Interruptions {
+  /** A process has a handler without SA_RESTART. Go's runtime, whose signals interrupt calls all the time, has none. */
+  canFail = false;
   #lastAtMs = -Infinity;
   #isAtExit = false;
   #wasPauseHarmless = false;
 
-  /** `when` is the interceptor's word: `run`, `pause` or `end`. */
-  note(when: string): void {
-    if (when === "end") this.#isAtExit = true;
-    else if (when !== "pause" || !this.#wasPauseHarmless) this.#lastAtMs = performance.now();
+  /** `when` is the interceptor's word: `run`, `pause` or `end`. True at the first call that a living node may see fail. */
+  note(when: string): boolean {
+    this.#isAtExit ||= when === "end";
+    if (!this.canFail || when === "end" || (when === "pause" && this.#wasPauseHarmless)) return false;
+    const isFirst = this.#lastAtMs === -Infinity;
+    this.#lastAtMs = performance.now();
+    return isFirst;
   }
 
   beforePause(): void {
@@ -27,7 +32,8 @@ export class Interruptions {
     this.#wasPauseHarmless = pids.length > 0 && !pids.some(mayRunHandler);
   }
 
-  get evidence(): NonNullable<Evidence["interruptedCall"]> {
+  get evidence(): Evidence["interruptedCall"] {
+    if (!this.canFail) return undefined;
     return performance.now() - this.#lastAtMs < endsWithinMs ? "recently" : this.#isAtExit ? "at-exit" : "not-seen";
   }
 }

@@ -211,8 +211,11 @@ export class NodeInterceptor {
     const number = Number(digits);
     if (event === "seen") report({ type: "seen", node, point });
     else if (event === "reached" && session.order?.number === number) this.#reach(session, session.order.act, point);
-    else if (event === "interrupted") this.#interruptions.note(point);
-    else if (event === "ended") session.hasEnded = true;
+    else if (event === "handlers") this.#interruptions.canFail = number > 0;
+    else if (event === "interrupted" && this.#interruptions.note(point) && !this.#isEndExpected) {
+      const detail = `a signal interrupted a call of ${node} that waited for the interceptor`;
+      emit({ type: "notice", detail, cause: "call-interrupted" });
+    } else if (event === "ended") session.hasEnded = true;
     else if (event === "done") {
       session.waiting.get(number)?.(true);
       session.waiting.delete(number);

@@ -16,13 +16,14 @@ async function behindInterceptor(script: string, order?: InterceptorOrder) {
   const data = join(folder, "data");
   mkdirSync(data);
   const points = { seen: new Set<string>(), reached: new Set<string>() };
+  const notices: (string | undefined)[] = [];
   const exits = new ExpectedExits();
   const interceptor = new NodeInterceptor({
     node: nodeName("n1"),
     directory: join(folder, "interceptor"),
     report: ({ type, point }) => void points[type].add(point),
     exits,
-    emit: (event) => expect.unreachable(JSON.stringify(event)),
+    emit: (event) => notices.push(event.type === "notice" ? event.cause : expect.unreachable(JSON.stringify(event))),
   });
   onTestFinished(() => {
     interceptor.close();
@@ -32,7 +33,7 @@ async function behindInterceptor(script: string, order?: InterceptorOrder) {
   if (order !== undefined) await interceptor.arm(order);
   const [program = "", ...args] = interceptor.args(data);
   const ended = promisify(execFile)(program, [...args, "sh", "-c", script], { cwd: data });
-  return { interceptor, exits, ended, ...points, has: (name: string) => existsSync(join(data, name)) };
+  return { interceptor, exits, ended, notices, ...points, has: (name: string) => existsSync(join(data, name)) };
 }
 
 async function pointsOf(script: string): Promise<readonly string[]> {
@@ -116,6 +117,28 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
     });
     await failed;
     expect(exits.judge(crash)).toMatchObject([{ unknown: { cause: "call-interrupted" } }]);
+  });
+
+  test.each([
+    ["POSIX::SA_RESTART", []],
+    ["0", ["call-interrupted"]],
+  ])("notes an interrupted call only if a handler lets it fail, with the flags %s", async (flags, causes) => {
+    const perl = `use POSIX (); POSIX::sigaction(POSIX::SIGALRM, POSIX::SigAction->new(sub {}, POSIX::SigSet->new, ${flags}));
+      open F, ">file"; syswrite F, $$; select undef, undef, undef, 0.01 until -e "../go"; syswrite F, " " for 1, 2; exit 3`;
+    const { interceptor, exits, ended, notices, has } = await behindInterceptor(`exec perl -e '${perl}'`);
+    const failed = expect(ended).rejects.toMatchObject({ code: 3 });
+    const pidOf = () => Number(has("file") && readFileSync(join(interceptor.folder, "../../data/file"), "utf8"));
+    const shows = (entry: string, text: RegExp) => text.test(readFileSync(`/proc/${pidOf()}/${entry}`, "utf8"));
+    await until("the program runs", () => pidOf() > 0);
+    await interceptor.pausing(async () => {
+      mkdirSync(join(interceptor.folder, "../../go"));
+      await until("the write waits", () => shows("syscall", /^(?:1|64) 0x3 /));
+      process.kill(pidOf(), "SIGALRM");
+      await until("the signal has arrived", () => shows("status", /ShdPnd:\s0+\n/));
+    });
+    await failed;
+    expect(exits.judge(crash).flatMap((end) => ("unknown" in end ? [end.unknown?.cause] : []))).toEqual(causes);
+    expect(notices).toEqual(causes);
   });
 
   test.each([

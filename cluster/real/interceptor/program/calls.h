@@ -35,6 +35,7 @@ static const Call calls[] = {
     {__NR_renameat2, RENAME, .old_file = 1, .old_path = 2, .file = 3, .path = 4},
     {__NR_unlinkat, UNLINK, .file = 1, .path = 2},
     {__NR_mkdirat, MKDIR, .file = 1, .path = 2},
+    {__NR_rt_sigaction, .kind = NO_POINT},
 #ifdef __x86_64__
     {__NR_open, CREATE, .path = 1, .flags = 2},
     {__NR_creat, CREATE, .path = 1},
@@ -226,6 +227,47 @@ static void act_as_owner_of(int thread) {
   if (sys(newfstatat, proc, path.bytes, &facts) < 0) return;
   sys(setfsgid, facts.st_gid);
   sys(setfsuid, facts.st_uid);
+}
+
+// A shell begins its own calls anew, and its handlers end when it executes a program.
+static bool is_shell(int thread) {
+  Text link, program;
+  set_entry(&link, thread, "/exe");
+  long length = sys(readlinkat, proc, link.bytes, program.bytes, PATH_MAX - 1);
+  cut(&program, length < 0 ? 0 : length);
+  const char *name = program.bytes;
+  while (after_first(name, "/")) name = after_first(name, "/");
+  return equal(name, "sh") || equal(name, "dash") || equal(name, "bash") || equal(name, "busybox");
+}
+
+// By signal: the thread that has installed a handler without SA_RESTART, or SEVERAL. Such a handler lets a call fail.
+static int interrupters[65];
+enum { SEVERAL = -1 };
+
+// Takes a call of sigaction, and returns whether `interrupters` has changed.
+static bool learn_handler(const Request *request) {
+  // A thread raises these by itself, so it does not wait then. SIGINT, which Python always catches, comes from a terminal.
+  static const unsigned harmless[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPIPE, SIGINT};
+  unsigned signal = argument(request, 1);
+  int thread = request->pid;
+  long address = argument(request, 2);
+  for (int index = 0; index < COUNT(harmless); index++)
+    if (signal == harmless[index]) return false;
+  if (!address || signal >= COUNT(interrupters)) return false;
+  // An action that cannot be read counts as the worst one.
+  struct {
+    unsigned long handler, flags;
+  } action = {~0UL, 0};
+  if (!read_memory(thread, address, &action, sizeof action)) {
+    act_as_owner_of(thread);
+    read_memory(thread, address, &action, sizeof action);
+  }
+  if (action.handler <= (unsigned long)SIG_IGN) return false;
+  int before = interrupters[signal];
+  // Perl and Python add the flag with a second call.
+  if (action.flags & SA_RESTART) interrupters[signal] = before == thread ? 0 : before;
+  else if (before != thread && !is_shell(thread)) interrupters[signal] = before ? SEVERAL : thread;
+  return interrupters[signal] != before;
 }
 
 static Kind name_point(Text *point, const Request *request) {

@@ -4,7 +4,8 @@
 //
 // It exchanges lines with ../node-interceptor.ts on the socket FOLDER/orders:
 //   Minos:       "N hold SKIP PATTERN", "N hang SKIP PATTERN", "N fail ERRNO", "N release", "N rest", "N work"
-//   interceptor: "done N", "reached N POINT", "seen 0 POINT", "denied 0", "interrupted 0 WHEN", "ended 0"
+//   interceptor: "done N", "reached N POINT", "seen 0 POINT", "denied 0", "handlers COUNT",
+//                "interrupted 0 WHEN", "ended 0"
 #include "base.h"
 #include "names.h"
 #include "calls.h"
@@ -154,6 +155,12 @@ static void notice_interruptions(const Request *request) {
   has_rested = false;
 }
 
+static void tell_handlers(void) {
+  int count = 0;
+  for (int signal = 0; signal < COUNT(interrupters); signal++) count += interrupters[signal] != 0;
+  tell("handlers", count, "", 0);
+}
+
 static void take_call(void) {
   static bool has_told_denial;
   Request request = {0};
@@ -162,6 +169,10 @@ static void take_call(void) {
   must(result, "receive a call");
   notice_interruptions(&request);
   if ((int)request.pid == last_caller) return answer(request.id, 0);
+  if (request.data.nr == __NR_rt_sigaction) {
+    if (learn_handler(&request)) tell_handlers();
+    return answer(request.id, 0);
+  }
   Text point;
   Kind kind = name_point(&point, &request);
   if (is_denied && !has_told_denial && still_waits(request.id)) {
