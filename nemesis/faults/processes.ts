@@ -91,7 +91,7 @@ export const processFaults = [
         begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
         end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
         confirmOn: ({ observationMs }) => confirmPaused(nodes, observationMs),
-        confirmOff: () => confirmResumed(nodes),
+        confirmOff: (_, beforeHeal) => confirmResumed(nodes, beforeHeal),
       })),
     },
   ),
@@ -206,9 +206,10 @@ function confirmPaused(nodes: readonly NodeName[], observationMs: number): Confi
   });
 }
 
-/** The process is no longer stopped, and reports that it is ready. CPU time shows nothing here: an idle node uses none. */
-const confirmResumed = (nodes: readonly NodeName[]): Confirmation =>
+/** The process is no longer stopped, and reports that it is ready. Its CPU time need not grow: an idle node uses none. */
+const confirmResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const [state = "unseen", ready = false] = [sample.processes.get(node)?.state, sample.ready.get(node)];
-    return { confirmed: state === "running" && ready, evidence: { state, ready } };
+    const cpuTimesMs = [beforeHeal, sample].map(({ processes }) => processes.get(node)?.cpuTimeMs ?? null);
+    return { confirmed: state === "running" && ready, evidence: { state, cpu_time_ms: cpuTimesMs, ready } };
   });
