@@ -48,7 +48,8 @@ test.each<readonly [options: string, message: string, code: number, steps: reado
   ["native-set", "✓ valid", 0, ["set-add|7", "set-get|nil|#{7}"]],
   ["lease", "did not rise", 1, ["lease-acquire|{:ttl_ms 9}|2", "lease-acquire|{:ttl_ms 9}|1"]],
   ["watch", "2 of 2 changes", 0, [...puts, ...watcher(1, 1, '[[1 "a" 7] [2 "a" 8]]')]],
-  ["watch", "no watcher covered revision 1", 2, [...puts, ...lateWatcher]],
+  ["watch", "no watcher received 1 of the acknowledged changes", 0, [...puts, ...lateWatcher]],
+  ["watch", "no watcher covered revision 1", 2, [...puts, ...watcher(2, 1, "[]"), ...lateWatcher]],
   ["watch", "1 of 2 changes", 0, [...puts, ...compacted, ...lateWatcher]],
   ["watch", "no watcher received", 2, [...puts.with(1, `${puts[1]}|info`), ...compacted, ...lateWatcher]],
 ])('--model %s says "%s"', async (options, message, code, steps) => {

@@ -37,6 +37,8 @@ export type LogAnswer = {
   readonly isPartial?: true;
   /** It is a final poll. The first one of a consumer lists the keys, and the others have an empty list. */
   readonly finalKeys?: readonly string[];
+  /** False if the format does not say whether the consumer of a final poll went back to the beginning. */
+  readonly isAfterSeek?: boolean;
 };
 
 /** An abort does not move a consumer back, but its client may. So its next poll begins within a range. */
@@ -113,7 +115,11 @@ function moved(consumer: Consumer, call: Entry, end: Entry, hasFields: boolean, 
     const position = seeks || (isLast && maySeek && kept === undefined) ? { min: 0, max: 0 } : kept;
     if (position !== undefined) positions.set(key, { ...position, isUnclear: maySeek });
   }
-  return { positions, isMember, finalKeys: seeks && !isMember && isLast && keys.length > 0 ? keys : null };
+  return {
+    positions,
+    isMember,
+    finalKeys: (seeks || !hasFields) && !isMember && isLast && keys.length > 0 ? keys : null,
+  };
 }
 
 function stepOf(step: Edn, { place }: Entry): LogStep {
@@ -153,7 +159,7 @@ function answerOf(
     batches,
     ...(consumer.isMember ? { isMember: true } : {}),
     ...(isPartial ? { isPartial: true } : {}),
-    ...(finalKeys === null ? {} : { finalKeys }),
+    ...(finalKeys === null ? {} : { finalKeys, isAfterSeek: hasFields }),
   };
 }
 
@@ -207,7 +213,7 @@ function batchesOf(
   );
   const batches = [...polled].flatMap(([key, parts]) => {
     const isMoved = rebalanced.has(key);
-    const apart = isMoved ? parts.flat().map((pair) => [pair]) : isMember && !hasFields ? parts : [parts.flat()];
+    const apart = isMoved || (isMember && !hasFields) ? parts : [parts.flat()];
     const before = positions.get(key);
     return apart.map((pairs, at): LogBatch => {
       const [first, next] = [pairs[0]?.[0] ?? 0, (pairs.at(-1)?.[0] ?? 0) + 1];

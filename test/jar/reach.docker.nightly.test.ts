@@ -41,3 +41,14 @@ test("a system whose delete never deletes is not valid", async () => {
   const ended = await minos(["run", "--json", "--client", client, ...load], { cwd });
   expect(documentOf(ended)).toMatchObject(withCause("function-fails"));
 });
+
+test.each([
+  ["tells-more", "✓ valid"],
+  ["sys-early-progress", "missed event"],
+  ["sys-stale-previous", "wrong previous value"],
+])("the progress and the previous values of the client %s are judged: %s", async (variant, verdict) => {
+  const cwd = temporaryFolder();
+  const client = `python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch ${variant}`;
+  const load = ["--workload", "watch", "--nemesis", "none", "--time-limit", "4s", "--concurrency", "4", "--seed", "1"];
+  expect((await minos(["run", "--client", client, ...load], { cwd })).out).toContain(verdict);
+});

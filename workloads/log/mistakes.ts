@@ -42,13 +42,8 @@ export class Mistakes {
   }
 
   stranger(log: Log, seen: Observation): void {
-    this.#add(
-      "stranger",
-      log,
-      [seen.by],
-      [seen.offset],
-      () => `${this.#said(log, seen)}, but no client had sent that to this key.`,
-    );
+    const sentence = (): string => `${this.#said(log, seen)}, but no client had sent that to this key.`;
+    this.#add("stranger", log, [seen.by], [seen.offset], sentence);
   }
 
   refused(log: Log, index: number, seen: Observation): void {
@@ -69,21 +64,14 @@ export class Mistakes {
   }
 
   twoOffsets(log: Log, one: Observation, other: Observation): void {
-    this.#ofTwo(
-      "two offsets",
-      log,
-      [one, other],
-      (first, second) => `A message that was sent once has two offsets: ${first}, and ${second}.`,
-    );
+    const why = "A message that was sent once has two offsets";
+    this.#ofTwo("two offsets", log, [one, other], (first, second) => `${why}: ${first}, and ${second}.`);
   }
 
   sendOrder(log: Log, one: Observation, other: Observation): void {
-    this.#ofTwo(
-      "send order",
-      log,
-      [one, other],
-      (first, second) => `${first}. Then, for the same client, ${second}. Offsets must grow.`,
-    );
+    const sentence = (first: string, second: string) =>
+      `${first}. Then, for the same client, ${second}. Offsets must grow.`;
+    this.#ofTwo("send order", log, [one, other], sentence);
   }
 
   /** Counts only if the poll began after the acknowledgement. */
@@ -99,13 +87,8 @@ export class Mistakes {
   }
 
   pollStart(log: Log, poll: number, offset: number): void {
-    this.#add(
-      "poll start",
-      log,
-      [poll],
-      [offset],
-      () => `${this.#answered(log, poll, 0)}. A poll must not go back before its offset.`,
-    );
+    const sentence = (): string => `${this.#answered(log, poll, 0)}. A poll must not go back before its offset.`;
+    this.#add("poll start", log, [poll], [offset], sentence);
   }
 
   /** A poll that skips an older message is the plainer example, so it replaces any other. */
@@ -121,14 +104,8 @@ export class Mistakes {
   }
 
   unseen(log: Log, seen: Observation, poll: Operation): void {
-    this.#add(
-      "unseen",
-      log,
-      [seen.by, poll.index],
-      [seen.offset],
-      () =>
-        `${this.#said(log, seen)}, but ${nodeOf(poll)} does not show it at ${endOf(poll)}, long after the load. No other final poll shows it.`,
-    );
+    const end = `the final polls of ${nodeOf(poll)} end before it (${endOf(poll)}), and no other final poll shows it`;
+    this.#add("unseen", log, [seen.by, poll.index], [seen.offset], () => `${this.#said(log, seen)}, but ${end}.`);
   }
 
   /** A member of a consumer group began behind a message. */

@@ -1,12 +1,12 @@
 // Whether polls could have found the messages of transactions that they do not show. Jepsen ends a
 // test with final polls: after the last send, consumers go back to the beginning of all logs.
-import { endOf, getOrCreate, nodeOf, sequencesOf, show, type Recorded } from "../../checker/index.js";
-import { plural, type Operation } from "../../history/index.js";
+import { endOf, grouped, nodeOf, sequencesOf, show, type Recorded, type UnknownReason } from "../../checker/index.js";
+import { plural, type LogBatch, type Operation } from "../../history/index.js";
 import { patienceNs } from "./coverage.js";
 import { isPolled, type Log } from "./log.js";
 import type { Logs } from "./logs.js";
 import { answerOf, sendsOf } from "./operations.js";
-import type { Remarks } from "./transactions.js";
+import { lacksSeeks, type Remarks } from "./transactions.js";
 
 /**
  * The polls of Kafka are also empty while a log has no leader, and while a transaction before them is
@@ -36,72 +36,102 @@ export function judgeUnplaced(logs: Logs): void {
   }
 }
 
-/** Adds a message to the mistakes if the final polls stay empty before it. Returns what no poll has reached. */
+/** A consumer in the final polls. */
+interface Reader {
+  readonly keys: readonly string[];
+  /** By log: the highest offset that it got. */
+  readonly reached: Map<Log, number>;
+  readonly isAfterSeek: boolean;
+  /** When it began, or last got a message. */
+  activeNs: number;
+  /** Its last empty poll since then. */
+  empty: Operation | null;
+}
+
+/**
+ * Final polls go on until they have found all messages, or until the test gives up. So an empty one at their end is a
+ * final read, and what lies behind it is lost. But they must have waited if Kafka has another reason for an empty poll.
+ */
 export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
-  const { reached, waits, hasFaults } = finalPollsOf(logs, run);
+  const readers = readersOf(logs);
+  const fault = sequencesOf(run).others.findLast((event) => event.type === "runner");
+  const sends = logs.transactions.filter((one) => sendsOf(one).length > 0);
+  const quietNs = sends.reduce((last, one) => Math.max(last, one.returnNs ?? one.callNs), fault?.time ?? 0);
+  // Only a few seconds of the wait may come before a consumer's start or its last message.
+  const waitOf = ({ empty, activeNs }: Reader) => (empty?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
+  const late = logs.transactions.filter((one) => one.callNs > quietNs && answerOf(one).batches.length > 0);
+  const undecided = grouped(logs.transactions.flatMap(undecidedIn(logs)), ({ key }) => logs.logOf(key));
   const hasTransactions = logs.transactions.some(({ input }) => Array.isArray(input) && input.length > 1);
-  const undecided = hasTransactions ? logs.transactions.filter(({ outcome }) => outcome !== "ok") : [];
-  const mayBeOpen = new Set(
-    undecided
-      .flatMap(sendsOf)
-      .flatMap(({ key, value }) => (logs.logOf(key).sends.get(value)?.seen === null ? logs.logOf(key) : [])),
-  );
+  const unknown: UnknownReason[] = [];
   let unread = 0;
   for (const log of logs.all) {
-    const wait = waits.get(log);
-    const tail = log.records.slice(log.placeOf((reached.get(log) ?? -1) + 1));
-    unread += tail.filter((record) => (isPolled(record) ? waits.size > 0 : !record.isAcknowledged)).length;
+    const reached = readers.reduce((max, one) => Math.max(max, one.reached.get(log) ?? -1), -1);
+    const tail = log.records.slice(log.placeOf(reached + 1));
+    unread += tail.filter((record) =>
+      isPolled(record) ? readers.some((one) => one.isAfterSeek) : !record.isAcknowledged,
+    ).length;
     unread += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
-    if (wait === undefined) continue;
-    const neededNs = hasFaults && !reached.has(log) ? longPatienceNs : patienceNs;
-    const hasWaited = wait.forNs >= (mayBeOpen.has(log) ? longPatienceNs : neededNs);
     // No open transaction hides a message that an earlier poll showed.
-    const record = hasWaited ? tail[0] : wait.forNs >= neededNs ? tail.find(isPolled) : undefined;
-    if (record !== undefined) logs.mistakes.unseen(log, record, wait.poll);
-    else if (hasWaited && log.unplaced[0] !== undefined) {
-      const why = `${nodeOf(wait.poll)} has read to the end of the log at ${endOf(wait.poll)}, long after the load`;
-      logs.mistakes.unplaced(log, log.unplaced[0], wait.poll, why);
+    const [record, unplaced] = [tail.find(isPolled) ?? tail[0], log.unplaced[0]];
+    const missing = record ?? unplaced;
+    if (missing === undefined) continue;
+    const mayBeOpen =
+      (record === undefined || !isPolled(record)) &&
+      (undecided.get(log) ?? []).some(({ offset }) => (offset ?? Infinity) > reached);
+    const neededOf = (reader: Reader): number => {
+      if ((mayBeOpen && hasTransactions) || (fault !== undefined && reached < 0)) return longPatienceNs;
+      // The first polls of a new consumer are often empty.
+      return mayBeOpen || reader.reached.size === 0 ? patienceNs : 0;
+    };
+    // A consumer has not come to the end of the log if another is further, or if a later poll shows that there is more.
+    const isFurther = ({ key, pairs }: LogBatch): boolean => key === log.key && (pairs.at(-1)?.[0] ?? -1) > reached;
+    const further = late.findLast((poll) => answerOf(poll).batches.some(isFurther));
+    const sinceNs = Math.max(further?.callNs ?? 0, record === undefined ? (unplaced?.doneNs ?? 0) : 0);
+    const [reader] = readers
+      .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.includes(String(log.key)))
+      .filter((one) => (one.reached.get(log) ?? -1) === reached && (one.isAfterSeek || one.reached.size > 0))
+      .toSorted((one, other) => waitOf(other) - neededOf(other) - (waitOf(one) - neededOf(one)));
+    if (reader?.empty == null) continue;
+    const empty = `the final polls of ${nodeOf(reader.empty)} are empty before ${show(missing.value)} of key ${show(log.key)}`;
+    const early = `the file does not show that they went on for ${neededOf(reader) / 1e9} s after the load and the faults`;
+    if (!reader.isAfterSeek || waitOf(reader) < neededOf(reader))
+      unknown.push({ code: "not-settled", sentence: `${empty}, but ${reader.isAfterSeek ? early : lacksSeeks}` });
+    else if (record !== undefined) logs.mistakes.unseen(log, record, reader.empty);
+    else if (unplaced !== undefined) {
+      const why = `the final polls of ${nodeOf(reader.empty)} have read to the end of the log (${endOf(reader.empty)})`;
+      logs.mistakes.unplaced(log, unplaced, reader.empty, why);
     }
   }
   const unseen = logs.all.flatMap(({ key, unplaced }) =>
     unplaced.flatMap(({ send, value }) => (send.outcome === "ok" ? `${show(value)} of key ${show(key)}` : [])),
   );
   const sentence = `no poll shows ${unseen.length} of the messages that were acknowledged without an offset, such as ${unseen[0]}: they are lost, or very late`;
-  const warning = `not judged: the last polls do not reach ${plural(unread, "message")} that only earlier polls prove to be committed`;
-  return {
-    warnings: unread === 0 ? [] : [warning],
-    unknown: unseen.length === 0 ? [] : [{ code: "not-settled", sentence }],
-  };
+  if (unseen.length > 0) unknown.push({ code: "not-settled", sentence });
+  const warning = `not judged: the last polls do not reach ${plural(unread, "message")} that only other polls prove to be committed`;
+  return { warnings: unread === 0 ? [] : [warning], unknown: unknown.slice(0, 1) };
 }
 
-/** By log: the highest offset in the final polls, and the empty one that came longest after the load and the faults. */
-function finalPollsOf(logs: Logs, run: Recorded) {
-  const reached = new Map<Log, number>();
-  const consumers: { keys: readonly string[]; activeNs: number; poll: Operation; forNs: number }[] = [];
-  const current = new Map<number, (typeof consumers)[number]>();
-  const sends = logs.transactions.filter((one) => sendsOf(one).length > 0);
-  const loadNs = sends.reduce((last, { returnNs, callNs }) => Math.max(last, returnNs ?? callNs), 0);
-  const fault = sequencesOf(run).others.findLast((event) => event.type === "runner");
-  const quietNs = Math.max(loadNs, fault?.type === "runner" ? fault.time : 0);
+/** The sends of a transaction that may still be open. Even an abort may not have reached the log. */
+const undecidedIn = (logs: Logs) => (transaction: Operation) => {
+  const sends = transaction.outcome === "ok" ? [] : sendsOf(transaction);
+  return sends.every(({ key, value }) => logs.logOf(key).sends.get(value)?.seen === null) ? sends : [];
+};
+
+function readersOf(logs: Logs): readonly Reader[] {
+  const readers: Reader[] = [];
+  const current = new Map<number, Reader>();
   for (const poll of logs.transactions) {
-    const { finalKeys: keys, batches } = answerOf(poll);
-    if (keys === undefined) continue;
-    if (keys.length > 0) {
-      const consumer = { keys, activeNs: poll.callNs, poll, forNs: 0 };
-      current.set(poll.process, consumer);
-      consumers.push(consumer);
+    const { finalKeys: keys, isAfterSeek = false, batches } = answerOf(poll);
+    if (keys !== undefined && keys.length > 0) {
+      const reader = { keys, reached: new Map<Log, number>(), isAfterSeek, activeNs: poll.callNs, empty: null };
+      current.set(poll.process, reader);
+      readers.push(reader);
     }
-    for (const { key, pairs } of batches)
-      reached.set(logs.logOf(key), Math.max(reached.get(logs.logOf(key)) ?? -1, pairs.at(-1)?.[0] ?? -1));
-    const consumer = current.get(poll.process);
-    if (consumer === undefined) continue;
-    // A few empty polls prove nothing, so half of the wait must follow the consumer's start and its last message.
-    const forNs = poll.callNs - Math.max(quietNs, consumer.activeNs - patienceNs / 2);
-    if (batches.length > 0) Object.assign(consumer, { activeNs: poll.callNs, forNs: 0 });
-    else if (poll.outcome === "ok") Object.assign(consumer, { poll, forNs });
+    const reader = current.get(poll.process);
+    if (keys === undefined || reader === undefined) continue;
+    for (const { key, pairs } of batches) reader.reached.set(logs.logOf(key), pairs.at(-1)?.[0] ?? -1);
+    if (batches.length > 0) [reader.activeNs, reader.empty] = [poll.callNs, null];
+    else if (poll.outcome === "ok") reader.empty = poll;
   }
-  const waits = new Map<Log, (typeof consumers)[number]>();
-  for (const consumer of consumers.toSorted((one, other) => other.forNs - one.forNs))
-    for (const key of consumer.keys) getOrCreate(waits, logs.logOf(key), () => consumer);
-  return { reached, waits, hasFaults: fault !== undefined };
+  return readers;
 }

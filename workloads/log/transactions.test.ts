@@ -62,6 +62,11 @@ test.each([
   ["a member passes over a message", `${three}; 1 subscribe x; 1 ok x:0=1; 1 ok x:2=3`, "passed"],
   ["a group passes over a message", `${three}; 1 subscribe x; 2 subscribe x; 1 ok x:0=1; 2 ok x:2=3`, "passed"],
   ["a rebalance loses a message", `${three}; 1 subscribe x; 1 ok x:0=1 x:2=3 ${rebalance}`, "passed"],
+  [
+    "a rebalance does not excuse a fall within one poll",
+    `${three}; 1 subscribe x; 1 ok x:1=2,0=1,2=3 ${rebalance}`,
+    "poll order",
+  ],
   ["a failed poll shows a second offset", "0 ok x1@0; 1 fail x:5=1", "two offsets"],
   ["a committed send has a taken offset", "0 info x1@0 y1; 1 ok x2@0; 2 ok y:0=1", "two messages"],
   ["the sends of a transaction fall", "0 ok x1@1 x2@0", "send order"],
@@ -77,7 +82,19 @@ test.each([
     `${three}; ${all}; 9 crash; 9 debug-topic-partitions x; ${rewind}; 9 ok x:1=2`,
     "skip",
   ],
-  ["the final polls stay empty", `${three}; wait 10; ${rewind}; 9 ok x:0=1; ${emptyFor(9)}`, "unseen"],
+  ["the final polls end before a message", `${three}; ${rewind}; 9 ok x:0=1; 9 ok empty`, "unseen"],
+  ["the final polls lack a log", `0 ok x1@0 y1@0; ${rewind}; 9 ok x:0=1; 9 ok empty`, "unseen"],
+  ["the final polls never show a message", `${three}; wait 10; ${rewind}; ${emptyFor(9)}`, "unseen"],
+  [
+    "the final polls have passed an abort",
+    `1 fail x7@0 y7; 0 ok x1@2 x2@3; ${rewind}; 9 ok x:2=1; 9 ok empty`,
+    "unseen",
+  ],
+  [
+    "the final polls lack half of a commit",
+    `0 ok y1@0; 1 info x7 y7; ${rewind}; 9 ok x:0=7 y:0=1; 9 ok empty`,
+    "unplaced",
+  ],
   ["the final polls lack what was polled before", `${three}; ${all}; ${rewind}; 9 ok x:0=1; ${emptyFor(11)}`, "unseen"],
   ["the final polls outlast an open transaction", `1 info x7 y7; ${three}; ${rewind}; ${emptyFor(121)}`, "unseen"],
 ])("%s: a violation", (_, rows, shape) => {
@@ -109,6 +126,16 @@ test.each([
     "lacks the answers of 1 poll",
   ],
   ["a consumer cannot commit its offsets", `${three}; ${all} | :error [:consumer-commit "late"]`, null],
+  [
+    "a later poll shows what the final polls lack",
+    `${three}; ${rewind}; 9 ok x:0=1; ${emptyFor(11)}; ${all}`,
+    "do not reach 2",
+  ],
+  [
+    "a commit follows the final polls",
+    `0 ok x1@0; 1 info x2 y2; ${rewind}; 9 ok x:0=1; 9 ok empty; 3 ok y:0=2`,
+    "do not reach 2",
+  ],
   ["the final polls end early", `${three}; ${all}; ${rewind}; 9 ok x:0=1`, "do not reach 2 messages"],
   [
     "nobody polls the rest of an indeterminate commit",
@@ -132,7 +159,13 @@ test.each([
     "an indeterminate poll may have taken the message",
     `${three}; 1 subscribe x; 2 subscribe x; 1 ok x:0=1; 2 info poll; 1 ok x:2=3`,
   ],
-  ["the final polls are few", `${three}; wait 60; ${rewind}; 9 ok x:0=1; ${emptyFor(1)}`],
+  ["the first polls of a consumer are empty", `${three}; wait 60; ${rewind}; ${emptyFor(1)}`],
+  [
+    "a consumer is stuck, and another is not at the end",
+    `${three}; ${rewind}; 7${rewind.slice(1)}; ${emptyFor(20)}; 7 ok x:0=1`,
+  ],
+  ["a fault follows the final polls", `${three}; ${rewind}; 9 ok x:0=1; 9 ok empty; :nemesis stop`],
+  ["a single send may be an open transaction", `0 ok x1@0; 1 info x7; 0 ok x2@2; ${rewind}; 9 ok x:0=1; 9 ok empty`],
   ["the final polls read other keys", `${three}; 9 assign y | :seek-to-beginning? true; ${emptyFor(200)}`],
   ["the file lacks the answers of the final polls", `${three}; ${rewind}; 9 ok poll; wait 60; 9 ok poll`],
   ["a transaction may still be open", `1 info x7 y7; ${three}; ${rewind}; ${emptyFor(70)}`],
@@ -152,8 +185,9 @@ test("history.txt lacks seeks and rebalances, so a poll that they may explain is
     `${three}; 9 ok x:0=1,1=2,2=3; ${rewind}; 9 ok x:0=1`,
     `${three}; ${all}; ${rewind}; 9 ok x:1=2`,
     `${three}; ${all}; 1 subscribe x; 1 ok x:0=1 x:0=1 ${rebalance}`,
+    `${three}; ${all}; ${rewind}; 9 ok x:0=1; 9 ok empty`,
   ].map((rows) => judgeJepsen(asText(rows)).valid);
-  expect(verdicts).toEqual([true, "unknown", "unknown", "unknown"]);
+  expect(verdicts).toEqual([true, "unknown", "unknown", "unknown", "unknown"]);
 });
 
 test.each([

@@ -12,6 +12,8 @@ export interface Remarks {
   readonly unknown: readonly UnknownReason[];
 }
 
+export const lacksSeeks = "this format does not record seeks and rebalances: pass history.edn";
+
 /** Adds contradictions to the mistakes. Returns what it saw and did not judge. */
 export function judgeTransactions(logs: Logs): Remarks {
   if (logs.transactions.length === 0) return { warnings: [], unknown: [] };
@@ -29,7 +31,7 @@ export function judgeTransactions(logs: Logs): Remarks {
   );
   const [allowed, unclear] = [moves.filter((one) => !one.isUnclear), moves.find((one) => one.isUnclear)];
   const moved = `not judged: ${plural(allowed.length, "poll")} skipped messages or went back, as Kafka allows in a consumer group and after an abort, such as that of ${allowed[0]?.example}`;
-  const lacking = `a poll of ${unclear?.example} skips messages or goes back, and this format does not record seeks and rebalances: pass history.edn`;
+  const lacking = `a poll of ${unclear?.example} skips messages or goes back, and ${lacksSeeks}`;
   // Maelstrom's history.edn has `[:poll]` in place of some answers.
   const bare = logs.transactions.filter((one) => one.outcome === "ok" && answerOf(one).isPartial === true);
   const unlisted = `not judged: the file lacks the answers of ${plural(bare.length, "poll")} with the outcome ok; the history.txt of the same test may have them`;

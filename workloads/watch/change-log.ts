@@ -68,6 +68,14 @@ export function covers({ opened }: Watcher, entry: string): boolean {
   return entry === (name ?? entry) && entry.startsWith(prefix ?? "");
 }
 
+/** Whether a watcher has asked for a part of a change that no watcher has received. */
+export function waitsFor(watcher: Watcher, { revision, write, entries }: Change): boolean {
+  const { from = null } = watcher.opened.input as WatcherInput;
+  const isLater = from === null && (write?.callNs ?? 0) > (watcher.opened.returnNs ?? 0);
+  const isDue = isLater || revision >= (from ?? watcher.unbrokenFrom);
+  return isDue && entries.some((one) => !one.isDelivered && covers(watcher, one.seen.name));
+}
+
 export const isDelivered = ({ entries }: Change): boolean =>
   entries.length > 0 && entries.every((one) => one.isDelivered);
 
@@ -138,7 +146,7 @@ export class ChangeLog {
     if (write === undefined || name === undefined || returnNs === null) return null;
     write.hasFailed = outcome === "fail";
     const revision = !write.hasFailed && typeof output === "number" ? output : null;
-    if (revision === null || write.changes.every((one) => isCertain(write, one))) this.unsure.delete(index);
+    if (revision === null || isCertain(write)) this.unsure.delete(index);
     if (revision === null)
       return write.seen === null ? null : { kind: "read of a failed write", event: write.seen, write: index };
     return this.#enter({ revision, name, value: value ?? null, by: index }, returnNs, write, true);
@@ -194,7 +202,8 @@ export class ChangeLog {
       return null;
     };
     for (const [revision, name, value, told] of events) {
-      const [event, { last }] = [{ revision, name, value, by }, watcher];
+      const event = { revision, name, value, by };
+      const { last } = watcher;
       const previous = watcher.progress ?? last;
       const isFurther = names.length > 0 && revision === last?.revision && !names.includes(name);
       if (!covers(watcher, name)) return { kind: "unwatched event", opened, before: previous, received: event };
@@ -211,7 +220,9 @@ export class ChangeLog {
       const mistake = this.#deliver(event, told, timeNs) ?? (isFurther ? null : pass(revision));
       if (mistake !== null) return mistake;
       names.push(name);
-      [watcher.last, watcher.progress, watcher.nextRevision] = [event, null, revision + 1];
+      watcher.last = event;
+      watcher.progress = null;
+      watcher.nextRevision = revision + 1;
     }
     const newest = watcher.progress ?? watcher.last;
     if (progress !== null && progress < (newest?.revision ?? 0))
@@ -234,13 +245,13 @@ export class ChangeLog {
   }
 
   #deliver(event: Observation, told: EntryBefore | undefined, timeNs: number): Mistake | null {
+    if (this.#isUndecoded(event.value) || this.#isUndecoded(told?.previous?.[1]))
+      throw new Unjudgeable("the client has turned a number into a text; decode each value as JSON");
     let entry = this.#entryOf(event);
     // Most events only repeat what other watchers have received.
     if (entry?.isDelivered !== true || entry.seen.value !== event.value) {
       const { value } = event;
       const write = this.puts.get(value) ?? null;
-      if (write === null && typeof value === "string" && this.puts.has(Number(value)))
-        throw new Unjudgeable("the client has turned a number into a text; decode each value as JSON");
       if (value !== null && (write === null || !asksFor(write, event))) return { kind: "value from nowhere", event };
       if (write?.hasFailed === true) return { kind: "read of a failed write", event, write: write.index };
       const mistake = this.#enter(event, timeNs, write, false);
@@ -251,6 +262,10 @@ export class ChangeLog {
     if (told !== undefined && !entry.claims.some((claim) => isSame(claim.told, told)))
       entry.claims = [...entry.claims, { told, by: event.by }];
     return null;
+  }
+
+  #isUndecoded(value: JsonValue | undefined): boolean {
+    return typeof value === "string" && !this.puts.has(value) && this.puts.has(Number(value));
   }
 
   /** Adds what an event or the answer to a write says. `write` is null for the event of a delete. */
@@ -266,14 +281,13 @@ export class ChangeLog {
     change.write ??= write;
     change.isAcknowledged ||= isAnswer;
     // One put of a transaction shows all of its puts.
-    const shown = (isAnswer ? [] : [seen]).concat(
-      (write?.changes ?? []).flatMap((one) => (isCertain(write, one) ? { ...seen, name: one[0], value: one[1] } : [])),
-    );
+    const shown = isAnswer && write?.changes.length !== 1 ? [] : [seen];
+    if (write !== null && write.changes.length > 1)
+      for (const [name, value] of write.changes) if (value !== null) shown.push({ ...seen, name, value });
     for (const one of shown) {
       const known = change.entries.find((entry) => entry.seen.name === one.name);
-      if (known === undefined) change.entries.push({ seen: one, isDelivered: false, claims: noClaims });
-      else if (isAnswer) known.seen = one;
-      const mistake = known === undefined ? this.#coveredWithout(one) : null;
+      if (known !== undefined && isAnswer) known.seen = one;
+      const mistake = known === undefined ? this.addEntry(change, one) : null;
       if (mistake !== null) return mistake;
     }
     return write === null ? null : place(write, seen);
@@ -286,27 +300,23 @@ export class ChangeLog {
     return candidates.some((one) => asksFor(one, seen) && entries.every((entry) => asksFor(one, entry.seen)));
   }
 
-  /** Finds an earlier answer that should have shown a change of which nobody knew then. */
-  #coveredWithout(seen: Observation): Mistake | null {
+  /** Notes that an entry has changed, and finds an earlier answer that should have shown that. */
+  addEntry(change: Change, seen: Observation): Mistake | null {
+    change.entries.push({ seen, isDelivered: false, claims: noClaims });
     if (seen.revision >= this.#frontier) return null;
     for (const watcher of this.watchers.values()) {
       const { answers } = watcher;
       const answer = answers[countWhile(answers.length, (at) => (answers[at]?.to ?? 0) <= seen.revision)];
-      if (answer !== undefined && answer.from <= seen.revision && covers(watcher, seen.name))
-        return {
-          kind: "missed event",
-          opened: watcher.opened.index,
-          before: answer.before,
-          by: answer.by,
-          missed: seen,
-        };
+      if (answer === undefined || answer.from > seen.revision || !covers(watcher, seen.name)) continue;
+      return { kind: "missed event", opened: watcher.opened.index, before: answer.before, by: answer.by, missed: seen };
     }
     return null;
   }
 
   #entryOf({ revision, name }: Observation): Entry | undefined {
     const change = this.changes[this.#placeOf(revision)];
-    return change?.revision === revision ? change.entries.find(({ seen }) => seen.name === name) : undefined;
+    if (change?.revision === revision) for (const entry of change.entries) if (entry.seen.name === name) return entry;
+    return undefined;
   }
 
   /** The place of the first change at or above a revision. Without holes, its distance from the newest one tells. */
@@ -321,9 +331,8 @@ export class ChangeLog {
   }
 }
 
-/** Whether an entry has changed if its write got a revision. */
-const isCertain = (write: Write | null, [, value]: EntryChange): boolean =>
-  value !== null || write?.changes.length === 1;
+/** Whether each entry of a write has changed if it got a revision. */
+const isCertain = ({ changes }: Write): boolean => changes.length === 1 || changes.every(([, value]) => value !== null);
 
 const isSame = (one: EntryBefore, other: EntryBefore): boolean =>
   one.created === other.created &&

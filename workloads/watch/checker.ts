@@ -12,12 +12,12 @@ import {
   type Result,
   type UnknownReason,
 } from "../../checker/index.js";
-import type { JsonValue, Operation, Sequence } from "../../history/index.js";
+import { plural, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { ByValue } from "../by-value.js";
 import { judgedFunctions, problemOfInput, problemOfAnswer } from "./calls.js";
 import { reach } from "./directory.js";
 import { explain } from "./explain.js";
-import { ChangeLog, isDelivered, Unjudgeable } from "./change-log.js";
+import { ChangeLog, isDelivered, Unjudgeable, waitsFor, type Change } from "./change-log.js";
 import { wrongPrevious } from "./previous.js";
 
 /** Hands each call and each answer of a growing history to the change log of its key, once. */
@@ -73,9 +73,8 @@ class Reading {
       .values()
       .flatMap(({ changeLog }) => (changeLog.mistake === null ? [] : explain(changeLog.mistake, this.operations)));
     if (violations.length > 0) return { valid: false, violations };
-    return this.problem === null
-      ? null
-      : { valid: "unknown", unknown: [{ code: "malformed", sentence: this.problem }] };
+    if (this.problem === null) return null;
+    return { valid: "unknown", unknown: [{ code: "malformed", sentence: this.problem }] };
   }
 }
 
@@ -90,9 +89,13 @@ function unknownReasonOf(
   const underLoad = changes.filter((one) => one.isAcknowledged && one.firstSeenNs < finalNs);
   const newest = underLoad.at(-1)?.revision;
   if (newest === undefined) return unknownReason("no-observation", `no change${ofKey} was acknowledged`, "vacuous");
+  const all = [...watchers.values()];
+  // The final watchers of a run cover all changes. Those of a file need only get what they have asked for.
+  const isRun = finalNs !== Infinity || (run.nodes ?? []).length > 0;
+  const isRequired = (change: Change): boolean =>
+    isRun || change.entries.length === 0 || all.some((watcher) => waitsFor(watcher, change));
   const lacks = (who: string): UnknownReason =>
     unknownReason("final-reads-missing", `${who} reached revision ${newest}, the last change${ofKey} under load`);
-  const all = [...watchers.values()];
   const stuck = all.find(
     ({ askedNs, isBroken, nextRevision }) => askedNs >= finalNs && !isBroken && nextRevision <= newest,
   );
@@ -103,20 +106,13 @@ function unknownReasonOf(
   const requiredNodes = run.onlyLeaderServes === true ? [] : (run.nodes ?? []);
   const silent = requiredNodes.filter((node) => !arrived.some(({ opened }) => opened.node === node));
   if (silent.length > 0) return lacks(`in the end, no watcher on ${silent.join(", ")}`);
-  if (arrived.length === 0) return lacks("in the end, no watcher");
-  if (!underLoad.some(isDelivered))
-    return unknownReason(
-      "no-observation",
-      `no watcher received an acknowledged change${ofKey} from the load`,
-      "vacuous",
-    );
+  if (isRun && arrived.length === 0) return lacks("in the end, no watcher");
+  if (!underLoad.some(({ entries }) => entries.some((one) => one.isDelivered)))
+    return unknownReason("no-observation", `no watcher received an acknowledged change${ofKey}`, "vacuous");
   const replayedFrom = Math.max(oldest, (changes.at(-1)?.revision ?? 0) - reach.final);
-  const unseen = underLoad.find((change) => !isDelivered(change) && change.revision >= replayedFrom);
-  if (unseen === undefined) return null;
-  return unknownReason(
-    "final-reads-missing",
-    `no watcher covered revision ${unseen.revision}${ofKey}, so its loss could not show`,
-  );
+  const unseen = underLoad.find((one) => !isDelivered(one) && one.revision >= replayedFrom && isRequired(one));
+  const sentence = `no watcher covered revision ${unseen?.revision}${ofKey}, so its loss could not show`;
+  return unseen === undefined ? null : unknownReason("final-reads-missing", sentence);
 }
 
 function check(run: Recorded): Result {
@@ -132,12 +128,16 @@ function check(run: Recorded): Result {
   const unknown = keys.flatMap(({ key, changeLog }) => unknownReasonOf(key, changeLog, run) ?? []);
   const sum = (of: (changeLog: ChangeLog) => number): number =>
     keys.reduce((all, { changeLog }) => all + of(changeLog), 0);
+  const counted = (of: (changeLog: ChangeLog) => number, noun: string): string => plural(sum(of), noun);
   const delivered = sum(({ changes }) => changes.filter(isDelivered).length);
   const sentence =
-    `${sum(({ watchers }) => watchers.size)} watchers received ${sum(({ counts }) => counts.events)} events, ` +
-    `which show ${delivered} of ${sum(({ changes }) => changes.length)} changes; ` +
-    `${sum(({ counts }) => counts.compacted)} watchers were told of a compaction.`;
-  return { valid: unknown.length === 0 || "unknown", unknown, sentence };
+    `${counted(({ watchers }) => watchers.size, "watcher")} received ${counted(({ counts }) => counts.events, "event")}, ` +
+    `which show ${delivered} of ${counted(({ changes }) => changes.length, "change")}; ` +
+    `a compaction ended ${counted(({ counts }) => counts.compacted, "watcher")}.`;
+  const unseen = sum(({ changes }) => changes.filter((one) => one.isAcknowledged && !isDelivered(one)).length);
+  const isPartial = unseen > 0 && unknown.length === 0 && (run.nodes ?? []).length === 0;
+  const warnings = [`not judged: no watcher received ${unseen} of the acknowledged changes`];
+  return { valid: unknown.length === 0 || "unknown", unknown, sentence, ...(isPartial ? { warnings } : {}) };
 }
 
 const growing = new WeakMap<object, Reading>();

@@ -1,13 +1,22 @@
-// Judges what events say about their entry before the change: its value and revision, and whether it existed.
+// Judges what follows from the state of an entry before a change: what an event says of its value, its revision and
+// its existence, and whether a transaction's delete must have an event.
 // An indeterminate write may fill a hole in the change log, so this waits for the end of the history.
 import type { EntryBefore } from "../../cluster/index.js";
 import { covers, type ChangeLog } from "./change-log.js";
 import type { Mistake, Observation } from "./mistakes.js";
 
-/** The first event that is wrong about the state before it, or null. */
+/** The first answer that does not fit the state before a change, or null. */
 export function wrongPrevious(changeLog: ChangeLog): Mistake | null {
   const lastOf = new Map<string, Observation>();
-  for (const { entries } of changeLog.changes)
+  for (const change of changeLog.changes) {
+    const { entries, write } = change;
+    for (const [name, value] of write?.changes ?? []) {
+      if (value !== null || write?.seen == null || entries.some(({ seen }) => seen.name === name)) continue;
+      const deleted = { ...write.seen, name, value };
+      const hasExisted = contradiction(changeLog, deleted, { created: true }, lastOf.get(name) ?? null) !== undefined;
+      const mistake = hasExisted ? changeLog.addEntry(change, deleted) : null;
+      if (mistake !== null) return mistake;
+    }
     for (const { seen, claims } of entries) {
       for (const { told, by } of claims) {
         const event = { ...seen, by };
@@ -16,6 +25,7 @@ export function wrongPrevious(changeLog: ChangeLog): Mistake | null {
       }
       lastOf.set(seen.name, seen);
     }
+  }
   return null;
 }
 
@@ -38,7 +48,9 @@ function contradiction(
     const put = changeLog.puts.get(value);
     const isUnseen =
       put?.seen === null && !put.hasFailed && put.changes.some((one) => one[0] === name && one[1] === value);
-    const fits = at === since ? last?.value === value : since < at && at < revision && isUnseen && hasHole();
+    const isFree = (): boolean => !changeLog.changes.some((one) => one.revision === at && one.write !== null);
+    const fits =
+      at === since ? last?.value === value : since < at && at < revision && isUnseen && hasHole() && isFree();
     return fits && created !== true ? undefined : last;
   }
   if (created === null || created === ((last?.value ?? null) === null)) return undefined;

@@ -31,7 +31,7 @@ const zAfter = (told: JsonValue): JsonValue => [4, "x", 9, told];
 
 test.each<readonly [string, string, readonly Step[]]>([
   ["progress between events", "valid", [...puts, watch(), got(x), progress(2), progress(2), got(y, z), progress(9)]],
-  ["progress below the start", "unknown", [...puts, watch({ from: 4 }), progress(2), got(z)]],
+  ["progress below the start", "valid", [...puts, watch({ from: 4 }), progress(2), got(z)]],
   ["progress past a change", "missed event", [...puts, watch(), got(x), progress(3)]],
   ["progress past a later write", "missed event", [watch(), progress(2), put("x", 7, 2)]],
   ["progress after a lost answer", "unknown", [...puts, watch(), lost, progress(3), got(z)]],
@@ -46,16 +46,34 @@ test.each<readonly [string, string, readonly Step[]]>([
   ["half of an indeterminate one", "split revision", [both({ u: 1, v: 2 }), watch(), got(v)]],
   ["its delete in a later answer", "split revision", [both({ u: 1, v: null }, 2), watch(), got(u), got(gone)]],
   ["a transaction in two revisions", "split revision", [both({ u: 1, v: 2 }), watch(), got(u), got([3, "v", 2])]],
+  [
+    "a transaction without its delete",
+    "split revision",
+    [put("v", 5, 1), both({ u: 1, v: null }, 2), watch(), got([1, "v", 5], u)],
+  ],
+  [
+    "no event of a transaction of deletes",
+    "missed event",
+    [put("v", 5, 1), both({ u: null, v: null }, 2), watch({ from: 2 }), progress(2)],
+  ],
+  [
+    "a delete that may have come first",
+    "valid",
+    [put("v", 5, 1), remove("v"), both({ u: 1, v: null }, 3), watch({ from: 3 }), got([3, "u", 1])],
+  ],
   ["one of its events twice", "watch goes back", [both({ u: 1, v: 2 }, 2), watch(), got(u, v, u)]],
   ["two writes in one revision", "revision conflict", [put("u", 1), put("v", 2), watch(), got(u, v)]],
   ["two deletes in one revision", "revision conflict", [remove("u"), remove("v"), watch(), got([2, "u", null], gone)]],
 
   ["one entry", "valid", [put("x", 7, 2), put("xy", 8), put("x", 9, 4), watch({ from: 1, name: "x" }), got(x, z)]],
-  ["its part of a transaction", "unknown", [both({ u: 1, v: 2 }, 2), watch({ name: "u" }), got(u)]],
+  ["its part of a transaction", "valid", [both({ u: 1, v: 2 }, 2), watch({ name: "u" }), got(u)]],
+  ["only the first event of its entry", "unknown", [...puts, watch({ from: 1, name: "x" }), got(x)]],
+  ["an entry that never changes", "unknown", [...puts, watch({ from: 1, name: "u" }), progress(4)]],
+  ["no start, and not the last write", "unknown", [put("x", 7, 2), watch({}), got(x), put("y", 8, 3)]],
   ["another entry", "unwatched event", [...puts, watch({ name: "x" }), got(x, y)]],
   ["another prefix", "unwatched event", [...puts, watch({ prefix: "y" }), got(x)]],
   ["a gap in its prefix", "missed event", [put("xy", 7, 2), put("x", 9, 4), watch({ from: 1, prefix: "x" }), got(z)]],
-  ["no start, and no old events", "unknown", [...puts, watch({}), got(y, z)]],
+  ["no start, and no old events", "valid", [...puts, watch({}), got(y, z)]],
   ["no start, and a gap", "missed event", [...puts, watch({}), got(x, z)]],
   ["no start, and not the next write", "missed event", [watch({}), ...puts, got(y, z)]],
 
@@ -66,16 +84,21 @@ test.each<readonly [string, string, readonly Step[]]>([
   ],
   ["another previous value", "wrong previous value", [...puts, watch(), got(x, y, zAfter({ previous: [2, 8] }))]],
   ["another previous revision", "wrong previous value", [...puts, watch(), got(x, y, zAfter({ previous: [3, 7] }))]],
+  [
+    "a previous put in the revision of another",
+    "wrong previous value",
+    [put("x", 5), ...puts, watch({ from: 4 }), got(zAfter({ previous: [3, 5] }))],
+  ],
   ["a second creation", "wrong previous value", [...puts, watch(), got(x, y, zAfter({ created: true }))]],
   ["no first creation", "wrong previous value", [...puts, watch(), got([...x, { created: false }])]],
   [
     "an unseen previous put",
-    "unknown",
+    "valid",
     [put("x", 7, 2), put("x", 5), put("x", 9, 4), watch({ from: 4 }), got(zAfter({ previous: [3, 5] }))],
   ],
   [
     "a creation after an unseen delete",
-    "unknown",
+    "valid",
     [put("x", 7, 2), remove("x"), put("x", 9, 4), watch({ from: 4 }), got(zAfter({ created: true }))],
   ],
   [
@@ -96,6 +119,16 @@ test.each<readonly [string, Step]>([
 ])("the unknown field %s is refused by its name", (name, step) => {
   const { summary } = verdictOfSteps([...puts, watch(), got(x, y, z), step]);
   expect(summary).toMatch(new RegExp(`^Unknown.*it has no field "${name}"`));
+});
+
+test("a valid verdict names the changes that no watcher has asked for", () => {
+  const { valid, warnings } = verdictOfSteps([...puts, watch({ from: 1, name: "y" }), got(y)]);
+  expect([valid, warnings]).toEqual([true, [expect.stringContaining("no watcher received 2 of the acknowledged")]]);
+});
+
+test("a previous value that the client has not decoded accuses nobody", () => {
+  const { summary } = verdictOfSteps([...puts, watch(), got(x, y, zAfter({ previous: [2, "7"] }))]);
+  expect(summary).toMatch(/^Unknown.*turned a number into a text/);
 });
 
 test("the sentences name the notification and the previous value", () => {
