@@ -9,6 +9,7 @@ import {
   transactionFunction,
   transactionModels,
   transactionsOf,
+  unjudgedIn,
   type HistoryDocument,
   type HistoryEvent,
   type JsonValue,
@@ -105,12 +106,18 @@ export async function checkTransactions(
   for (;;) {
     const step = deadline.enforced(() => judging.next());
     if (step === null) return unusableResult(options, deadline.missedBy("the check"));
-    if (step.done === true) return step.value;
+    if (step.done === true) return withUnjudged(step.value, given);
     const levelsDecided = isolationLevels.filter((level) => step.value[level] !== "unknown").length;
     onProgress?.({ transactions: history.count, levels: isolationLevels.length, levelsDecided, configurations });
     await setImmediate();
     signal?.throwIfAborted();
   }
+}
+
+function withUnjudged(result: TransactionResult, given: GivenTransactions): TransactionResult {
+  const records = isRecorded(given) ? given.map((one) => ({ ...one, function: "txn", steps: undefined })) : given;
+  const { warnings } = unjudgedIn(Array.isArray(records) ? records : [], "item");
+  return warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
 }
 
 function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactionsOptions): TransactionHistory {

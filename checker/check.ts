@@ -29,7 +29,7 @@ import {
   unknownResult,
   type LinearizabilityResult,
 } from "./linearizability/linearizability.js";
-import { initialValuesOf, resolveModel } from "./models/index.js";
+import { initialValuesOf, modelNamed, resolveModel } from "./models/index.js";
 import { problemOfInitial } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 
@@ -97,8 +97,12 @@ export async function check(
   requireKnownOptions(options, ["initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
   const history = given as GivenHistory;
   const deadline = new Deadline(options.budget?.timeMs);
-  const result = withUnjudged(await checkReading(history, model, options, deadline), history);
-  const ambiguity = isDocument(history) ? history.ambiguity : undefined;
+  const judged = await checkReading(history, model, options, deadline);
+  // A document names such fields in its own warnings.
+  const { warnings = [], ambiguity } = isDocument(history)
+    ? { ambiguity: history.ambiguity }
+    : unjudgedOf(judged.valid === "unknown" ? [] : history, model);
+  const result = warnings.length === 0 ? judged : { ...judged, warnings: [...(judged.warnings ?? []), ...warnings] };
   if (ambiguity === undefined) return result;
   const other = ambiguity.other?.();
   const agrees =
@@ -108,11 +112,10 @@ export async function check(
   return agrees ? result : malformedResult(new MalformedHistory(ambiguity.problem));
 }
 
-/** A document names such fields in its own warnings. */
-function withUnjudged(result: LinearizabilityResult, history: GivenHistory): LinearizabilityResult {
-  const isJudged = result.valid !== "unknown" && !isDocument(history);
-  const named = isJudged ? unjudgedIn(history, (index) => `item ${index}`) : [];
-  return named.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...named] };
+function unjudgedOf(history: readonly object[], model: string | AnyModel) {
+  // A user's model may judge all that is in an input or an output.
+  const isOwn = typeof model !== "string" && modelNamed(model.name) !== model;
+  return unjudgedIn(isOwn ? history.map((one) => ({ ...one, input: null, output: null })) : history, "item");
 }
 
 async function checkReading(

@@ -68,6 +68,7 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
       { line: 1, column: 1 },
     );
   const placeOf = (event: number) => ({ line: event + 1, column: 1 });
+  const unjudged = unjudgedIn(events, "line", options.fields);
   return {
     kind: "history",
     format: "jsonl",
@@ -83,9 +84,10 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
     operations: pairOperations(events, placeOf),
     torn,
     placeOf,
+    ...unjudged,
     warnings: [
       ...(torn === null ? [] : [`line ${torn.line} was cut short (${torn.text.length} characters) and is left out`]),
-      ...unjudgedIn(events, (event) => `line ${event + 1}`),
+      ...unjudged.warnings,
     ],
   };
 }

@@ -42,20 +42,29 @@ class Pairing {
     if (event.time < this.#lastNs) throw at(position, `time runs backwards, from ${this.#lastNs} to ${event.time}`);
     this.#lastNs = event.time;
     if (event.type === "invoke") {
-      checkCall(event, position, this.#open, this.#ended);
+      const problem = this.#problemOfCall(event);
+      if (problem !== null) throw at(position, `process ${String(event.process)} ${problem}`);
       const call: OpenCall = { event, position, index: this.operations.length };
       this.#open.set(event.process, call);
       this.operations.push(operationOf(call, null, null));
     } else if (event.type === "ok" || event.type === "fail" || event.type === "info") {
       const call = this.#open.get(event.process);
-      if (call === undefined)
-        throw at(position, `process ${event.process} returns from an operation that it never called`);
-      checkCompletion(call, event, position);
+      const problem = call === undefined ? neverCalled : problemOfCompletion(call, event);
+      if (call === undefined || problem !== null) throw at(position, `process ${event.process} ${problem}`);
       this.#open.delete(event.process);
       // A session of transactions outlives an indeterminate outcome.
       if (event.type === "info" && event.function !== transactionFunction) this.#ended.set(event.process, position);
       this.operations[call.index] = operationOf(call, event, position);
     }
+  }
+
+  #problemOfCall({ process }: InvokeEvent): string | null {
+    if (!Number.isSafeInteger(process)) return "is not an integer";
+    const busy = this.#open.get(process);
+    if (busy !== undefined)
+      return `calls while its call of event ${busy.position} is still open; give each concurrent client its own process`;
+    if (!this.#ended.has(process)) return null;
+    return `calls after its indeterminate operation (event ${this.#ended.get(process)}); it must never call again, so give the client a new process`;
   }
 }
 
@@ -72,35 +81,14 @@ export function pairOperations(
   }
 }
 
-function checkCall(
-  event: InvokeEvent,
-  position: number,
-  open: ReadonlyMap<number, OpenCall>,
-  ended: ReadonlyMap<number, number>,
-): void {
-  if (!Number.isSafeInteger(event.process)) throw at(position, `process ${String(event.process)} is not an integer`);
-  const busy = open.get(event.process);
-  if (busy !== undefined)
-    throw at(position, `process ${event.process} calls while its call of event ${busy.position} is still open`);
-  const unknown = ended.get(event.process);
-  if (unknown !== undefined)
-    throw at(
-      position,
-      `process ${event.process} calls after its indeterminate operation (event ${unknown}); it must never call again`,
-    );
-}
+const neverCalled = "returns from an operation that it never called; record its call too";
 
-function checkCompletion(call: OpenCall, event: CompleteEvent, position: number): void {
-  if (event.function !== call.event.function)
-    throw at(
-      position,
-      `process ${event.process} called ${call.event.function} (event ${call.position}) and returns from ${event.function}`,
-    );
-  if (JSON.stringify(event.key) !== JSON.stringify(call.event.key))
-    throw at(
-      position,
-      `process ${event.process} called with key ${JSON.stringify(call.event.key)} (event ${call.position}) and returns with key ${JSON.stringify(event.key)}`,
-    );
+function problemOfCompletion({ event: call, position }: OpenCall, event: CompleteEvent): string | null {
+  if (event.function !== call.function)
+    return `called ${call.function} (event ${position}) and returns from ${event.function}; give both events one function`;
+  const [called, returned] = [JSON.stringify(call.key), JSON.stringify(event.key)];
+  if (called === returned) return null;
+  return `called with key ${called} (event ${position}) and returns with key ${returned}; give both events one key`;
 }
 
 function operationOf(call: OpenCall, completion: CompleteEvent | null, position: number | null): Operation {

@@ -31,7 +31,9 @@ export const flagOfOption = (option: string): string =>
 export function assertOptionsUsed(reader: Reader, options: ReadOptions): void {
   for (const [option, [readers, description]] of Object.entries(users)) {
     const value = options[option as keyof typeof users];
-    const isGiven = typeof value === "object" ? Object.keys(value).length > 0 : value !== undefined;
+    // Each reader that names a field as not judged can also ignore it.
+    const isNeeded = (meaning: string) => option !== "fields" || meaning !== "ignored" || reader === "sessions";
+    const isGiven = typeof value === "object" ? Object.values(value).some(isNeeded) : value !== undefined;
     if (isGiven && !readers.includes(reader))
       throw new MalformedHistory(`${flagOfOption(option)} applies only to ${description}: leave it out for this file`, {
         line: 1,

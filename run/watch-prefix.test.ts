@@ -1,3 +1,4 @@
+import { Script } from "node:vm";
 import { afterEach, expect, test, vi } from "vitest";
 import { isolation, linearizable, type Checker, type Violation } from "../checker/index.js";
 import { Recorder, type JsonValue } from "../history/index.js";
@@ -40,6 +41,15 @@ function watched(checker: Checker, isVirtual = false) {
 }
 
 const early = (checkPrefix: Checker["check"]): Checker => ({ name: "mine", check: checkPrefix, checkPrefix });
+
+test("a check that does not end is stopped, and the checks are given up", () => {
+  vi.spyOn(Script.prototype, "runInContext").mockImplementation(() => {
+    throw Object.assign(new Error("timed out"), { code: "ERR_SCRIPT_EXECUTION_TIMEOUT" });
+  });
+  const { call, givenUp } = watched(early(() => ({ valid: true })));
+  call(0, "put", 1)(null);
+  expect(givenUp).toEqual(["a check did not end within 10 s, and was stopped"]);
+});
 
 test("a stale read is reported once", () => {
   const { call, seen } = watched(linearizable("register"));

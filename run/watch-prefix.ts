@@ -5,6 +5,7 @@ import {
   faultSpans,
   growingRun,
   resultsOf,
+  stoppable,
   type Checker,
   type Recorded,
   type Violation,
@@ -52,6 +53,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   if (early.length === 0) return () => undefined;
   const checker = all(...early);
   const { history } = recorder;
+  // Only a user's checker in an endless loop takes this long.
+  const timeout = isVirtual ? 60_000 : 10_000;
   const minPauseNs = minRealPauseNs[watch.isUrgent === true ? "urgent" : "normal"];
   const prefix = growingRun({
     ...watch.known,
@@ -91,7 +94,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     const beganNs = clock.now();
     const cpuBegan = process.cpuUsage();
     try {
-      const results = resultsOf(checker, prefix, "checkPrefix");
+      const results = stoppable(() => resultsOf(checker, prefix, "checkPrefix"), { timeout });
+      if (results === null) return `a check did not end within ${timeout / 1000} s, and was stopped`;
       const [violation] = results.flatMap(({ violations }) => violations);
       const failure = results.flatMap(({ unknown }) => unknown).find(({ code }) => code === "checker-threw");
       if (violation !== undefined || failure !== undefined) return violation ?? failure?.sentence ?? null;

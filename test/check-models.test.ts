@@ -59,7 +59,7 @@ test.each<[model: string, rows: string, code: number, message: string]>([
   ["", `${sends}; ${poll(1, "[0 7]")}`, 2, "--model offset-log"],
   ["monotonic", "0 add 1; 1 read nil -> 1; 2 read nil -> 0; 1 read nil -> 1", 0, "No process saw less"],
   ["monotonic", "0 inc nil -> 2; 0 read nil -> 1", 1, "the same process had seen more"],
-  ["monotonic", "0 add 1; 1 read nil -> 1", 2, "no process read a key twice"],
+  ["monotonic", "0 add 1; 1 read nil -> 1", 2, "no process read a key again"],
   ["mutex", "0 acquire nil; 1 acquire nil", 1, "lock held twice"],
   ["lin-kv", "0 write 1; 0 read nil -> nil", 1, "stale read"],
   ["failover", "0 write 1; 0 read nil -> 1", 0, "model cas-register"],

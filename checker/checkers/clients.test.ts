@@ -105,7 +105,7 @@ test("monotonic: unsorted, failed, empty and incomparable answers", () => {
     valid: true,
     violations: [],
     unknown: [],
-    details: { compared: 3 },
+    details: { compared: 2 },
   });
 });
 

@@ -25,7 +25,7 @@ export function checkMonotonicReads(operations: readonly Operation[]): CheckerRe
   const compared = numberIn(result.details ?? null, "compared");
   if (compared !== 0)
     return { ...result, sentence: "No process saw less than it had seen before. Nothing else was judged." };
-  const sentence = "no process read a key twice, so none could see less than before";
+  const sentence = "no process read a key again after it had seen a write, so none could see less than before";
   return resultOf("monotonic", [], undefined, [{ code: "nothing-to-judge", sentence }]);
 }
 
@@ -50,7 +50,8 @@ function compare(keys: readonly KeyHistory[]): CheckerResult {
       last.set(operation.process, operation);
       // Two operations that touch may take effect in either order.
       if (before === undefined || (before.returnNs ?? Infinity) >= operation.callNs) continue;
-      compared += 1;
+      // No answer is less than nothing.
+      compared += Number(sizeOf(before.output) !== 0);
       if (!isLess(operation.output, before.output) || shown++ >= maxShown) continue;
       const why = { says: "less than before", operation: operation.index, before: before.index } as const;
       violations.push(wrongAnswer("stale read", ["monotonic", "less"], [before, operation], [why]));

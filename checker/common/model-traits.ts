@@ -33,11 +33,11 @@ export const listOfElements: InitialValues = { fits: Array.isArray, what: "a lis
 export const emptyList: InitialValues = { fits: (value) => canonical(value) === "[]", what: "the empty list" };
 
 /** For sets whose reads list all elements. */
-export const addsOrShowsElement: NonNullable<ModelTraits["provesWrite"]> = ({ function: name, output }, initial) => {
-  if (name !== "get") return name !== "contains";
+export function addsOrShowsElement({ function: name, input, output }: Operation, initial: JsonValue): boolean {
+  if (name === "contains" || name === "remove") return name === "remove";
   const first = new Set(listOf(initial).map(canonical));
-  return listOf(output).some((element) => !first.has(canonical(element)));
-};
+  return (name === "get" ? listOf(output) : [input]).some((element) => !first.has(canonical(element)));
+}
 
 /** Why a model cannot begin with this value, or null. `values` are those that it declares. */
 export function problemOfInitial(model: string, values: InitialValues | undefined, value: JsonValue): string | null {

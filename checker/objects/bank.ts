@@ -3,6 +3,7 @@
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
+import type { ModelTraits } from "../common/model-traits.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { canonical, fieldOf, grouped, numberIn, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../common/verdict.js";
@@ -25,7 +26,7 @@ const isBalances = (value: JsonValue): boolean =>
 
 /** The first read with the most frequent total. Reads before the first transfer count alone, because a loss may last. */
 function typicalRead(reads: readonly Operation[], transferNs: number): Operation | undefined {
-  const early = reads.filter((read) => endNs(read) < transferNs);
+  const early = reads.filter((read) => endNs(read) < transferNs && balancesIn(read.output).length > 0);
   const totals = grouped(early.length > 0 ? early : reads, ({ output }) => totalOf(output));
   return [...totals.values()].sort((one, other) => other.length - one.length)[0]?.[0];
 }
@@ -127,7 +128,8 @@ const rules = {
   ),
 };
 
-const traits = {
+const traits: ModelTraits = {
+  options: ["writeAnswer"],
   initial: {
     fits: (value: JsonValue) => Number.isSafeInteger(value) || isBalances(value),
     what: "the bank's total or its first balances",

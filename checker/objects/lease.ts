@@ -54,6 +54,10 @@ function overlapping(grants: readonly Use[]) {
 const overlap = ([one, other]: readonly [Use, Use]): boolean =>
   endNs(one.operation) < other.untilNs && endNs(other.operation) < one.untilNs;
 
+/** A holder that asks again may get the lease that it has. */
+const isRenewal = ([one, other]: readonly [Use, Use]): boolean =>
+  one.token === other.token && one.operation.process === other.operation.process && overlap([one, other]);
+
 /** Says which guarantee two conflicting grants break. */
 function ofGrants(pair: readonly [Use, Use], clock?: Clock): Violation {
   const [first, second] = pair;
@@ -108,8 +112,9 @@ function judgeLock(operations: readonly Operation[], steadyUntilNs: number, cloc
   }));
   const late = overtaken(writes, isAccepted);
   const unfenced = late.filter(([, old]) => isAccepted(old));
-  const conflicts = [...neighbours.filter(([one, next]) => one.token === next.token), ...overtaken(grants)];
-  const held = overlapping(grants);
+  const repeated = neighbours.filter((pair) => pair[0].token === pair[1].token && !isRenewal(pair));
+  const conflicts = [...repeated, ...overtaken(grants)];
+  const held = overlapping(grants).filter((pair) => !isRenewal(pair));
   const others = conflicts.filter((pair) => held.length === 0 || !overlap(pair));
   return {
     violations: [

@@ -58,13 +58,8 @@ function check({ operations, initial }: Recorded): CheckerResult {
   const allowed = (count: number, what: string): string[] =>
     count === 0 ? [] : [`elements that ${what}: ${count}; set-full allows that, and --model set does not`];
   const unknown = unless(kept + violations.length > 0, "the last read shows no element that was added");
-  if (late > 0)
-    unknown.unshift(
-      unknownReason(
-        "final-reads-missing",
-        `the last read got no answer, and no earlier one shows ${plural(late, "element")}`,
-      ),
-    );
+  const cutShort = `the last read got no answer, and no earlier one shows ${plural(late, "element")}`;
+  if (late > 0) unknown.unshift(unknownReason("final-reads-missing", cutShort));
   return {
     ...resultOf(name, violations, counts, unknown),
     sentence: `Elements: ${counts.stable} stable, ${counts.stale} of them after a stale read; ${counts.lost} lost; ${counts.never_read} never read.`,

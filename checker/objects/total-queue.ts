@@ -31,7 +31,6 @@ const countOf = (missing: readonly Message[]): number =>
   missing.reduce((sum, { acknowledged, taken }) => sum + acknowledged.length - taken.length, 0);
 
 const notDrained = "no client found the queue empty in the end, so it may still hold the missing messages";
-const drainAdvice = "end the test with a drain that is repeated until it succeeds";
 
 const lossOf = ({ acknowledged, taken }: Message, clock?: Clock): Violation[] =>
   acknowledged.slice(taken.length, taken.length + 1).map((one) => {
@@ -84,7 +83,7 @@ function check({ operations, clock }: Recorded): CheckerResult {
       .map((one) => ({ ...one, acknowledged: one.acknowledged.filter((add) => endNs(add) < emptyNs) }))
       .filter(({ acknowledged, taken }) => acknowledged.length > taken.length);
     if (countOf(gone) > open) violations.push(...gone.slice(0, maxShown).flatMap((one) => lossOf(one, clock)));
-    else if (lost > open) unknown.push({ ...unknownReason("final-reads-missing", notDrained), advice: drainAdvice });
+    else if (lost > open) unknown.push(unknownReason("final-reads-missing", notDrained));
     else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
     const unexpected = messages.flatMap(({ attempts, taken }) => (attempts === 0 ? taken : []));
     violations.push(...unexpected.slice(0, maxShown).map((one) => surpriseOf(one, clock)));

@@ -30,7 +30,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   // Writes alone can break a level only through their version numbers.
   const hasRead = history.isWrite.includes(0);
   if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts)) return null;
-  const when = history.time === "none" ? "that another one writes" : "after a write to it has begun";
+  const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";
   return {
     code: "nothing-to-judge",
     sentence: `no committed transaction ${hasRead ? `reads a key ${when}` : "has a read"}, so no anomaly can show`,
@@ -42,16 +42,16 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
 export const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolean =>
   history.isWrite.some((writes, step) => writes === 1 && committed[transactionOf[step] ?? 0] === 1);
 
-/** Whether some write may have happened, and no read could have shown any. */
-function missesAllWrites({ history, transactionOf }: Facts): boolean {
-  const { isWrite, key, outcome, callNs, returnNs, time } = history;
+/** Whether some write has committed, and no read could have shown any. */
+function missesAllWrites({ history, committed, transactionOf }: Facts): boolean {
+  const { isWrite, key, callNs, returnNs, time } = history;
   if (isWrite.some((writes, step) => writes === 0 && lastValueOf(history, step) >= 0)) return false;
   // Transactions are in the order of their calls, so a key's first write begins first.
   const firstWrite = new Int32Array(history.keyCount).fill(-1);
   const secondWriter = firstWrite.slice();
   for (const [step, own] of key.entries()) {
     const [writer = 0, first = -1] = [transactionOf[step], firstWrite[own]];
-    if (isWrite[step] === 0 || outcome[writer] === outcomeCodes.fail) continue;
+    if (isWrite[step] === 0 || committed[writer] === 0) continue;
     if (first === -1) firstWrite[own] = step;
     else if (secondWriter[own] === -1 && transactionOf[first] !== writer) secondWriter[own] = writer;
   }

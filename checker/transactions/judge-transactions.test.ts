@@ -16,7 +16,7 @@ const snapshots = ["snapshot-isolation", "parallel-snapshot-isolation"] as const
 const realTime = ["strong-snapshot-isolation"] as const;
 
 const cases: readonly (readonly [string, string, TransactionResult["class"], readonly IsolationLevel[]])[] = [
-  ["an unseen info", "0-1 info: a x 1 | 2-3: r x, a y 1", "none", []],
+  ["an unseen info", "0-1 info: a x 1 | 2-3: r x, a y 1 | 4-5: r y 1", "none", []],
   ["an update among unseen appends", "a x 1 | r x, a x 2 | a x 3 | r x", "none", []],
   ["an element from nowhere", "a x 1 | r x 1 9", "garbage", all],
   ["an element twice", "a x 1 | r x 1 1", "duplicate", all],
@@ -166,8 +166,11 @@ test("a counterexample keeps only the steps that matter, with their true answers
 test.each([
   ["fail: a x 1 | info: a x 2", "no transaction with a read or a write is known to have committed"],
   ["a x 1 | fail: r x 1 | info: r x 1", "no committed transaction has a read"],
-  ["0-1: r x | 2-3: a x 1", "no committed transaction reads a key after a write to it has begun"],
-  ["0-1: r x, w x 1 | 2-3: w x 2 | 4-5: r y", "no committed transaction reads a key after a write to it has begun"],
+  ["0-1: r x | 2-3: a x 1", "no committed transaction reads a key after a committed write to it has begun"],
+  [
+    "0-1: r x, w x 1 | 2-3: w x 2 | 4-5: r y",
+    "no committed transaction reads a key after a committed write to it has begun",
+  ],
   ["fail: a x 1 | r x", "no write that changes anything was acknowledged"],
   ["info: a x 1 | r x", "no write that changes anything was acknowledged"],
   ["r x", "no write that changes anything was acknowledged"],

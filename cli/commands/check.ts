@@ -1,6 +1,7 @@
 // minos check: judges recorded histories of any format.
 import { setImmediate } from "node:timers/promises";
 import type { Command } from "commander";
+import { causeOf, type Cause } from "../../checker/index.js";
 import { checkCommand, describeAssumed, type Asked, type JudgedDocument } from "../../plan/index.js";
 import { combineExitCodes, exitCodes, type ExitCode } from "../../run/index.js";
 import { fieldOf } from "../../history/index.js";
@@ -100,6 +101,13 @@ function documentOf(checked: Checked, asked: Asked): Readonly<Record<string, unk
   return { file, error, level, levels, class: fieldOf(details, "class"), assumed, ...verdict, advice: ways };
 }
 
+/** The default advice of these causes is about a run. */
+const adviceForFiles: Partial<Record<Cause, string>> = {
+  "checker-limit": "raise the limit that ran out: --checker-time, --checker-memory or --configurations",
+  "final-reads-missing": "end the test with final reads or a drain, and repeat each until it succeeds",
+  "unknown-outcomes": "record an operation as fail where it cannot have happened, or let the clients wait longer",
+};
+
 function printResult(
   file: string,
   { verdict, assumed, advice, document }: JudgedDocument,
@@ -110,8 +118,8 @@ function printResult(
   terminal.out(`\n${terminal.colors.dim(`Assumed: ${describeAssumed(assumed).join(", ")}`)}`);
   const isolation = isolationOf(verdict);
   for (const sentence of isolation?.assumed ?? []) terminal.out(terminal.colors.dim(`  ${sentence}`));
-  const moreBudget = "raise the limit that ran out: --checker-time, --checker-memory or --configurations";
-  printVerdict(verdict, terminal, verdict.unknown[0]?.code === "budget" ? moreBudget : undefined);
+  const [reason] = verdict.unknown;
+  printVerdict(verdict, terminal, reason && (reason.advice ?? adviceForFiles[causeOf(reason)]));
   if (isolation?.level !== undefined)
     terminal.out(`\nThe verdict and the exit code are about ${isolation.level}; --isolation asks for another level.`);
   for (const { when, options } of advice)

@@ -4,6 +4,7 @@ import { ednToJson } from "../edn/values.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../event.js";
 import type { Meaning, Understanding } from "../meaning/stated.js";
 import { understand, type Understood } from "../meaning/understand.js";
+import { Unjudged } from "../meaning/unjudged.js";
 import type { JsonValue, TimeNs } from "../operation.js";
 import { MalformedHistory } from "../malformed.js";
 import { repeats } from "../transactions/ambiguities.js";
@@ -13,7 +14,7 @@ import { Counted } from "./counted.js";
 import { drainsIn, type Answers } from "./drain.js";
 import { isFinal, type Entry } from "./entry.js";
 import { isTransaction } from "./keyed.js";
-import { errorOf, outcomeOf, requireKeys, requireNote, statedBy } from "./stated.js";
+import { errorOf, extrasOf, outcomeOf, requireKeys, requireNote, statedBy } from "./stated.js";
 import { stepsOfCall, stepsOfEntry } from "./steps.js";
 import { requirePlainFields } from "./transaction-fields.js";
 import { guardLimits } from "../read-file.js";
@@ -65,11 +66,13 @@ function meaningsOf({ parts }: Calls, how: Understanding, keyed: Reading["keyed"
   const transactions = calls.map(transactionIn);
   const plain = calls.filter((_, at) => transactions[at] === null);
   if (keyed !== "unclear") requireKeys(plain, keyed === "yes");
-  const { meanings, ...unjudged } = understand(
-    plain.map((call) => statedBy(call, how.model)),
-    // The user must first say what the pairs are.
-    keyed === "unclear" ? { ...how, writeAnswer: "ignored" } : how,
-  );
+  const fields = new Unjudged(how.fields);
+  for (const { call, completion } of calls.filter((_, at) => transactions[at] !== null))
+    fields.take("txn", [...extrasOf(call), ...extrasOf(completion)], null, null, `line ${call.place.line}`);
+  // The user must first say what the pairs are.
+  const settled = { unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const;
+  const stated = plain.map((call) => statedBy(call, how.model));
+  const { meanings, ...unjudged } = understand(stated, { ...how, ...settled[keyed] }, fields);
   let next = 0;
   const all = calls.map((call, at) => transactions[at] ?? withSteps(call, meanings[next++] ?? null));
   return { ...unjudged, meanings: all };
@@ -99,22 +102,19 @@ function requireSameTransaction(called: readonly MicroOperation[], completion: E
 }
 
 class Builder {
-  readonly #drains: ReadonlyMap<Entry, Answers>;
   /** The processes of each drain's dequeues. */
   readonly #processes = new Map<Entry, readonly number[]>();
   constructor(
     readonly calls: Calls,
-    drains: ReadonlyMap<Entry, Answers>,
-  ) {
-    this.#drains = drains;
-  }
+    readonly drains: ReadonlyMap<Entry, Answers>,
+  ) {}
 
   eventsOf({ entry, process, operation }: Part, meaning: Meaning | null, time: TimeNs): readonly HistoryEvent[] {
     if (process === null) {
       const value = entry.value === null ? null : ednToJson(entry.value);
       return [{ type: "runner", time, what: "note", detail: { nemesis: entry.function, type: entry.type, value } }];
     }
-    const answers = operation === null ? undefined : this.#drains.get(operation.call);
+    const answers = operation === null ? undefined : this.drains.get(operation.call);
     if (operation !== null && answers !== undefined) return this.#drain(entry, operation.call, process, answers, time);
     if (entry.type === "invoke") return [this.#call(entry, operation?.completion ?? null, meaning, process, time)];
     return [this.#completion(entry, operation?.call ?? null, meaning, process, time)];
@@ -148,7 +148,7 @@ class Builder {
       function: functionOf(entry, entry),
       key,
       input: meaning?.input ?? null,
-      ...(entry.function === "get" && isFinal(entry) ? { phase: "final-read" } : {}),
+      ...(entry.function === "get" && (isFinal(entry) || isFinal(completion ?? entry)) ? { phase: "final-read" } : {}),
     };
   }
 

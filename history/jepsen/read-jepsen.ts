@@ -60,20 +60,14 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
   const { events, places, leftOut, ...unjudged } = eventsOf(calls, times, how, keyed);
   const placeOf = (event: number): TextPlace => places[event] ?? { line: 1, column: 1 };
   const operations = pairOperations(events, placeOf);
+  const ownInitial = before === undefined ? (hasAppends ? "" : null) : ednToJson(before);
   const cut = torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }];
   return {
     kind: "history",
     format,
     header: null,
     model: options.model ?? transactionModelOf(operations) ?? model,
-    initial:
-      options.initial !== undefined
-        ? options.initial
-        : before !== undefined
-          ? ednToJson(before)
-          : hasAppends
-            ? ""
-            : null,
+    initial: options.initial === undefined ? ownInitial : options.initial,
     reading: { keyed, clock, leftOut: [...read.leftOut, ...leftOut, ...cut] },
     events,
     operations,

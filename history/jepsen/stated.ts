@@ -10,20 +10,10 @@ import type { JsonValue, Outcome } from "../operation.js";
 import type { Call } from "./calls.js";
 import { itemsIn, leavesUnknown, pairOf, short, type Entry } from "./entry.js";
 
-const standardFields: ReadonlySet<string> = new Set([
-  "type",
-  "process",
-  "f",
-  "value",
-  "key",
-  "error",
-  "time",
-  "index",
-  "node",
-]);
+const standardFields: ReadonlySet<string> = new Set("type process f value key error time index node".split(" "));
 const none: readonly Extra[] = [];
 
-function extrasOf(entry: Entry | null): readonly Extra[] {
+export function extrasOf(entry: Entry | null): readonly Extra[] {
   let extras = none;
   if (entry === null || entry.fields.size === 0) return extras;
   for (const name of entry.fields.keys()) {
@@ -35,7 +25,7 @@ function extrasOf(entry: Entry | null): readonly Extra[] {
 
 /** Throws MalformedHistory. */
 export function statedBy({ call, completion }: Call, model: string): Stated {
-  const { function: name, value } = call;
+  const { function: name, value, process } = call;
   const outcome = outcomeOf(completion);
   const error = completion === null ? null : errorOf(completion, call);
   const form = completion === null || reasonInValue(completion, call) !== null ? null : completion.value;
@@ -48,7 +38,7 @@ export function statedBy({ call, completion }: Call, model: string): Stated {
   // A dequeue without a value is indeterminate, unless the value is in another field.
   const isSilent = completion?.type === "ok" && name === "dequeue" && form === null;
   const answer = form === null ? undefined : answerIn(form, name, model);
-  return { function: name, input, outcome: isSilent ? "ok" : outcome, answer, error, called, answered, place };
+  return { function: name, process, input, outcome: isSilent ? "ok" : outcome, answer, error, called, answered, place };
 }
 
 function answerIn(form: Edn, name: string, model: string): JsonValue {
@@ -134,7 +124,7 @@ export function requireKeys(calls: readonly Call[], isKeyed: boolean): void {
 /** An :info that ends no call is a note, unless it tells of a write. Throws MalformedHistory. */
 export function requireNote({ function: name, process, place }: Entry): void {
   if (writing.has(name) || name === "dequeue" || name === "drain")
-    throw new MalformedHistory(`process ${process} ends an indeterminate ${name} that it never called`, place);
+    throw new MalformedHistory(`process ${process} ends an indeterminate ${name} without a call; record one`, place);
 }
 
 /** An increment of a counter is an add, by default of 1. */

@@ -22,8 +22,8 @@ export function saidBy(answer: JsonValue): Said {
   if (typeof answer === "boolean") return answer ? "yes" : "no";
   if (typeof answer === "number") return answer > 0 ? "value" : "unclear";
   if (Array.isArray(answer)) {
-    const [first = null] = answer as readonly JsonValue[];
-    return saidBy(first) === "no" ? "unclear" : saidBy(first);
+    const items = answer as readonly JsonValue[];
+    return items.some((item) => saidBy(item) === "no") ? "unclear" : saidBy(items[0] ?? null);
   }
   const fields = fieldsIn(answer);
   return fields === null ? saidByText(stringOf(answer) ?? "") : saidByFields(fields);
@@ -33,7 +33,7 @@ function saidByText(text: string): Said {
   const reason = reasonIn(text);
   if (/^:?[a-z _-]+$/i.test(text)) {
     if (flagOf(text) === false || reason === "refused") return "no";
-    const isGranted = /^:?(?:acquired|granted|released|unlocked)$/i.test(text);
+    const isGranted = /^:?(?:acquired|granted|released|unlocked|(?!not?_)[a-z]+_ok)$/i.test(text);
     if (flagOf(text) === true || isGranted || (reason === "success" && !/^:?n/i.test(text))) return "yes";
   }
   const isId = /[1-9]/.test(text) && !/^-|\s/.test(text.replace(/^#uuid /, ""));
@@ -44,9 +44,11 @@ function saidByText(text: string): Said {
 function saidByFields(fields: readonly Extra[]): Said {
   const flags = fields.flatMap(([name, value]) => (roleOf(name) === "success" ? [saidBy(value)] : []));
   const doubts = fields.filter(([name, value]) => {
-    const isOutcome = roleOf(name) === "status" || roleOf(name) === "value" || name === "type";
-    const isNoFlag = value === false && (roleOf(name) === null || isOutcome);
-    return deniesSuccess([name, value]) || isNoFlag || (isOutcome && isFailure(value));
+    const role = roleOf(name);
+    const isOutcome = role === "status" || role === "value" || name === "type" || name === "reason";
+    const isNoFlag = value === false && (role === null || isOutcome);
+    const isCode = role === "status" && typeof value === "number" && value >= 300;
+    return deniesSuccess([name, value]) || isNoFlag || isCode || (isOutcome && isFailure(value));
   });
   if (doubts.length === 0) return flags.includes("yes") ? "yes" : "value";
   // Beside an error, `:ok false` may only say that no answer came.

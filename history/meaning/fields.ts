@@ -11,7 +11,7 @@ const namesOf = {
   previous: "previous prev prevvalue prevval previousvalue oldvalue oldval old",
   observed: "observed current actual currentvalue actualvalue",
   success:
-    "ok okay isok success issuccess successful succeeded succeed applied swapped committed acked acknowledged accepted written stored acquired",
+    "ok okay isok success issuccess successful succeeded succeed applied swapped committed acked acknowledged accepted written stored acquired granted",
   failure: "fail failed failure rejected refused aborted",
   found: "found exists exist present isfound keyexists hit",
   missing: "notfound missing absent empty isempty",

@@ -20,9 +20,24 @@ export function ownersIn(all: readonly Stated[]): (input: JsonValue) => boolean 
   return (input) => owners.has(canonical(input)) || (!grants.has(canonical(input)) && kinds.has(kindOf(input) ?? ""));
 }
 
-/** Null for a map or a list, which may hold more than the owner. */
+/** Null for a list, or a map with several fields, which may hold more than the owner. */
 function kindOf(value: JsonValue): string | null {
+  const fields = fieldsIn(value);
+  if (fields?.length === 1) return `{${fields[0]?.[0]}}`;
   return typeof value !== "object" ? typeof value : canonical(value).startsWith('{"edn":":') ? "keyword" : null;
+}
+
+/** A process keeps its owner, or takes a new one. Values that processes use in turn may be the names of locks. */
+export function ambiguityOfNames(all: readonly Stated[], { keyed }: Understanding): Ambiguity | undefined {
+  const calls = keyed === undefined ? acquiresIn(all) : [];
+  const count = (of: (call: Stated) => JsonValue) => new Set(calls.map((call) => canonical(of(call)))).size;
+  const pairs = count(({ process = null, input = null }) => [process, input]);
+  if (pairs === count(({ process = null }) => process) || pairs === count(({ input = null }) => input))
+    return undefined;
+  return {
+    problem: `line ${calls[0]?.place.line}: the processes share the values of their acquires, which may be the names of several locks: record such a name as :key, or say --no-keyed if the values are the owners of one lock`,
+    choices: [{ when: "the values are the owners of one lock", options: { keyed: false } }],
+  };
 }
 
 /** The number in `7`, "7" or `{:token 7}`. Null if there is none. */

@@ -27,7 +27,7 @@ const reasons: readonly (readonly [Reason, RegExp])[] = [
   ["absent", /^(?:key)?(?:notfound|(?:does)?notexists?|absent)$|^no(?:such)?key$|^404$/],
   [
     "unknown",
-    /time[ds]?out|deadline|maybe|unknown|indeterminate|ambiguous|uncertain|cancel|^(?:info|pending|failed|failure|error|5\d\d)$/,
+    /time[ds]?out|deadline|maybe|unknown|indeterminate|ambiguous|uncertain|cancel|unavailable|connectionreset|^(?:info|pending|failed|failure|error|5\d\d)$/,
   ],
   ["mismatch", /mismatch|notmatch|precondition|notequal|^(?:bad|wrong)?version$|^(?:cas|compare)fail|^412$/],
   [

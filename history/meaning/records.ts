@@ -1,6 +1,7 @@
 // The rule for records in Minos' own shape, from JSON Lines or from a caller of `check`: a field
 // that bears on the meaning is used or refused.
 import { canonical } from "../canonical.js";
+import type { ReadOptions } from "../document.js";
 import { answering, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
@@ -116,27 +117,20 @@ const judgedFields: ReadonlyMap<string, readonly string[]> = new Map(
   ["put", "cas", "delete"].map((name) => [name, ["status", "observed", "previous"]]),
 );
 
-const ofRecords: ReadonlySet<string> = new Set([
-  ...ofEvents,
-  "callNs",
-  "returnNs",
-  "outcome",
-  "callEvent",
-  "returnEvent",
-]);
+const ofRecords = new Set([...ofEvents, "callNs", "returnNs", "outcome", "callEvent", "returnEvent"]);
 
-/** Warnings that name the fields of these events or operations which no model judges. */
-export function unjudgedIn(records: readonly object[], placeOf: (index: number) => string): readonly string[] {
-  const unjudged = new Unjudged();
+/** Names the fields of these events or operations which no model judges. */
+export function unjudgedIn(records: readonly object[], noun: "item" | "line", told?: ReadOptions["fields"]) {
+  const [unjudged, first] = [new Unjudged(told), noun === "line" ? 1 : 0];
   for (const [index, record] of (records as readonly Fields[]).entries()) {
     const { type, outcome = type, function: name, input = null, output = null } = record;
     // The events of a run come from Minos itself.
-    if (type === "phase") return [];
+    if (type === "phase") return new Unjudged().result();
     if (typeof name !== "string" || outcome === "fail") continue;
     const extras = extrasOf(record, ofRecords);
     // The model of a lock judges or refuses the whole answer.
     const answer = name === "acquire" ? null : output;
-    unjudged.take(name, extras, input as JsonValue, answer as JsonValue, placeOf(index));
+    unjudged.take(name, extras, input as JsonValue, answer as JsonValue, `${noun} ${index + first}`);
   }
-  return unjudged.warnings();
+  return unjudged.result();
 }

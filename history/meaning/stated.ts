@@ -11,6 +11,8 @@ import { flagOf, reasonIn } from "./reasons.js";
 /** An operation as its file states it. A value that the file lacks is undefined. */
 export interface Stated {
   readonly function: string;
+  /** Only in the files of Jepsen. */
+  readonly process?: number | null;
   /** The value of the call. Of a cas: `{expected, new}`. */
   readonly input: JsonValue | undefined;
   readonly outcome: Outcome;
@@ -29,7 +31,7 @@ export interface Meaning {
   readonly output: JsonValue;
 }
 
-export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswer" | "fields"> {
+export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswer" | "fields" | "keyed"> {
   readonly model: string;
   /** Whether a failed cas without another reason means a failed comparison. */
   readonly failedCas: "unknown-reason" | "mismatch";

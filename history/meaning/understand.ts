@@ -1,16 +1,15 @@
 // Decides what the operations of another tool's file mean. All such readers pass through here, so
 // that one rule holds for all: a field that bears on the meaning is used or refused.
 import { canonical } from "../canonical.js";
-import type { Ambiguity } from "../document.js";
 import { answering } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
-import { isBlank, saidBy, type Said } from "./answers.js";
-import { askAbout, carrierIn, meaningsByName, roleOf, type Extra } from "./fields.js";
+import { fieldsIn, isBlank, saidBy, type Said } from "./answers.js";
+import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { acknowledging, isCounter, nothingIn, takesValue, writing } from "./functions.js";
-import { ambiguityOfTokens, ownersIn, tokenIn } from "./locks.js";
+import { ambiguityOfNames, ambiguityOfTokens, ownersIn, tokenIn } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
 import {
   isFalsy,
@@ -28,17 +27,13 @@ import {
 } from "./stated.js";
 import { Unjudged } from "./unjudged.js";
 
-export interface Understood {
-  /** One for each operation. Null: a read that says nothing. */
-  readonly meanings: readonly (Meaning | null)[];
-  /** They name what was not judged. */
-  readonly warnings: readonly string[];
-  readonly ambiguity?: Ambiguity;
-}
+export type Understood = ReturnType<typeof understand>;
 
-/** Throws MalformedHistory. */
-export function understand(all: readonly Stated[], how: Understanding): Understood {
-  const unjudged = new Unjudged(meaningsByName(how.fields));
+/**
+ * Gives each operation its meaning, or null for a read that says nothing. The warnings name what was not judged.
+ * `unjudged` may already hold the fields of other operations. Throws MalformedHistory.
+ */
+export function understand(all: readonly Stated[], how: Understanding, unjudged = new Unjudged(how.fields)) {
   const reader = new Reader(all, how, unjudged);
   const meanings = all.map((stated) => {
     guardLimits();
@@ -50,8 +45,8 @@ export function understand(all: readonly Stated[], how: Understanding): Understo
     return meaning;
   });
   reader.finish();
-  const ambiguity = unjudged.excuse ?? ambiguityOfTokens(all, how);
-  return { meanings, warnings: unjudged.warnings(), ...(ambiguity === undefined ? {} : { ambiguity }) };
+  const { warnings, ambiguity = ambiguityOfNames(all, how) ?? ambiguityOfTokens(all, how) } = unjudged.result();
+  return { meanings, warnings, ...(ambiguity === undefined ? {} : { ambiguity }) };
 }
 
 /** Functions whose answer counts, also where it equals their input. */
@@ -103,9 +98,10 @@ class Reader {
     const said = acknowledging.has(name) && (answer === null || !repeats) ? this.#saidIn(stated) : "value";
     // An add that changes nothing answers false too.
     if (said === "no" && name !== "set-add") return { input, outcome: "fail", output: null };
+    if (acknowledging.has(name) && this.how.writeAnswer === "ignored") return { input, outcome, output: null };
     const mayBeNo =
       name === "generate"
-        ? isBlank(answer) || ["unknown", "refused"].includes(this.#reasonInAnswer(answer))
+        ? isBlank(answer) || answer === -1 || ["unknown", "refused"].includes(this.#reasonInAnswer(answer))
         : name === "lease-acquire"
           ? typeof answer === "number" && answer <= 0
           : said === "unclear" && answer === null;
@@ -201,10 +197,11 @@ class Reader {
     return { input, outcome, output: isNil ? (name === "get" ? this.#nothing : null) : (answer ?? null) };
   }
 
-  /** What an answer such as `:empty` or "timeout" says, unless it is a value of this history. */
+  /** What an answer such as `:empty`, "timeout" or `{:error 7}` says, unless it is a value of this history. */
   #reasonInAnswer(answer: JsonValue | undefined): Reason {
     const text = this.how.model === "kv-append" ? null : stringOf(answer);
-    const reason = text !== null && /^:?[a-z][a-z _-]{3,30}$/i.test(text) ? reasonIn(text) : "other";
+    const isWord = text !== null && /^:?[a-z][a-z _-]{3,30}$/i.test(text);
+    const reason = isWord ? reasonIn(text) : fieldsIn(answer)?.some(deniesSuccess) === true ? "unknown" : "other";
     return reason === "other" || this.#isWritten(answer ?? null) ? "other" : reason;
   }
 
@@ -212,6 +209,7 @@ class Reader {
     const { initial = null } = this.how;
     const written = ({ function: name, input, answer = null }: Stated): readonly JsonValue[] => {
       if (name === "cas") return [fieldOf(input, "new") ?? null, fieldOf(input, "expected") ?? null];
+      if (name === "acquire") return [input ?? null];
       return takesValue.has(name) ? [input ?? (isChosen(answer) ? answer : null)] : [];
     };
     this.#written ??= new Set([...[initial].flat(), ...this.all.flatMap(written)].map(canonical));
@@ -252,7 +250,11 @@ class Reader {
     if (outcome === "info") return { input, outcome, output: null };
     requireAcknowledgement(stated);
     const isEcho = answer !== null && same(answer, given);
-    const said = isEcho ? "yes" : this.#saidIn(stated);
+    // A lock that is taken may answer with its holder, or with an empty grant such as `{:token nil}`.
+    const isHolder = stringOf(answer) !== null && this.#isWritten(answer);
+    const isEmpty = name === "acquire" && fieldsIn(answer)?.every(([, value]) => isFalsy(value)) === true;
+    const mayBeTaken = isHolder || (isEmpty && saidBy(answer) === "value");
+    const said = isEcho ? "yes" : mayBeTaken ? "unclear" : this.#saidIn(stated);
     if (said === "no" || (said === "unclear" && writeAnswer === "result" && isFalsy(answer)))
       return { input, outcome: "fail", output: null };
     const own = valueOf(stated.answered, "minos/output") ?? null;
@@ -263,7 +265,7 @@ class Reader {
     }
     if (writeAnswer === "written" && answer !== null) return { input: answer, outcome, output: own };
     if (said === "unclear" && writeAnswer !== "ignored") throw unclear(stated);
-    if (said === "value" && writeAnswer !== "ignored" && name === "acquire")
+    if ((said === "value" || (!isEcho && Array.isArray(answer))) && writeAnswer !== "ignored" && name === "acquire")
       this.unjudged.note(
         name,
         () =>

@@ -30,6 +30,8 @@ export class Statements {
   readonly #flagCounts: { readonly reads: boolean; readonly writes: boolean };
   /** Whether "" is how a read says that there is no value. */
   readonly #isBlankAbsent: boolean;
+  /** The functions that fill in the value of their answer. Go writes a zero into that of all others. */
+  readonly #answering: ReadonlySet<string>;
 
   constructor(
     all: readonly Parsed[],
@@ -38,6 +40,7 @@ export class Statements {
     requireGuesses(all);
     requireFields(all);
     this.#flagCounts = flagCounts(all);
+    this.#answering = new Set(all.flatMap(({ asked, answered }) => (isZero(answered.value) ? [] : asked.function)));
     const has = (...names: readonly string[]) => all.some(({ asked }) => names.includes(asked.function));
     const writesBlank = all.some(({ asked }) => takesValue.has(asked.function) && asked.input === "");
     const hasNoText =
@@ -105,9 +108,11 @@ export class Statements {
     // `contains`, and an operation that may change nothing, can answer in the flag.
     const isDenied = success?.isSet === false && this.#flagCounts.writes;
     if (name === "contains") return ["ok", one.answered.found ?? (typeof value === "boolean" ? value : success?.isSet)];
-    if (isDenied) return ["add", "remove", "delete"].includes(name) ? ["ok", false] : ["fail", undefined];
+    const mayChangeNothing = ["add", "remove", "delete"].includes(name);
+    if (isDenied) return mayChangeNothing ? ["ok", false] : ["fail", undefined];
     const isBare = value === false && one.record.output?.kind === "boolean";
-    return ["ok", isZero(value) && !isBare && !this.keepsZeroAnswers ? undefined : value];
+    const isAnswer = isBare || this.keepsZeroAnswers || (this.#answering.has(name) && !mayChangeNothing);
+    return ["ok", isZero(value) && !isAnswer ? undefined : value];
   }
 
   #extras(

@@ -91,7 +91,7 @@ export class JepsenPairing {
     if (client.open >= 0)
       throw new MalformedHistory(
         isNamed
-          ? `process ${client.process} calls while its last call is still open`
+          ? `process ${client.process} calls while its last call is still open; give each concurrent client its own process`
           : ":process is missing, and two calls are open",
       );
     // Where transactions have calls, an :info before the first call is only a note.

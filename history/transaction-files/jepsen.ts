@@ -9,8 +9,9 @@ import { stepsOfEntry } from "../jepsen/steps.js";
 import { short, type Entry } from "../jepsen/entry.js";
 import { requirePlainFields } from "../jepsen/transaction-fields.js";
 import { MalformedHistory } from "../malformed.js";
-import { plainName, type FieldMeaning } from "../meaning/fields.js";
-import { bearsOnMeaning } from "../meaning/unjudged.js";
+import { extrasOf } from "../jepsen/stated.js";
+import type { FieldMeaning } from "../meaning/fields.js";
+import { Unjudged } from "../meaning/unjudged.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "../transactions/builder.js";
 import type { Version } from "../transactions/micro-operation.js";
 import { JepsenEvent } from "./jepsen-event.js";
@@ -44,7 +45,7 @@ export class JepsenReader {
   readonly #scanner: JepsenScanner;
   readonly #pairing: JepsenPairing;
   readonly #warnings = new Map<string, { readonly offset: number; count: number }>();
-  readonly #unjudged = new Set<string>();
+  readonly #unjudged = new Unjudged();
   readonly #leftOut: LeftOut[] = [];
 
   constructor(
@@ -75,8 +76,7 @@ export class JepsenReader {
         `line ${placeIn(this.source, offset).line}${count > 1 ? ` and ${count - 1} more` : ""}: ${sentence}`,
     );
     const unclosed = this.#closer === null || this.#closer === "" ? [] : [listNeverClosed];
-    const unjudged =
-      this.#unjudged.size === 0 ? [] : [`these fields were not judged: ${[...this.#unjudged].slice(0, 8).join(", ")}`];
+    const unjudged = this.#unjudged.result().warnings;
     return { history, leftOut: this.#leftOut, warnings: [...placed, ...warnings, ...unclosed, ...unjudged] };
   }
 
@@ -197,8 +197,7 @@ export class JepsenReader {
         "a transaction names its keys in its steps, and has no :key: remove it, or say --field key=ignored",
       );
     requirePlainFields(entry, type !== "invoke" && this.#pairing.isWaiting(process));
-    for (const name of fields.keys())
-      if (bearsOnMeaning(name) && this.meanings?.has(plainName(name)) !== true) this.#unjudged.add(`"${name}"`);
+    this.#unjudged.take("txn", extrasOf(entry), null, null, `line ${event.line}`);
     const steps = stepsOfEntry(entry);
     // A failure may have its reason in place of the steps, which its call has then.
     const mayLackSteps =

@@ -4,7 +4,7 @@ import { entryTypes, type Entry } from "../jepsen/entry.js";
 import { isOtherTime } from "../jepsen/maps.js";
 import { contradicts } from "../jepsen/transaction-fields.js";
 import { roleOf, type Role } from "../meaning/fields.js";
-import { bearsOnMeaning } from "../meaning/unjudged.js";
+import { isUnknownField } from "../meaning/unjudged.js";
 import * as ascii from "./ascii.js";
 import type { JepsenEvent } from "./jepsen-event.js";
 
@@ -95,7 +95,7 @@ export class OtherFields {
       name,
       role: roleOf(name),
       isTime: isOtherTime(name),
-      isUnnamed: bearsOnMeaning(name),
+      isUnnamed: isUnknownField(name),
       value: "",
       mattersIn: [],
     };

@@ -29,7 +29,7 @@ export const programCheckers = {
   eventualCounter: withModel(
     "eventual-counter",
     { name: "convergence", check: eachKey(checkEventualCounter) },
-    { options: ["writeAnswer"] },
+    { options: ["writeAnswer"], provesWrite: ({ function: name, input }) => name === "add" && input !== 0 },
   ),
 } satisfies Record<string, Checker>;
 

@@ -72,16 +72,11 @@ export function finalReadsOf(run: ProgramRun) {
   );
   const all = nodes ?? [...new Set(operations.map(nodeOf))];
   const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
-  const unknownReasons: readonly UnknownReason[] =
-    unread.length === 0
-      ? []
-      : [
-          {
-            ...unknownReason("final-reads-missing", `no final read was answered by ${unread.join(", ")}`),
-            advice: "let each node answer the final reads; minos trace shows what it got and sent",
-          },
-        ];
-  return { reads, unknownReasons };
+  const reason: UnknownReason = {
+    ...unknownReason("final-reads-missing", `no final read was answered by ${unread.join(", ")}`),
+    advice: "let each node answer the final reads; minos trace shows what it got and sent",
+  };
+  return { reads, unknownReasons: unread.length === 0 ? [] : [reason] };
 }
 
 /** Lets the check of one object judge each key of a file by itself. */

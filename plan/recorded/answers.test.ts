@@ -1,7 +1,7 @@
 // An answer that is not plainly yes or no is refused, a field that bears on the meaning is judged or
 // named as not judged, and no harmless value accuses a correct system.
 import { describe, expect, test } from "vitest";
-import { check } from "../../checker/index.js";
+import { check, checkTransactions } from "../../checker/index.js";
 import { readHistory, type JsonValue, type ReadOptions } from "../../history/index.js";
 import { modelFunctions } from "../checkers.js";
 import { judgeDocument } from "./judge-document.js";
@@ -39,7 +39,7 @@ const dependents: readonly (readonly [name: string, model: string, steps: (answe
   ["broadcast", "eventual-set", (answer) => ["broadcast 1 -> true", `broadcast 2 -> ${answer}`, "read nil -> [1]"]],
 ];
 const yes = ["true", '"true"', '"OK"', ":ok", "{:ok true}"];
-const no = ["false", '"false"', '"no"', ":fail", '"refused"', "{:ok false}", '{"success" false}'];
+const no = ["false", "{:granted false}", '"false"', '"no"', ":fail", '"refused"', "{:ok false}", '{"success" false}'];
 const unclear = [
   "nil",
   "0",
@@ -53,7 +53,10 @@ const unclear = [
   '"ERR_42"',
   '[:error "full"]',
   '{:error "full"}',
-  "{:granted false}",
+  "{:locked false}",
+  "{:status 409}",
+  '{:reason "held"}',
+  "[7 false]",
   '{:type "error"}',
   "{:ok false, :error :timeout}",
 ];
@@ -73,7 +76,7 @@ test.for<readonly [string, string[]]>([
   ["unique-ids", ["generate nil -> ANSWER", "generate nil -> ANSWER"]],
   ["queue", ["enqueue 1 -> 1", "dequeue nil -> 1", "dequeue nil -> ANSWER"]],
 ])("%s accuses nobody of an answer that may mean no", ([model, steps]) => {
-  for (const answer of ["false", '""', ":fail", '"timed out"']) {
+  for (const answer of ["false", '""', ":fail", '"timed out"', '{:error "timeout"}']) {
     const filled = steps.map((step) => step.replace("ANSWER", answer));
     expect(judged(filled, { model }).valid, answer).toBe("unknown");
   }
@@ -124,6 +127,9 @@ describe("a lock", () => {
     ['acquire "a" -> "a"', "release nil -> nil", true],
     ['acquire {:owner "a", :wait 5} -> true', 'release {:owner "a"} -> true', true],
     ['acquire "a" -> "a"', 'release "b" -> "b"', false],
+    ['acquire {:owner "a"} -> true', 'release {:owner "b"} -> true', false],
+    ['acquire "a" -> "a"', 'acquire "b" -> "a"', "unknown"],
+    ["acquire nil -> {:token 4}", "acquire nil -> {:token nil}", "unknown"],
   ] as const)("%s and %s is valid: %s", ([acquire, release, valid]) => {
     expect(judged([acquire, release], mutex).valid).toBe(valid);
   });
@@ -139,6 +145,29 @@ describe("a lock", () => {
     );
     expect(judged(inTurn(high, low), { ...mutex, writeAnswer: "ignored" }).valid).toBe(true);
     expect(judged(inTurn(low, high), mutex).valid).toBe(true);
+  });
+
+  test("is not accused if the values of its calls may name several locks", () => {
+    const calls = ['acquire "a"', 'acquire "b"', 'release "a"', 'release "b"', 'acquire "b"'];
+    const steps = calls.flatMap((call, at) =>
+      ["invoke", "ok"].map((type) => `:type :${type}, :process ${at % 2}, :f :${call.replace(" ", ", :value ")}`),
+    );
+    expect(judged(steps, mutex)).toMatchObject(saying("unknown", "the names of several locks"));
+    expect(judged(steps, { ...mutex, keyed: false }).valid).toBe(false);
+  });
+
+  test("of Porcupine answers no with a zero, if other acquires fill in that field", () => {
+    const verdict = (...values: JsonValue[]) => {
+      const records = values.map((Value, at) => ({
+        ClientId: at,
+        Input: { Op: "acquire" },
+        Call: 2 * at,
+        Output: { Value },
+        Return: 2 * at + 1,
+      }));
+      return judged(JSON.stringify(records), mutex).valid;
+    };
+    expect([verdict(true, false), verdict(5, 0), verdict(false, false)]).toEqual([true, "unknown", false]);
   });
 
   test("that may expire is not accused until the user says so", () => {
@@ -157,6 +186,12 @@ describe("two leases at once", () => {
     expect(judged(leases)).toMatchObject(saying(false, "a clock that jumped unrecorded"));
     expect(judged(after("start-partition")).valid).toBe(false);
     expect(judged(after("start"), { functions: { start: "ignored" } }).valid).toBe(false);
+  });
+
+  test("are one lease if its holder gets the same token again", () => {
+    const same = edn(leases).replace(":value 2", ":value 1");
+    expect(judged(same).valid).toBe(false);
+    expect(judged(same.replaceAll(":process 1", ":process 0")).valid).toBe("unknown");
   });
 
   test("are unknown after another fault, or without nanoseconds", () => {
@@ -181,6 +216,37 @@ describe("a field", () => {
   test("of an ordinary history is passed over", () => {
     const fields = ':index 3, :node "n1", :error nil, :exception nil, :debug {:version 2}, :final? true';
     expect(judged(withField(fields))).toMatchObject({ valid: true, warnings: [] });
+  });
+
+  test.for([
+    [":status 409", "unknown"],
+    [":status :not-leader", "unknown"],
+    [":result :busy", "unknown"],
+    [":result :ok", false],
+    [":status 200", false],
+    [":lease 0", false],
+    [":lease 7", "unknown"],
+  ] as const)("%s on a write that is not read makes the verdict %s", ([field, valid]) => {
+    expect(judged(["read nil -> nil, :lease 1", `write 1 -> 1, ${field}`, "read nil -> nil"]).valid).toBe(valid);
+  });
+
+  test("that may explain a violation can be ignored in a text file too", () => {
+    const text = [0, 1].map((process) => ["invoke", "ok"].map((type) => `${process}\t:${type}\t:acquire\t{:ttl 5}\n`));
+    expect(judged(text.flat().join(""), { ...mutex, fields: { ttl: "ignored" } }).valid).toBe(false);
+  });
+
+  test("that may explain a violation makes the library's verdict unknown", async () => {
+    const put = { process: 0, function: "put", input: 1, output: null, callNs: 1, returnNs: 2, ttl: 1 };
+    const get = { process: 0, function: "get", input: null, output: null, callNs: 3, returnNs: 4 };
+    expect((await check([put, get], "register")).unknown[0]?.sentence).toContain('"ttl"');
+  });
+
+  test("of a transaction is named too", async () => {
+    const steps = ["txn [[:w 1 1]] -> [[:w 1 1]], :version 3", "txn [[:r 1 nil]] -> [[:r 1 1]]"];
+    expect(judged(steps)).toMatchObject(saying(true, 'not judged: "version"'));
+    const write = { process: 0, steps: [["w", 1, 1]], version: 3 } as const;
+    const { warnings } = await checkTransactions([write, { process: 0, steps: [["r", 1, 1]] }]);
+    expect(warnings).toEqual(['these fields were not judged: "version" (item 0)']);
   });
 
   test("inside a value is named too", () => {
@@ -220,6 +286,42 @@ test.for([
   expect(judged([...writes, ...reads(six, five)], { model }).valid).toBe(false);
 });
 
+test.for<readonly [string, JsonValue, string[]]>([
+  ["eventual-counter", null, ["add 0 -> 0", "read nil -> 0"]],
+  ["set-full", [1], ["add 1 -> 1", "read nil -> [1]"]],
+  ["monotonic", null, ["add 1 -> 1", "read nil -> 0", "read nil -> 0"]],
+])("%s is not valid if no write changes what the reads show", ([model, initial, steps]) => {
+  expect(judged(edn(steps).replaceAll(/:process \d/g, ":process 0"), { model, initial }).valid).toBe("unknown");
+});
+
+test("Maelstrom's reply acknowledges a broadcast, and a completion may mark a read as final", () => {
+  const steps = ['broadcast 1 -> {:type "broadcast_ok"}', "read nil -> [], :final? true", "read nil -> [1]"];
+  expect(judged(steps, { model: "eventual-set" })).toMatchObject(saying(false, "lacks the message 1"));
+});
+
+test("in a text file, a stale read before its process's last one does not count", () => {
+  const lines = [
+    ["add", 1],
+    ["read", 0],
+    ["read", 1],
+  ].flatMap(([name, value]) =>
+    [`invoke\t:${name}\t${name === "add" ? value : "nil"}`, `ok\t:${name}\t${value}`].map((rest) => `0\t:${rest}\n`),
+  );
+  expect(judged(lines.join(""), { model: "eventual-counter" }).valid).toBe(true);
+});
+
+test("a file with two meanings says so if the time ran out for one of them", () => {
+  const document = readHistory(edn(["acquire nil -> 9", "release nil -> nil", "acquire nil -> 4"]), mutex);
+  if (document instanceof Error) throw document;
+  const other = () => ({
+    ...document,
+    ...readHistory(edn(Array.from({ length: 40 }, (_, at) => `${at % 2 ? "release" : "acquire"} nil -> nil`)), mutex),
+  });
+  const given = { ...document, ambiguity: { problem: "it has two meanings", choices: [], other } };
+  const { verdict } = judgeDocument(given, { asked: mutex, budget: { configurations: 10 } });
+  expect(verdict.unknown[0]?.code).toBe("budget");
+});
+
 describe("a first read is not taken for the truth", () => {
   const transfer = "transfer {:amount 1} -> true";
   const reads = (...values: string[]) => values.map((value) => `read nil -> ${value}`);
@@ -227,6 +329,7 @@ describe("a first read is not taken for the truth", () => {
   test("most reads give a bank's total, unless some precede all transfers", () => {
     const bank = { model: "bank" };
     expect(judged([transfer, ...reads("[14]", "[20]", "[20]")], bank).says).toContain("14, not 20");
+    expect(judged([...reads("[]"), transfer, ...reads("[20]", "[20]")], bank).says).toContain("0, not 20");
     expect(judged([...reads("[20]"), transfer, ...reads("[14]", "[14]")], bank).says).toContain("14, not 20");
   });
 

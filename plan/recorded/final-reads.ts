@@ -17,11 +17,9 @@ const unmarked = "no read is marked as final with :final? true, so only the last
 const answerOf = ({ outcome, output }: Operation): string =>
   `${outcome} ${canonical(Array.isArray(output) ? output.map(canonical).sort() : output)}`;
 
-/** Without marks, other reads after the last write may have been final too. They must agree with the last one. */
-function disagreement(late: readonly Operation[], { format, placeOf }: HistoryDocument): UnknownReason[] {
-  // Where a file could have marked a read, only a process's last one is in question.
-  const hasMarks = format === "edn" || format === "json";
-  const candidates = hasMarks ? [...new Map(late.map((read) => [read.process, read])).values()] : late;
+/** Without marks, each process's last read after the last write may have been final. They must all agree. */
+function disagreement(late: readonly Operation[], { placeOf }: HistoryDocument): UnknownReason[] {
+  const candidates = [...new Map(late.map((read) => [read.process, read])).values()];
   const last = late.at(-1);
   const other = last && candidates.find((read) => answerOf(read) !== answerOf(last));
   if (last === undefined || other === undefined) return [];

@@ -77,16 +77,22 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
       ? null
       : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
   if (second?.verdict.valid === judged.verdict.valid) return judged;
-  return {
-    document: given,
-    verdict: notJudged({ code: "not-applicable", sentence: ambiguity.problem }, given),
-    assumed: assumedOf(given, null),
-    // Each choice adds to the fields that the user has named.
-    advice: ambiguity.choices.map(({ when, options }) => ({
-      when,
-      options: options.fields ? { ...options, fields: { ...settings.asked.fields, ...options.fields } } : options,
-    })),
-  };
+  // Without both verdicts, it is not known whether the meanings differ.
+  if (isOutOfBudget(judged)) return judged;
+  if (second !== null && isOutOfBudget(second)) return second;
+  // Each choice adds to the fields that the user has named.
+  const advice = ambiguity.choices.map(({ when, options }) => ({
+    when,
+    options: options.fields ? { ...options, fields: { ...settings.asked.fields, ...options.fields } } : options,
+  }));
+  return refusal(given, { why: ambiguity.problem, advice });
+}
+
+const isOutOfBudget = ({ verdict }: JudgedDocument) => verdict.valid !== false && verdict.unknown[0]?.code === "budget";
+
+function refusal(document: HistoryDocument, { why: sentence, advice }: NotJudged): JudgedDocument {
+  const verdict = notJudged({ code: "not-applicable", sentence }, document);
+  return { document, verdict, assumed: assumedOf(document, null), advice };
 }
 
 /** Minos cannot know whether an ignored function wrote. */
@@ -107,15 +113,7 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
   const fitting = chooseModel(document, kind, settings.asked);
   const chosen =
     "why" in fitting ? fitting : (unusedOption(document, settings.asked, fitting) ?? inOtherShape(document) ?? fitting);
-  if ("why" in chosen) {
-    const { why, advice } = chosen;
-    return {
-      document,
-      verdict: notJudged({ code: "not-applicable", sentence: why }, document),
-      assumed: assumedOf(document, null),
-      advice,
-    };
-  }
+  if ("why" in chosen) return refusal(document, chosen);
   const { model } = chosen;
   const isInitialGiven = document.header !== null || settings.asked.initial !== undefined;
   const initial = isInitialGiven ? undefined : valueBefore(document.operations, model, chosen.initial);

@@ -79,6 +79,10 @@ export const optionsRule: Rule = {
             subject.failures.push(`${JSON.stringify(settings.at(-1))} (${format}) is neither used nor refused`);
         }
     const { valid, faulty } = subject.sample;
+    // "token" is refused by all but locks, so the probe alone would pass a model that ignores the other meanings.
+    const unclear = changed(valid, "write", { output: "maybe" });
+    if (used.has("writeAnswer"))
+      subject.expect("ignored answers", unclear, ["valid"], ["edn"], { writeAnswer: "ignored" });
     const onSecondKey = (steps: readonly Step[]) => [...onKey("a", valid), ...onKey("b", steps)];
     subject.expect("two valid keys", onSecondKey(valid), noViolation, ["edn"], { keyed: true });
     subject.expect("a faulty second key", onSecondKey(faulty), notValid, ["edn"], { keyed: true });

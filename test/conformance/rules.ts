@@ -31,6 +31,12 @@ export function unwritten({ valid }: Sample): ReadonlyMap<string, readonly Step[
   ]);
 }
 
+/** The samples of transactions name the key 7 in their steps. */
+function onTwoKeys(first: readonly Step[], second: readonly Step[]): readonly Step[] {
+  if (first[0]?.function !== "transaction") return [...onKey("a", first), ...onKey("b", second)];
+  return [...first, ...(JSON.parse(JSON.stringify(second).replaceAll(",7,", ",8,")) as Step[])];
+}
+
 const writesRule: Rule = {
   name: "acknowledged write",
   claim: "is never valid without an acknowledged write",
@@ -46,6 +52,9 @@ const writesRule: Rule = {
       subject.expect(`${name} and --initial`, shown, notValid, ["edn"], { initial });
     }
     subject.expect("reads that show failed writes", changed(valid, "write", { outcome: "fail" }), notValid);
+    const [unread, open] = [without(valid, "final"), changed(emptied(valid), "write", { outcome: "info" })];
+    if (unread.length < valid.length)
+      subject.expect("acknowledged writes only on a key without reads", onTwoKeys(unread, open), notValid, ["jsonl"]);
     const seen = changed(valid, "write", { outcome: "info" });
     subject.expect("reads that show indeterminate writes", seen, noViolation);
     return subject.check("jsonl", seen).verdict === "valid" ? "✓ or one that a read shows" : "✓";
@@ -68,6 +77,8 @@ const answersRule: Rule = {
         if (verdict !== "unknown" && !text.includes(field))
           subject.failures.push(`the field ${field} (${format}) is neither refused nor named. ${text}`);
       }
+    const expiring = changed(subject.sample.faulty, "write", { called: { ttl: 5 } });
+    subject.expect("a violation that a ttl may explain", expiring, [subject.check("edn", expiring).verdict], ["jsonl"]);
     if (answersData) return "✓ for fields; its answers are data";
     for (const output of ["maybe", "error: no quorum", { status: "busy" }])
       subject.expect(`the answer ${JSON.stringify(output)}`, writes({ output }), ["unknown"], readers);
@@ -84,7 +95,10 @@ const lossRule: Rule = {
     const { valid, faulty, converges } = subject.sample;
     const [reads, before] = [having(faulty, "final"), without(faulty, "final")];
     const [first] = reads;
-    if (first === undefined) return "does not apply: it has no reads, and reports no loss";
+    if (first === undefined) {
+      if (/\blost\b/.test(subject.check("jsonl", faulty).text)) subject.failures.push("a loss needs a final read");
+      return "does not apply: it has no reads, and reports no loss";
+    }
     const expect = (name: string, steps: readonly Step[], only?: readonly Format[]) =>
       subject.expect(
         name,
@@ -159,7 +173,7 @@ const formatsRule: Rule = {
       );
     }
     for (const [name, steps, verdict] of histories) {
-      subject.expect(name, steps, [verdict], ["jsonl"]);
+      subject.expect(name, steps, [verdict], ["jsonl", "edn"]);
       subject.expect(name, steps, [verdict, "unknown"], own.slice(1));
     }
     return poorer.length === 0 ? "✓" : `✓ unknown in ${poorer.join(", ")}`;
