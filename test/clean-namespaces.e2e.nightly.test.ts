@@ -14,9 +14,13 @@ test.runIf(canUnshare)("a clean-up that cannot see the owner keeps its run, and 
   isolateCleaning();
   const cwd = temporaryFolder();
   await startMinos(run(), { cwd }).errMatches(/ up in /);
-  const { stdout } = spawnSync("unshare", [...inNamespace, ...program, "clean"], { cwd, encoding: "utf8" });
-  expect(stdout).toMatch(/^kept +run \S+: its owner, process \d+ of another PID namespace, may be alive/m);
-  expect(stdout).not.toMatch(/^removed/m);
+  // The second one sees the owner in /proc, but may not read its namespace.
+  for (const how of [inNamespace, ["--map-root-user", "--pid", "--fork"]]) {
+    if (spawnSync("unshare", [...how, "true"]).status !== 0) continue;
+    const { stdout } = spawnSync("unshare", [...how, ...program, "clean"], { cwd, encoding: "utf8" });
+    expect(stdout).toMatch(/^kept +run \S+: its owner, process \d+ of another PID namespace, may be alive/m);
+    expect(stdout).not.toMatch(/^removed/m);
+  }
 });
 
 test.runIf(canUnshare)("a clean-up that sees into the owner's namespace keeps its run until it has died", async () => {

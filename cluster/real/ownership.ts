@@ -42,6 +42,10 @@ export type Fate = { readonly is: "dead" } | { readonly is: "alive" | "hidden"; 
 /** Linux gives this number to the PID namespace that sees all processes (PROC_PID_INIT_INO). */
 const firstNamespace = "4026531836";
 
+/** The pids of a process, from the namespace that /proc shows down to its own. */
+const pidsOf = (pid: number | "self"): readonly string[] =>
+  /^NSpid:\s*(.*)$/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]?.split(/\s+/) ?? [];
+
 /**
  * Whether a process still runs. `isSame` compares it with the process that now has its pid, and is asked only if that
  * pid means the same here. Without a boot id, a machine is known only by its name.
@@ -63,13 +67,15 @@ export function fateOfProcess(
   if (namespace === ownNamespace && clock === ownClock) return isSame() ? alive() : { is: "dead" };
   // Whoever sees one process of a namespace sees them all.
   let seesAll = ownNamespace === firstNamespace;
+  const showsOwnNamespace = pidsOf("self").length === 1;
   for (const seen of operatingSystem.processesSync().pids()) {
-    const pids = /^NSpid:\s*(.*)$/m.exec(readText(`/proc/${seen}/status`) ?? "")?.[1]?.split(/\s+/) ?? [];
-    const its = pidNamespaceOf(seen);
+    const pids = pidsOf(seen);
+    // The namespace of another user's process cannot be read.
+    const its = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(seen);
     if (its === namespace && pids.length > 0) seesAll = true;
     if (Number(pids.at(-1)) !== pid || startTimeOf(seen) === null) continue;
     if (its === namespace) return alive(" of another namespace");
-    if (its === "" && pids.length > 1) return hidden("of another PID namespace");
+    if (its === "") return hidden("of another PID namespace");
   }
   return seesAll && namespace !== "" ? { is: "dead" } : hidden("of another PID namespace");
 }
