@@ -49,6 +49,7 @@ test.each([
   "TOKEN=$FROM_OUTSIDE ./client",
   "STORAGE=rocksdb CODEC=lz4 TREE=WiredTiger JAVA_OPTS=-Xmx1g SEGMENT=1048576 BROKER=http://kafka:9092 ./client",
   "USE_TOKENS=no NUM_TOKENS=256 ./client --auth none",
+  "AUTH_METHOD=scram TOKEN_TTL_MS=5000 ./client --password-file login.txt",
   "mkdir -p data && cargo run -p client -- -port 7001 -prefix=a1b2c3 --key counter",
 ])("the command %s stays readable", (command) => {
   hideCommand(command);
@@ -68,7 +69,7 @@ test("a setting stays readable if it is a declared choice or plainly harmless, a
 test("a secret that is a word garbles no message, path or option, and neither does a fencing token", () => {
   for (const word of ["stale", "minos", "quinoa"]) hideSetting("PASSWORD", word);
   const text = "stale read with token=1234567; minos run --quinoa --compose examples/quinoa/quinoa.yaml";
-  expect(masked(text)).toBe(text);
+  for (const one of [text, 'lock-key=k1 held {"token":"lease-7"}, bypass=cache']) expect(masked(one)).toBe(one);
   expect(masked("PASSWORD=stale, but quinoa is wrong")).not.toMatch(/stale|quinoa/);
 });
 

@@ -114,3 +114,9 @@ export function unmasked(text: string, flag: string): string {
     return value;
   });
 }
+
+/** Two machines have masked the same work. Lets the placeholders of `theirs` work here too, also in child processes. */
+export function adoptPlaceholders(theirs: unknown, ours: unknown): void {
+  const [names = [], own = []] = [theirs, ours].map((work) => JSON.stringify(work).match(placeholder) ?? []);
+  for (const [at, name] of names.entries()) process.env[variableOf(name)] = unmasked(own[at] ?? name, "the secret");
+}

@@ -1,7 +1,9 @@
 // Masks secrets in what people share. Whatever writes a report, a result or a line on the terminal passes it through
 // `masked` or `maskedValue`. They know the values that `hide` was given, and the usual forms of credentials.
 
-const secretWord = String.raw`(?:pass(?:w|phrase|code|(?![a-z]))|pwd|secret|token|credential|auth(?!or(?!iz))|(?:api|access|private|[_-])key(?![a-z]))`;
+/** A name such as `TOKEN_FILE` or `--auth-mode` only says something about a secret. */
+const aboutSecret = String.raw`[\w-]{0,32}(?:file|path|dir|mode|method|type|ttl|timeout|[_-]ms)(?![\w-])`;
+const secretWord = String.raw`(?:(?<!by)pass(?:w|phrase|code|(?![a-z]))|pwd|secret|token|credential|auth(?!or(?!iz))|(?:api|access|private|[_-])key(?![a-z]))(?!${aboutSecret})`;
 const secretName = new RegExp(secretWord, "i");
 
 /** Whether a name such as `DB_PASS` announces a secret. Other names may hold one too. */
@@ -74,6 +76,12 @@ export function hideEnvironment(environment: Readonly<Record<string, string | un
 
 export const hiddenValues = (): readonly string[] => [...hidden.keys()];
 
+/** Unless `hide` knows better, a number or a short token is that of a lock, and a short key is that of some data. */
+function staysReadable(before: string, value: string): boolean {
+  if (/^(?:token|[_-]key)/.test(before) && value.length < 12) return true;
+  return /^(?:masked-|[$*<]|[\d.]+\W*$)/.test(value) || isPlainValue(value) || readable.has(value);
+}
+
 /** The text without its secrets. With `keepsLength`, each becomes as many stars, so that offsets stay right. */
 export function masked(text: string, keepsLength = false): string {
   const instead = (value: string, shown = "***"): string => (keepsLength ? "*".repeat(value.length) : shown);
@@ -82,12 +90,9 @@ export function masked(text: string, keepsLength = false): string {
   let result = text.replaceAll(known, (value) =>
     value.startsWith("masked-") ? value : instead(value, hidden.get(value)?.shown),
   );
-  // A number that nobody has declared a secret is more likely a fencing token.
   for (const form of credentialForms)
     result = result.replaceAll(form, (all, before: string, value: string) =>
-      /^(?:masked-|[$*<]|[\d.]+\W*$)/.test(value) || isPlainValue(value) || readable.has(value)
-        ? all
-        : before + instead(value),
+      staysReadable(before, value) ? all : before + instead(value),
     );
   return result;
 }

@@ -10,7 +10,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { namesIn } from "../../cluster/index.js";
+import { adoptPlaceholders, namesIn } from "../../cluster/index.js";
 import { maskedValue } from "../../history/index.js";
 import {
   createRunDirectory,
@@ -97,6 +97,7 @@ export class BatchFolder {
         hint: "give each job its own name with --job",
       });
     if (shard !== null) forgetRefusal(directory, shard);
+    adoptPlaceholders(known.header.work, header.work);
     return known;
   }
 

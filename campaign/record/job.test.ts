@@ -1,7 +1,8 @@
 // Workers share a folder. Its summary holds every result that any of them recorded, and no more.
 import { appendFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { unmasked } from "../../cluster/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { ResultsIndex } from "../browse/results-index.js";
 import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
@@ -187,4 +188,13 @@ test("an early summary does not hide a later violation, whatever the times of th
   record.ended(0, ...result(1, "a"));
   writeFileSync(join(record.folder.directory, "summary.json"), JSON.stringify(early));
   expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: false, progress: { done: 1, of: 4 } }]);
+});
+
+test("a worker on another machine gives its own secret to the placeholder of the first", () => {
+  const store = newResultsFolder();
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("MINOS_MASKED_0000000A", undefined).stubEnv("MINOS_MASKED_0000000B", "made-up-20");
+  for (const [at, name] of ["masked-0000000a", "masked-0000000b"].entries())
+    newRecord(store, { ...campaignWork(4), words: { set: `TOKEN=${name}` } }, { index: at + 1, of: 2 }, "night");
+  expect(unmasked("TOKEN=masked-0000000a", "--set")).toBe("TOKEN=made-up-20");
 });
