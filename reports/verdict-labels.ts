@@ -10,7 +10,7 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   starved: "The machine had no time for this run: it says nothing about the system.",
   interrupted: "Nothing wrong was found before the run was cut short.",
   "not-settled": "Nothing wrong was found, but the system had not recovered when the run ended.",
-  infrastructure: "A part of the test itself failed: the run says nothing about the system.",
+  infrastructure: "The machine or the test itself failed: the run says nothing about the system.",
   "checker-threw": "A checker failed, so the history is not judged.",
   "nothing-to-judge": "Nothing was answered that could be judged.",
   malformed: "The history is malformed and cannot be judged.",

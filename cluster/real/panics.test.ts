@@ -41,6 +41,13 @@ test.for([
     "python",
     "connect",
   ],
+  ["<anonymous_script>:1\n{\n \n\nSyntaxError: bad JSON\n    at parse\n\nNode.js v20.1.0", "node", "bad JSON"],
+  [python.replace("KeyError: 3", "sqlite3.OperationalError: no such table: t"), "python", "no such table"],
+  [
+    "  + Exception Group Traceback (most recent call last):\n  | ExceptionGroup: x\n    | Traceback (most recent call last):\n    | KeyError: 1",
+    "python",
+    "KeyError: 1",
+  ],
   ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
   ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
   ["0|db | panic: bad index", "/bin/db", "panic: bad index"],

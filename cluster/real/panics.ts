@@ -27,19 +27,19 @@ const patterns: readonly Pattern[] = [
   { text: /^.{0,80}(?:exited: \S+ \(terminated by SIG(?:SEGV|BUS|ILL|FPE|ABRT)\b|LOG: .{1,60} \(PID \d+\) was terminated by signal (?:4|6|7|8|11):|\[alert\] .{1,40} exited on signal (?:4|6|7|8|11)\b).*/m },
   // A supervisor may put its own prefix before each line.
   { text: /^(?:(?:.{0,60} )?(?:panic: |fatal error: |thread '.*'(?: \(\d+\))? panicked at ).*|Aborted)$/m, endOf: anyProgram },
-  { text: /^Traceback \(most recent call last\):\n(?: .*\n)+(?<line>\S.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true },
+  { text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?: .*\n)+?(?: {4}\| (?!Traceback))?(?<line>\w.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true },
   { text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
-  { text: /^ *\^+\n+(?<line>.+)\n(?:(?! *\^+\n).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
+  { text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
   { text: /^(?:Kernel pid terminated|Crash dump is being written to).*/m, endOf: /beam/, isException: true },
 ];
 
 /** Each pattern has a line that this matches. It is all that an ordinary line costs. */
 const suspicious =
-  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|^Traceback|^Exception in|^Unhandled|^SIG|^Node\.js|^Crash dump/;
+  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|Traceback|^Exception in|^Unhandled|^SIG|^Node\.js|^Crash dump/;
 
 /** A program that gives up when it loses a connection has made no mistake. A variable named `connection` does not match. */
 const lostConnection =
-  /(?:connect|timeout|socket|brokenpipe|operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|no route to host/i;
+  /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|fetch failed|no route to host/i;
 
 const linesBefore = 64;
 const maxLines = 2_000;

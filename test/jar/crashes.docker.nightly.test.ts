@@ -78,7 +78,7 @@ test("a job is not run again after the faults, and one that repeats does not pro
   const args = project(cwd, "exec /bin/plain /data :7001", {
     services: { once: job, cron: { ...job, restart: "always" } },
   });
-  const faults = [{ kind: "pause", target: { by: "name", nodes: ["db"] }, at_ms: 7_000, for_ms: 500 }];
+  const faults = [{ kind: "pause", target: { by: "name", nodes: ["db"] }, at_ms: 7_000, for_ms: 500, glitch: true }];
   writeFileSync(join(cwd, "plan.json"), JSON.stringify({ time_limit_ms: 9_000, seed: 1, faults }));
   const ended = await minos([...args, "--plan", "plan.json"], { cwd });
   expect(ended.err.match(/once is a job/g)).toHaveLength(1);
