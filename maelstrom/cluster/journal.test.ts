@@ -18,3 +18,9 @@ test("events of the load have exactly the history's times, and those of the boot
   expect(boot).toBeLessThanOrEqual(0);
   expect(load).toBe(7_000_000_001);
 });
+
+test("the trace masks a credential in a node's log", () => {
+  const journal = new Journal(() => 0);
+  journal.logged("n0", "using --password=made-up-21");
+  expect(journal.text()).toContain("using --password=***");
+});

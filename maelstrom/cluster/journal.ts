@@ -1,5 +1,6 @@
 // Keeps the messages of a run, and writes them as its trace. The report draws them.
 import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../../cluster/index.js";
+import { masked } from "../../history/index.js";
 import { shortened, type Body } from "./protocol.js";
 
 /** For messages between nodes, and again for those of clients. Later ones are only counted. */
@@ -88,7 +89,8 @@ export class Journal {
 
   /** Notes a line of a node's standard error. */
   logged(node: string, line: string): void {
-    if (++this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(line) });
+    if (!this.isKept) return;
+    if (++this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(masked(line)) });
     else this.#leftOut += 1;
   }
 
