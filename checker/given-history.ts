@@ -65,7 +65,10 @@ export function initialOf(history: GivenHistory): JsonValue {
 }
 
 /** An ignored option, such as `isolation` or `initialValue`, could accuse a correct system. Throws Error. */
-export function requireKnownOptions(options: object, names: readonly string[]): void {
+export function requireKnownOptions(options: { readonly budget?: object }, names: readonly string[]): void {
+  for (const [name, limit = 0] of Object.entries<unknown>({ ...options.budget }))
+    if (!["timeMs", "memoryMb", "configurations"].includes(name) || typeof limit !== "number" || Number.isNaN(limit))
+      throw new Error(`budget.${name} is no limit; give a number as timeMs, memoryMb or configurations`);
   const unknown = Object.keys(options).find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; known are ${names.join(", ")}`);
 }

@@ -54,6 +54,11 @@ describe.each(allModels.filter((model) => modelNames.includes(model) || isTransa
 
     test("refuses an option that it does not know", () =>
       expect(verdictOn(sampleOf(model).valid, { keyed: true })).rejects.toThrow("keyed"));
+
+    test("refuses a limit that would not hold", async () => {
+      for (const budget of [{ timeoutMs: 5 }, { timeMs: NaN }])
+        await expect(verdictOn(sampleOf(model).valid, { budget })).rejects.toThrow("is no limit");
+    });
   },
 );
 
