@@ -114,6 +114,8 @@ test.skipIf(process.getuid?.() !== 0).each(["space", "inodes"])(
     const fill = lack === "space" ? "cat /dev/zero > filler" : "i=0; while touch filler$i; do i=$((i+1)); done";
     execFileSync("sh", ["-c", `${fill}; sleep 3; rm filler*`], { cwd: disk, stdio: "ignore" });
     expect(causeOf(await started.ended)).toEqual([2, "disk-full"]);
-    expect(causeOf(await minos(["check", "--json", directory], { cwd }))).toEqual([2, "disk-full"]);
+    const checked = await minos(["check", "--json", directory], { cwd });
+    expect(checked.code).toBe(2);
+    expect(JSON.parse(checked.out)).toHaveProperty("results.0.unknown.0.cause", "disk-full");
   },
 );
