@@ -30,12 +30,10 @@ const ordinaryValues = [
 ];
 
 const isPath = (value: string): boolean => /^\.{0,2}\/.+\//.test(value) && existsSync(dirname(value));
+const isOrdinary = (value: string): boolean => ordinaryValues.some((form) => form.test(value));
 
-function isHarmless(name: string, value: string): boolean {
-  if (isSecretName(name)) return false;
-  const isOrdinary = !unclearName.test(name) && ordinaryValues.some((form) => form.test(value));
-  return isOrdinary || isPath(value) || harmlessName.test(name);
-}
+const isHarmless = (name: string, value: string): boolean =>
+  !isSecretName(name) && (isPath(value) || harmlessName.test(name) || (isOrdinary(value) && !unclearName.test(name)));
 
 const folder = (): string => join(cacheFolder(), "secrets");
 const variableOf = (name: string): string => `MINOS_${name.replace("-", "_").toUpperCase()}`;

@@ -42,13 +42,6 @@ function patternOf(value: string): string {
   return value.length >= 12 ? escaped(value) : `(?<![A-Za-z0-9])${escaped(value)}(?![A-Za-z0-9])`;
 }
 
-/** The value as JSON, a shell and a URL quote it, each also as the bytes of a log. */
-function spellingsOf(value: string): readonly string[] {
-  const inUrl = encodeURIComponent(Buffer.from(value).toString());
-  const texts = [value, JSON.stringify(value).slice(1, -1), value.replaceAll("'", String.raw`'\''`), inUrl];
-  return texts.flatMap((text) => [text, Buffer.from(text).toString("latin1")]);
-}
-
 /**
  * From now on, `value` is shown as `shown`. A short or common value is masked only behind the text `before`, such as
  * `PIN=`, because elsewhere it is more likely something else.
@@ -58,7 +51,10 @@ export function hide(value: string, before: string, shown = "***"): void {
   const isRare = value.length >= (isSecretName(before) && /\D/.test(value) ? 4 : 6) && !commonWord.test(value);
   const entry = hidden.get(value) ?? { patterns: new Set(), shown };
   if (lead !== "") entry.patterns.add(String.raw`(?<=${lead}['"\\\s]{0,8})${escaped(value)}(?![A-Za-z0-9])`);
-  if (isRare) for (const spelling of spellingsOf(value)) entry.patterns.add(patternOf(spelling));
+  // JSON, a shell and a URL each quote the value in their own way, and a log is masked as bytes.
+  const inUrl = encodeURIComponent(Buffer.from(value).toString());
+  for (const text of isRare ? [value, JSON.stringify(value).slice(1, -1), value.replaceAll("'", "'\\''"), inUrl] : [])
+    entry.patterns.add(patternOf(text)).add(patternOf(Buffer.from(text).toString("latin1")));
   if (entry.shown === "***") entry.shown = shown;
   hidden.set(value, entry);
   known = null;
@@ -70,17 +66,14 @@ export const keepReadable = (value: string): void => void readable.add(value);
 /** A client inherits the environment, and may quote it in an error. */
 export function hideEnvironment(environment: Readonly<Record<string, string | undefined>>): void {
   for (const [name, value = ""] of Object.entries(environment))
-    if (isSecretName(name) && value.length >= 8 && !/^(?:\/|\d+$)/.test(value) && !isPlainValue(value))
-      hide(value, `${name}=`);
+    if (isSecretName(name) && /^(?!\/|\d+$|disabled$).{8}/s.test(value)) hide(value, `${name}=`);
 }
 
 export const hiddenValues = (): readonly string[] => [...hidden.keys()];
 
 /** Unless `hide` knows better, a number or a short token is that of a lock, and a short key is that of some data. */
-function staysReadable(before: string, value: string): boolean {
-  if (/^(?:token|[_-]key)/.test(before) && value.length < 12) return true;
-  return /^(?:masked-|[$*<]|[\d.]+\W*$)/.test(value) || isPlainValue(value) || readable.has(value);
-}
+const staysReadable = (before: string, value: string): boolean =>
+  /^(?:masked-|[$*<]|[\d.]+\W*$)/.test(value) || (/^(?:token|[_-]key)/.test(before) && value.length < 12);
 
 /** The text without its secrets. With `keepsLength`, each becomes as many stars, so that offsets stay right. */
 export function masked(text: string, keepsLength = false): string {
@@ -92,7 +85,7 @@ export function masked(text: string, keepsLength = false): string {
   );
   for (const form of credentialForms)
     result = result.replaceAll(form, (all, before: string, value: string) =>
-      staysReadable(before, value) ? all : before + instead(value),
+      staysReadable(before, value) || isPlainValue(value) || readable.has(value) ? all : before + instead(value),
     );
   return result;
 }

@@ -43,18 +43,14 @@ export class StateProbe {
 
   #probe(): string | undefined {
     const [present, copy] = [this.disk.files(), this.disk.copy({ isEmpty: false })];
-    const restarted = this.#start(copy);
-    const read = [...copy.filesRead]
-      .map((path) => relative(copy.home, path))
-      .filter((path) => present.has(path) || restarted.files.has(path));
+    const again = this.#start(copy);
+    const read = [...copy.filesRead].map((path) => relative(copy.home, path)).filter((path) => !path.startsWith(".."));
     if (read.length === 0) return undefined;
     const fresh = this.#start(this.disk.copy({ isEmpty: true }));
     // A program may read its old log or its statistics, and nobody else learns of it.
-    if (restarted.sent === fresh.sent) return undefined;
+    if (again.sent === fresh.sent) return undefined;
     // A pid, a lock and default settings are the same after every start. A count of the starts is not.
-    const path = read.find(
-      (one) => differs(one, present, this.#afterInit) || differs(one, restarted.files, fresh.files),
-    );
+    const path = read.find((one) => differs(one, present, this.#afterInit) || differs(one, again.files, fresh.files));
     return path && basename(path);
   }
 

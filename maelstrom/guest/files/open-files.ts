@@ -109,12 +109,6 @@ export class OpenFiles {
     return bytes;
   }
 
-  /** The bytes of a file that the kernel copies. They do not reach the program, so they do not count as read. */
-  bytesToCopy(path: string): Buffer {
-    const entry = this.existing(this.seek(path), "copyfile");
-    return entry === "folder" ? fail("EISDIR", ["copyfile", path]) : Buffer.from(entry.bytes);
-  }
-
   write(fd: number, bytes: Buffer, position: number | null): number {
     const file = this.#fileOf(fd, "write");
     const { target, flags } = file;

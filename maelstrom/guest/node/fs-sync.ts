@@ -197,7 +197,7 @@ export const syncCalls = {
     }
   },
   copyFileSync(from: PathLike, to: PathLike, mode = 0): void {
-    writing(mode & constants.COPYFILE_EXCL ? "wx" : "w")(to, files().bytesToCopy(pathOf(from)));
+    writing(mode & constants.COPYFILE_EXCL ? "wx" : "w")(to, readFileSync(from));
   },
   unlinkSync(given: PathLike): void {
     const path = pathOf(given);
