@@ -92,8 +92,8 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /no write/,
     /before it takes writes/,
   ],
-  "faults-in-vain": [
-    { checker: saying({ valid: "unknown", unknown: [unknownReason("faults-in-vain", "no fault has tested")] }) },
+  "faults-tested-nothing": [
+    { checker: saying({ valid: "unknown", unknown: [unknownReason("faults-tested-nothing", "no fault has tested")] }) },
     /no fault/,
     /its volume/,
   ],

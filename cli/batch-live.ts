@@ -1,9 +1,9 @@
 // The progress of a campaign or a hunt. A terminal gets one redrawn line. A log gets at least one
 // line a minute. Programs get a JSON object for each event.
-import { maskedValue } from "../history/index.js";
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { figuresLine, runsAsked, exitLabels, type Tally } from "../campaign/index.js";
+import { maskedValue } from "../history/index.js";
 import { exitCodes, makeFolder, UsageError, type ExitCode } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";

@@ -70,14 +70,8 @@ export async function performRun(
     const { plan, provenance, freezeForMs = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
-    const result = await runWith(endedBySignals, prepared, {
-      results: resultsFolder,
-      signal,
-      observer,
-      freezeForMs,
-      provenance,
-      rerun,
-    });
+    const options = { results: resultsFolder, signal, observer, freezeForMs, provenance, rerun };
+    const result = await runWith(endedBySignals, prepared, options);
     return { ...result, interrupted: signal.aborted };
   });
 }
@@ -124,9 +118,8 @@ export async function runAndPrint(
   const [exitCode, tookMs] = [exitCodeOf(verdict), performance.now() - beganMs];
   const { summary, violations } = verdict;
   const ended = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
-  terminal.results(
-    resultsOfRun(prepared.plan, { ...ended, not_tested: verdict.notTested ?? [] }, endOfRun(end, createColors(false))),
-  );
+  const text = endOfRun(end, createColors(false));
+  terminal.results(resultsOfRun(prepared.plan, { ...ended, not_tested: verdict.notTested ?? [] }, text));
   return exitCode;
 }
 

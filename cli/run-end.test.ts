@@ -48,7 +48,7 @@ test.each([
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-test("a valid run prints its verdict, load, blind spots, report and rerun command", () => {
+test("a valid run prints its verdict, load, what it has not tested, report and rerun command", () => {
   const counts = { operations: 12, ok: 10, fail: 1, info: 1 };
   expect(
     said({ counts, checkers: [], strength: [measureRun("confirmed_faults", 3, null)] }, { faults: faults.slice(0, 3) }),

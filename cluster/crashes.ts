@@ -7,11 +7,11 @@ import type { ClusterEvent } from "./cluster.js";
 export type NodeEnd = Extract<ClusterEvent, { readonly type: "exited" | "panic" }>;
 
 /** Why an end says nothing about the system. */
-export interface UnknownEnd {
+export type UnknownEnd = {
   readonly cause: Cause;
   /** Follows "because". */
   readonly why: string;
-}
+};
 
 /** What is known beside the end itself. */
 export interface Evidence {
@@ -51,7 +51,7 @@ export type Judgement =
 const outsideSignals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGXCPU", "SIGXFSZ"] as const;
 const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTRAP", "SIGSYS"] as const;
 
-/** A node's log is the only witness of a disk that Minos cannot see, and of a signal that the node has handled. */
+/** A node's log is the only evidence of a disk that Minos cannot see, and of a signal that the node has handled. */
 const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exceeded/i;
 const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/im;
 const handledSignal =
@@ -100,7 +100,7 @@ function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   const { code, signal } = statusOf(end);
   const panic = codesOfPanics.has(code) || end.panic?.isCertain === true ? end.panic : undefined;
   if (signal !== null) return null;
-  // In Python, Java or Node.js, an uncaught exception is the usual way to give up.
+  // In Python, Java or Node.js, an uncaught exception is the normal way to give up.
   if (mayExit === true && (panic?.isException ?? true)) return { is: "expected", as: "design", restarts: true };
   if (panic !== undefined) return null;
   if (code === 0 && hasListened === false && !isDeclaredServer)

@@ -4,8 +4,6 @@ import type { ClusterEvent } from "./cluster.js";
 import { judgeEnd, type Evidence, type NodeEnd, type UnknownEnd } from "./crashes.js";
 import type { NodeName } from "./names.js";
 
-export type { NodeEnd };
-
 /** Why a node may end. If several rules allow an end, the first cause in this list reports it. */
 const causes = ["interceptor", "membership", "damaged-disk", "finished-job"] as const;
 
@@ -62,16 +60,14 @@ export class ExpectedExits {
     const rule = causes
       .map((cause) => this.#rules.get(node)?.[cause])
       .find((one) => one !== undefined && one.until?.() !== true && one.allows?.(event) !== false);
-    const known: Evidence = { ...this.#run, hasReason: rule !== undefined };
-    const judged = judgeEnd(
-      event,
-      this.#sources.reduce((all, source) => ({ ...all, ...source(node) }), known),
-    );
+    const evidence: Evidence = { ...this.#run, hasReason: rule !== undefined };
+    for (const source of this.#sources) Object.assign(evidence, source(node));
+    const judged = judgeEnd(event, evidence);
     if (judged.is === "violation") return [event];
     const restarts = judged.restarts && { restarts: judged.restarts };
     if (judged.is === "unknown") {
       const { cause, why } = judged.unknown;
-      if (isOfMachine(judged.unknown)) this.#run.failure ??= { cause, why: `${node} had ended before: ${why}` };
+      if (isMachineFailure(judged.unknown)) this.#run.failure ??= { cause, why: `${node} had ended before: ${why}` };
       return [{ ...event, ...restarts, unknown: judged.unknown }];
     }
     if (event.type === "panic") return (rule === undefined ? panicAsNotice("by design") : rule.report)?.(event) ?? [];
@@ -87,5 +83,5 @@ export class ExpectedExits {
 }
 
 /** Whether the machine or the test has failed, so that the rest of the run would say nothing about the system. */
-export const isOfMachine = ({ cause }: UnknownEnd): boolean =>
+export const isMachineFailure = ({ cause }: UnknownEnd): boolean =>
   cause !== "may-exit-by-design" && cause !== "may-be-a-job";

@@ -26,7 +26,7 @@ export { interceptorInside, type NodeInterceptor } from "./real/interceptor/node
 export { whyNoInterceptors } from "./real/interceptor/program.js";
 export * from "./clients/invoke-client.js";
 export * from "./damage.js";
-export type { Evidence } from "./crashes.js";
+export type { Evidence, NodeEnd } from "./crashes.js";
 export * from "./real/disk-room.js";
 export * from "./expected-exits.js";
 export * from "./clients/library-client.js";

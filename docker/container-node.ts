@@ -110,7 +110,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
   async #reportStart(): Promise<void> {
     const inspection = await this.inspect();
-    const { pid, incarnation } = await this.#observation(inspection);
+    const { pid, incarnation } = await this.observe(inspection);
     this.#cgroups = pid === null ? null : readCgroups(pid, this.container().id);
     if (this.#cgroups !== null) this.#diskPaths = diskPathsOf(inspection, this.options.filledPath);
     if (incarnation !== null) this.options.emit({ type: "started", node: this.node, pid, incarnation });
@@ -195,15 +195,10 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     else if (asked !== null) throw new ClusterError(`${this.node} did not end after its stop signal`);
   }
 
-  async observe(): Promise<ProcessObservation> {
-    return this.#observation(await this.inspect());
-  }
+  readonly diskPaths = (): readonly string[] => this.#diskPaths;
 
-  diskPaths(): readonly string[] {
-    return this.#diskPaths;
-  }
-
-  async #observation({ Id, State }: Docker.ContainerInspectInfo): Promise<ProcessObservation> {
+  async observe(inspection?: Docker.ContainerInspectInfo): Promise<ProcessObservation> {
+    const { Id, State } = inspection ?? (await this.inspect());
     const never = State.Status === "created";
     const ended = !State.Running;
     const pid = State.Pid > 0 ? State.Pid : null;

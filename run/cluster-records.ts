@@ -35,17 +35,14 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     }
     case "exited": {
       const { node, code, signal, expected, logTail, panic, unknown } = event;
-      const more = {
-        ...(panic?.isCertain === true && !expected && { panic: panic.line }),
-        ...(unknown && { unknown: { ...unknown } }),
-      };
-      const detail = { code, signal, log_tail: expected ? [] : logTail.slice(-tailLines), ...more };
+      const line = panic?.isCertain === true && !expected && { panic: panic.line };
+      const tail = expected ? [] : logTail.slice(-tailLines);
+      const detail = { code, signal, log_tail: tail, ...line, ...(unknown && { unknown }) };
       return { type: "node", node, what: "exited", expected, detail };
     }
     case "panic": {
       const { node, line, unknown } = event;
-      const detail = { line, ...(unknown && { unknown: { ...unknown } }) };
-      return { type: "node", node, what: "panic", expected: false, detail };
+      return { type: "node", node, what: "panic", expected: false, detail: { line, ...(unknown && { unknown }) } };
     }
     case "protocol-error": {
       const { node, mistake, sentence, thread } = event;

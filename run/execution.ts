@@ -250,9 +250,9 @@ export class Execution {
       run,
       ...(this.#readers === 0 ? {} : { background: (over: AbortSignal) => runBackgroundReaders(readerOptions, over) }),
       nemesis,
-      ...(waitsForWrite(this.input)
-        ? { untilFaults: () => untilFirstWrite(this.input, recorder, recording, runtime) }
-        : {}),
+      ...(waitsForWrite(this.input) && {
+        untilFaults: () => untilFirstWrite(this.input, recorder, recording, runtime),
+      }),
       nowNs: () => driver.now(),
       runtime,
       interrupted: AbortSignal.any([signal, recording.decided.signal]),

@@ -1,7 +1,7 @@
 // Records a run, and why it ended early. A failure of the machine ends the run without a crash.
 import { setMaxListeners } from "node:events";
 import { messageOf, SinkError, type Recorder } from "../history/index.js";
-import { ClientFailed, ExpectedExits, isOfMachine, type Cluster, type ClusterEvent } from "../cluster/index.js";
+import { ClientFailed, ExpectedExits, isMachineFailure, type Cluster, type ClusterEvent } from "../cluster/index.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
 
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
@@ -98,7 +98,7 @@ export class Recording {
     if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
     if (event.type === "exited" && !event.expected)
       this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
-    if ("unknown" in event && event.unknown !== undefined && isOfMachine(event.unknown)) {
+    if ("unknown" in event && event.unknown !== undefined && isMachineFailure(event.unknown)) {
       // A run goes on after a violation, and would then blame the node for its absence.
       if (this.endedByViolation) this.#cutShort = null;
       this.cut({ reason: `${event.node} has ended, and ${event.unknown.why}`, cause: "infrastructure" });

@@ -19,6 +19,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
   const events = history.others;
   const faults = effectiveFaults(events);
   const reach = reachOf(test);
+  const isVirtual = test.on.isVirtual === true;
   const { tested, notTested, unknown } = testedIn({
     history,
     system,
@@ -29,16 +30,15 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     faults: answersOfDownNodes(history, reach) === null ? faults : [],
     samples,
     snapshots,
-    mayMissNodes:
-      faults.length > 0 &&
-      test.on.isVirtual !== true &&
-      !showsWhomClientsReach(history, reach, servingIn(test).answering),
-    isVirtual: test.on.isVirtual === true,
+    mayMissNodes: !isVirtual && !showsWhomClientsReach(history, reach, servingIn(test).answering),
+    isVirtual,
     isOpaque: test.subject?.hasStatus === false,
   });
   // A run that ended early has another reason, and had no chance to find its witnesses.
-  const isInVain = unknown.length > 0 && run.cutShort === null && !run.endedByViolation;
-  const witness = isInVain ? { name: "witness", check: () => ({ valid: "unknown" as const, unknown }) } : undefined;
+  const testedNothing = unknown.length > 0 && run.cutShort === null && !run.endedByViolation;
+  const witness = testedNothing
+    ? { name: "witness", check: () => ({ valid: "unknown" as const, unknown }) }
+    : undefined;
   const verdict = judge({
     mode: "run",
     events: history,

@@ -10,20 +10,14 @@ export function sumCoverage(runs: readonly Coverage[]) {
   return { seen: seen.size, possible: possible.size, never_seen: [...possible].filter((pair) => !seen.has(pair)) };
 }
 
-/** What neither of two lists has tested. Null stands for no run so far. */
+/** The entries that are on both lists of what is not tested. Null stands for no run so far. */
 export function untestedInBoth(one: readonly Untested[] | null, other: readonly Untested[]): readonly Untested[] {
   return (one ?? other).flatMap(({ id, topic, isUnknown, services }) => {
     const same = other.find((entry) => entry.id === id);
-    const left = services?.filter((service) => same?.services?.includes(service) ?? true) ?? same?.services;
-    if (same === undefined || left?.length === 0) return [];
-    const shown = topic ?? same.topic;
-    const unsure = isUnknown ?? same.isUnknown;
-    return {
-      id,
-      ...(shown && { topic: shown }),
-      ...(unsure && { isUnknown: unsure }),
-      ...(left && { services: left }),
-    };
+    if (same === undefined) return [];
+    const left = services?.filter((service) => same.services?.includes(service) ?? true) ?? same.services;
+    if (left?.length === 0) return [];
+    return { id, topic: topic ?? same.topic, isUnknown: isUnknown ?? same.isUnknown, services: left };
   });
 }
 

@@ -1,7 +1,7 @@
 // `batch.json`: which runs a campaign or a hunt has to make. Runs are numbered from 0.
-import { placeholder } from "../../history/index.js";
 import { createHash } from "node:crypto";
 import * as v from "valibot";
+import { placeholder } from "../../history/index.js";
 import { canaryNames } from "../../run/canary/index.js";
 import { shardAt, maxShards, type Shard } from "./shards.js";
 

@@ -167,7 +167,7 @@ export const causes = {
     "one function of the workload never succeeded, or never had an effect",
     "correct that function in the client or in the system, or choose a workload without it",
   ],
-  "faults-in-vain": [
+  "faults-tested-nothing": [
     "vacuous",
     "each fault came before the first write or after the last read, or hit a node, link or disk that did no work",
     "let the node keep its data in its volume or data directory, and aim the faults at nodes that do the work, " +

@@ -256,18 +256,18 @@ export interface NotTested {
   /** It stays the same from release to release, such as `missing-fsyncs` (docs/verdict.md#what-a-run-has-tested). */
   readonly id: string;
   /** Its short form, if the terminal shows it. */
-  readonly topic?: string;
+  readonly topic?: string | undefined;
   /** The code may have run, but nothing shows that. */
-  readonly isUnknown?: true;
+  readonly isUnknown?: true | undefined;
   /** It was tested on other services, but not on these. Absent: on none. */
-  readonly services?: readonly string[];
+  readonly services?: readonly string[] | undefined;
   readonly sentence: string;
 }
 
 /** Why an entry has left the list of what is not tested. */
 export interface Witness extends Pick<NotTested, "id" | "sentence"> {
   /** Only where the services differ. */
-  readonly service?: string;
+  readonly service?: string | undefined;
   /** The fault's place in the schedule, and a node on which it took effect. */
   readonly fault: number;
   readonly node: string;

@@ -14,7 +14,7 @@ import { starvedNodes } from "./starved-nodes.js";
 const symptoms: ReadonlySet<Cause> = new Set([
   "not-settled",
   "no-write",
-  "faults-in-vain",
+  "faults-tested-nothing",
   "function-fails",
   "node-serves-little",
   "unknown-outcomes",

@@ -2,7 +2,8 @@
 import type { ClientInvocation, ClientReply } from "../client.js";
 import { connectTo } from "../clients.js";
 import { made, type Cluster } from "../cluster.js";
-import { panicAsNotice, type ExpectedExits, type NodeEnd } from "../expected-exits.js";
+import type { NodeEnd } from "../crashes.js";
+import { panicAsNotice, type ExpectedExits } from "../expected-exits.js";
 import { invokeClient } from "./invoke-client.js";
 import { unlessAborted, withLimit } from "../common/limit.js";
 import type { ChangeSite, Joined, MemberChange, MemberSite, RemovedNode } from "../membership.js";

@@ -48,7 +48,7 @@ export class LogFollower {
   /** Where the present life of the node begins. */
   #lifeOffset = 0;
   /** How Minos has asked this life to end. */
-  #stop: "signal" | "out-of-memory" | null = null;
+  #requestedEnd: "signal" | "out-of-memory" | null = null;
   #recent: { readonly text: string; readonly atMs: number }[] = [];
   /** Matches that wait until the exit is reported. */
   #held: string[] | null = null;
@@ -105,7 +105,7 @@ export class LogFollower {
   async beginLife(): Promise<void> {
     await this.finishLine();
     this.reportPanic();
-    [this.#lifeOffset, this.#reports, this.#stop, this.#recent] = [this.#offset, 0, null, []];
+    [this.#lifeOffset, this.#reports, this.#requestedEnd, this.#recent] = [this.#offset, 0, null, []];
     try {
       if (this.#offset > 0)
         appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);
@@ -118,7 +118,7 @@ export class LogFollower {
   expectEnd(how: "signal" | "out-of-memory" = "signal"): void {
     void this.catchUp();
     this.reportPanic();
-    this.#stop = how;
+    this.#requestedEnd = how;
   }
 
   /** Gives `report` what the log says about an exit. Matches in the last lines are reported after it. */
@@ -127,9 +127,9 @@ export class LogFollower {
   ): Promise<void> {
     const held: string[] = (this.#held = []);
     // A long log takes long to read, and must not delay a fault.
-    if (this.#stop !== null) void this.finishLine();
+    if (this.#requestedEnd !== null) void this.finishLine();
     else await this.finishLine();
-    const panic = this.#stop === null ? this.#panics.find(() => true) : undefined;
+    const panic = this.#requestedEnd === null ? this.#panics.find(() => true) : undefined;
     report({ logTail: await this.tail(), ...(panic && { panic }) });
     this.#held = null;
     for (const line of held) this.onMatch(line, false);
@@ -138,13 +138,13 @@ export class LogFollower {
   /** Reports a panic in the lines so far, without waiting for more of them. */
   reportPanic(): void {
     clearTimeout(this.#panicTimer);
-    const panic = this.#panics.find((program) => this.#stop === null && this.hasEnded(program));
-    if (panic === undefined || this.#stop === "out-of-memory" || this.#isOwn(panic.line)) return;
+    const panic = this.#panics.find((program) => this.#requestedEnd === null && this.hasEnded(program));
+    if (panic === undefined || this.#requestedEnd === "out-of-memory" || this.#matchesCrashPattern(panic.line)) return;
     if (this.#reports++ < maxReports) this.onMatch(panic.line, panic.isException);
   }
 
   /** `search` ignores the state that a /g pattern would carry from line to line. */
-  #isOwn(line: string): boolean {
+  #matchesCrashPattern(line: string): boolean {
     return this.patterns.some((pattern) => line.search(pattern) !== -1);
   }
 
@@ -205,7 +205,7 @@ export class LogFollower {
     if (this.notes.has(line)) return;
     if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.reportPanic(), panicWithinMs).unref();
     if (this.#panics.isFull) this.reportPanic();
-    if (this.#reports >= maxReports || !this.#isOwn(line)) return;
+    if (this.#reports >= maxReports || !this.#matchesCrashPattern(line)) return;
     this.#reports += 1;
     if (this.#held === null) this.onMatch(line.slice(0, maxLineLength), false);
     else this.#held.push(line.slice(0, maxLineLength));

@@ -13,7 +13,7 @@ import type { RealNode } from "./real-node.js";
 /** How long a node that counts on a supervisor stays down. */
 const restartAfterMs = 500;
 const disksEveryMs = 250;
-/** The search for servers is costly, so its interval doubles. It has a limit until one is found. */
+/** The search for servers is costly, so its interval doubles. The maximum applies only until one is found. */
 const [firstSearchMs, maxSearchMs] = [200, 2_000];
 /** A line belongs to the end of a server for this long. */
 const recentMs = 2_000;
@@ -68,7 +68,7 @@ export class NodeWatch {
     this.#ended = [];
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
-      this.#stopPolling = poll(() => this.#look());
+      this.#stopPolling = poll(() => this.#poll());
     } else if (event.restarts === true) this.#timer = setTimeout(() => this.#restart(), restartAfterMs).unref();
   }
 
@@ -90,7 +90,7 @@ export class NodeWatch {
     this.#restarting = member().start().catch(failed);
   }
 
-  #look(): void {
+  #poll(): void {
     const [nowMs, due] = [steadyUnixMs(), this.#due];
     if (nowMs >= due.disksMs) {
       due.disksMs = nowMs + disksEveryMs;

@@ -54,10 +54,8 @@ export function fateOfProcess(
   { pid, place = placeOfProcess(), bootId }: Pick<Owner, "pid" | "place"> & Partial<Pick<Owner, "bootId">>,
   isSame: () => boolean,
 ): Fate {
-  const [[machine, namespace = "", clock], [ownMachine, ownNamespace, ownClock]] = [
-    place.split("_"),
-    placeOfProcess().split("_"),
-  ];
+  const [machine, namespace = "", clock] = place.split("_");
+  const [ownMachine, ownNamespace, ownClock] = placeOfProcess().split("_");
   const hidden = (where: string): Fate => ({ is: "hidden", why: `its owner, process ${pid} ${where}, may be alive` });
   if (bootId !== operatingSystem.bootId()) {
     if (machine !== ownMachine) return hidden("of another machine or container");
@@ -71,11 +69,11 @@ export function fateOfProcess(
   for (const seen of operatingSystem.processesSync().pids()) {
     const pids = pidsOf(seen);
     // The namespace of another user's process cannot be read.
-    const its = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(seen);
-    if (its === namespace && pids.length > 0) seesAll = true;
+    const itsNamespace = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(seen);
+    if (itsNamespace === namespace && pids.length > 0) seesAll = true;
     if (Number(pids.at(-1)) !== pid || startTimeOf(seen) === null) continue;
-    if (its === namespace) return alive(" of another namespace");
-    if (its === "") return hidden("of another PID namespace");
+    if (itsNamespace === namespace) return alive(" of another namespace");
+    if (itsNamespace === "") return hidden("of another PID namespace");
   }
   return seesAll && namespace !== "" ? { is: "dead" } : hidden("of another PID namespace");
 }
@@ -84,7 +82,7 @@ export const fateOf = (owner: Owner): Fate => fateOfProcess(owner, () => startTi
 
 export const mayLive = (owner: Owner): boolean => fateOf(owner).is !== "dead";
 
-/** Why a run must stay, or null. `ended` are runs of which the user says so, which counts only if Minos cannot know. */
+/** Why a run must stay, or null. The user says that the runs in `ended` have ended, which counts only if Minos cannot know. */
 export function reasonToKeepRun(run: string, owner: Owner, ended: readonly string[] = []): string | null {
   const fate = fateOf(owner);
   if (fate.is !== "hidden") return fate.is === "alive" ? fate.why : null;

@@ -4,7 +4,7 @@ import type { Panic } from "../cluster.js";
 interface Pattern {
   /** Matches whole lines. The group `line`, or else the match, is what a verdict quotes. */
   readonly text: RegExp;
-  /** Set if a living program or a helper may print the same. A server whose program has this name must then have ended. */
+  /** Set if a living program or a helper may print the same. It then counts only if a server with such a program has ended. */
   readonly endOf?: RegExp;
   readonly isException?: true;
 }

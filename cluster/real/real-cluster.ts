@@ -286,8 +286,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   /** What the user has declared about the ends of a node. */
   protected designOf(node: NodeName): Evidence {
-    const { mayExit } = this.shared.system;
-    return { mayExit: typeof mayExit === "boolean" ? mayExit : mayExit?.includes(node) === true };
+    const { mayExit = false } = this.shared.system;
+    return { mayExit: typeof mayExit === "boolean" ? mayExit : mayExit.includes(node) };
   }
 
   /** The node's clock; null unless it was prepared. */

@@ -76,7 +76,7 @@ export class ProgramHost implements FaultHost {
         }));
       const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];
       const file = endedByViolation === true && this.#injectedKinds.has("kill") ? this.#stateFile : undefined;
-      // In virtual time the node has read the file back, so only its name can leave a doubt.
+      // In virtual time the node has read the file back, so only a name that suggests no state is worth a warning.
       if (file !== undefined && (this.run.cluster.runtime === undefined || !isNamedAsState(file)))
         warnings.push(killedWarning(file));
       return { ...resultOf("rough-faults", [], undefined, unknownReasons), warnings };

@@ -9,7 +9,6 @@ export class NodeLog {
   #older: readonly Piece[] = [];
   #newer: Piece[] = [];
   #newerBytes = 0;
-  #piecesOfLife = 0;
 
   /** It keeps at least the last `keptBytes`, and about twice as many at most. */
   constructor(private readonly keptBytes: number) {}
@@ -17,25 +16,14 @@ export class NodeLog {
   append(atNs: number, text: string): void {
     if (this.#newerBytes > this.keptBytes) [this.#older, this.#newer, this.#newerBytes] = [this.#newer, [], 0];
     this.#newer.push({ atNs, text });
-    this.#piecesOfLife += 1;
     this.#newerBytes += text.length + 1;
   }
 
-  beginLife(): void {
-    this.#piecesOfLife = 0;
-  }
-
-  /** The lines since the node's last start. */
-  lastLife(): readonly string[] {
-    return this.lines(this.#piecesOfLife).map(({ text }) => text);
-  }
-
-  /** The lines of the last pieces. Each has the time of its beginning. */
-  lines(count = Infinity): readonly Piece[] {
+  /** The lines from this time on. Each has the time of its beginning. */
+  lines(sinceNs = -Infinity): readonly Piece[] {
     const lines: Piece[] = [];
     let begun: Piece | null = null;
-    const pieces = [...this.#older, ...this.#newer];
-    for (const { atNs, text } of pieces.slice(Math.max(0, pieces.length - count)))
+    for (const { atNs, text } of [...this.#older, ...this.#newer].filter((piece) => piece.atNs >= sinceNs))
       for (const part of text.split(/(?<=\n)/)) {
         const line: Piece = { atNs: begun?.atNs ?? atNs, text: (begun?.text ?? "") + part };
         begun = part.endsWith("\n") ? null : line;

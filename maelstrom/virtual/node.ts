@@ -38,6 +38,7 @@ interface Incarnation {
 export class VirtualNode implements ProgramNode {
   #current: Incarnation | null = null;
   #starts = 0;
+  #startedNs = 0;
   #isHalted = false;
   #hasSpoken = false;
 
@@ -64,12 +65,12 @@ export class VirtualNode implements ProgramNode {
   }
 
   async start(): Promise<void> {
-    const { node, emit } = this.options;
+    const { node, clock, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
     // The last incarnation may have ignored SIGTERM.
     this.end("SIGKILL");
     this.#current?.output.flush();
-    this.options.log.beginLife();
+    this.#startedNs = clock.nowNs();
     this.#starts += 1;
     this.#current = this.#newIncarnation(this.options.random.fork(`life ${this.#starts}`));
     if (this.#isHalted) this.halt();
@@ -180,6 +181,7 @@ export class VirtualNode implements ProgramNode {
     current.exit = exit;
     const { node, log, emit } = this.options;
     const expected = current.isEndRequested;
-    emit({ type: "exited", node, ...exit, expected, logTail: expected ? [] : log.lastLife() });
+    const logTail = expected ? [] : log.lines(this.#startedNs).map(({ text }) => text);
+    emit({ type: "exited", node, ...exit, expected, logTail });
   }
 }

@@ -76,11 +76,8 @@ function powerCut(
         evidence: markers.get(node) ?? null,
       }));
       const killed = { confirmed: true, evidence: { before: behind, after: upToDate } };
-      return confirmAll({
-        markers: disks,
-        killed: { probes: () => ({}), see: () => killed },
-        processes: confirmStopped(nodes, last),
-      });
+      const processes = confirmStopped(nodes, last);
+      return confirmAll({ markers: disks, killed: { probes: () => ({}), see: () => killed }, processes });
     },
     confirmOff: ({ last }) => confirmRestarted(nodes, last),
   };

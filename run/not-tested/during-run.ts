@@ -15,8 +15,8 @@ export const waitsForWrite = ({ plan, workload, on }: PreparedTest): boolean =>
   plan.nemesis.options[afterFirstWrite] === true && on.isVirtual !== true && hasWrites(workload);
 
 /**
- * Waits until a write is acknowledged. Call it before the load begins. False: none was
- * within the bound, and the history notes that.
+ * Waits until a write is acknowledged. Call it before the load begins. Resolves to false, and notes that in
+ * the history, if none is acknowledged in time.
  */
 export async function untilFirstWrite(
   { plan, workload }: Pick<PreparedTest, "plan" | "workload">,

@@ -1,7 +1,8 @@
 // Everything that a run lists as not tested until it has a witness. The ids are stored values: do not rename them.
+import type { NotTested } from "../../checker/index.js";
 import type { TestedByFault } from "../../nemesis/index.js";
 
-export interface Entry {
+interface Entry {
   /** Its short form for the terminal. Without it, only the verdict and the report have the entry. */
   readonly topic?: string;
   /** The terminal shows it only once this more basic entry is tested. */
@@ -100,3 +101,55 @@ export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
       "The seed chose the times of the faults. A bug that needs exact timing may take many seeds, or a simulation.",
   },
 };
+
+/** The statuses, the logs or the history of a run decide which of these it lists. */
+export const entriesOfStatuses = {
+  replicas: {
+    id: "lagging-replicas",
+    topic: "replicas that lag or differ",
+    sentence: "A replica that lags or differs where no client reads it: the status has no decidedIndex.",
+  },
+  routing: {
+    id: "answering-node",
+    topic: "which node answered",
+    sentence: "A node with wrong data that no client chose to ask: the clients route, so the history names no node.",
+  },
+  otherCopy: {
+    id: "clients-reach-nodes",
+    isUnknown: true,
+    sentence:
+      "The clients may talk to another copy of the system, or all to one node: no kill or pause has shown whom they reach.",
+  },
+  noElection: {
+    id: "elections",
+    topic: "elections",
+    sentence: "No leader changed during the load, so the code that replaces a leader was not tested.",
+  },
+  maybeNoElection: {
+    id: "elections",
+    topic: "elections",
+    isUnknown: true,
+    sentence: "Elections may not have been tested: no status names a leader.",
+  },
+  noSnapshot: {
+    id: "snapshots",
+    topic: "snapshots",
+    sentence: "No node took a snapshot during the load, so snapshots and the compaction after them were not tested.",
+  },
+  maybeNoSnapshot: {
+    id: "snapshots",
+    topic: "snapshots, compaction",
+    isUnknown: true,
+    sentence: "Snapshots and compaction may not have been tested: no status has a snapshotIndex.",
+  },
+  noTransfer: {
+    id: "snapshot-transfer",
+    topic: "catching up from a snapshot",
+    sentence:
+      "Nodes took snapshots, but no log shows that one was sent. So catching up from a snapshot was not tested.",
+  },
+  maybeNoTransfer: {
+    id: "snapshot-transfer",
+    sentence: "Catching up from another node's snapshot may not have been tested.",
+  },
+} as const satisfies Record<string, NotTested>;

@@ -12,6 +12,7 @@ export const keysChanged = (one: Pick<Operation, "function" | "key" | "input" | 
 export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
   functions.some((name) => !reads.includes(name));
 
+/** Searches the operations of a history by time. */
 export class Operations {
   constructor(
     private readonly history: History,
@@ -27,10 +28,10 @@ export class Operations {
 
   /** The last write that was acknowledged by then. */
   lastWrite(untilNs: TimeNs): Operation | undefined {
-    return this.#writesBack(untilNs).next().value;
+    return this.#writesBackwards(untilNs).next().value;
   }
 
-  *#writesBack(untilNs: TimeNs): Generator<Operation, undefined> {
+  *#writesBackwards(untilNs: TimeNs): Generator<Operation, undefined> {
     const { history, workload } = this;
     for (let index = history.calledBy(untilNs) - 1; index >= 0; index--) {
       const one = history.outcome(index) === "ok" && history.completedNs(index) <= untilNs ? history.at(index) : null;
@@ -40,7 +41,7 @@ export class Operations {
 
   /** Gives the last write of each key by then, in one pass over the history. A read without a key may show any. */
   #lastWrites(untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
-    const [writes, last] = [this.#writesBack(untilNs), new Map<string, Operation>()];
+    const [writes, last] = [this.#writesBackwards(untilNs), new Map<string, Operation>()];
     return (wanted) => {
       for (let one; !last.has(canonical(wanted)) && (one = writes.next().value) !== undefined;)
         for (const key of [null, ...keysChanged(one, this.workload)].map(canonical))
@@ -59,9 +60,9 @@ export class Operations {
    * A write, and a read that would have shown its loss at a fault. The read ends after the nodes begin to return
    * at `backNs`, and no write since then can have replaced the value.
    */
-  readOfSurvivor(fromNs: TimeNs, backNs: TimeNs, counts: (write: Operation, key: JsonValue) => boolean) {
+  readThatShowsLoss(fromNs: TimeNs, backNs: TimeNs, counts: (write: Operation, key: JsonValue) => boolean) {
     const { history } = this;
-    const [spent, lastWriteOf] = [new Set<string>(), this.#lastWrites(backNs)];
+    const [ruledOut, lastWriteOf] = [new Set<string>(), this.#lastWrites(backNs)];
     let ahead = history.calledBy(fromNs);
     for (const read of this.#acknowledged(fromNs, Infinity)) {
       const endNs = history.completedNs(read.index);
@@ -71,16 +72,16 @@ export class Operations {
           history.outcome(ahead) === "fail" || history.completedNs(ahead) < backNs ? null : history.at(ahead);
         // A transaction reads a key before it replaces the value.
         if (other != null && other.index !== read.index)
-          for (const key of this.#keysReplaced(other)) spent.add(canonical(key));
+          for (const key of this.#keysReplaced(other)) ruledOut.add(canonical(key));
       }
       for (const key of this.#keysShown(read)) {
-        if (spent.has(canonical(key))) continue;
+        if (ruledOut.has(canonical(key))) continue;
         const write = lastWriteOf(key);
         if (write !== undefined && counts(write, key) && !this.#isDelivered(write, backNs)) return { write, read };
-        spent.add(canonical(key));
+        ruledOut.add(canonical(key));
       }
-      for (const key of this.#keysReplaced(read)) spent.add(canonical(key));
-      if (read.key !== null && spent.size >= history.keys.length) break;
+      for (const key of this.#keysReplaced(read)) ruledOut.add(canonical(key));
+      if (read.key !== null && ruledOut.size >= history.keys.length) break;
     }
     return undefined;
   }

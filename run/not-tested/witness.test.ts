@@ -1,4 +1,4 @@
-// Writes small records of runs by hand, and checks which entries leave the list, and when a run was in vain.
+// Writes small records of runs by hand, and checks which entries leave the list, and when its faults have tested nothing.
 import { describe, expect, test } from "vitest";
 import { nodeName } from "../../cluster/index.js";
 import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
@@ -98,7 +98,7 @@ function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more }: Cha
   return { tested, notTested, entry, ids: tested.map(({ id }) => id), why: unknown[0]?.sentence ?? null };
 }
 
-test("a run without faults lists everything, and is not in vain", () => {
+test("a run without faults lists everything, and is not unknown", () => {
   const { notTested, tested, why } = judged([put, get]);
   const all = Object.keys({ ...entriesOfFaults, ...entriesWithoutFault });
   expect(notTested.map(({ id }) => id)).toEqual(expect.arrayContaining(all));
@@ -181,7 +181,7 @@ test.each([
     [get, note({ no_write_within_ms: 5000 })],
     /no write was acknowledged in 5 s/,
   ],
-])("%s is in vain", (_, steps, why) => {
+])("%s tests nothing", (_, steps, why) => {
   expect(judged(steps)).toMatchObject({ ids: [], why: expect.stringMatching(why) });
 });
 
@@ -193,7 +193,7 @@ test("a lock file that each start writes again is no data", () => {
   ]);
 });
 
-test("a fault that began before the first write and met later ones earns nothing, but is not in vain", () => {
+test("a fault that began before the first write and met later ones is no witness, but makes no run unknown", () => {
   expect(judged([fault("pause", ["n1"], null, null, put), get])).toMatchObject({ ids: [], why: null });
 });
 
@@ -283,12 +283,12 @@ describe("where services differ", () => {
       expect(judged([put, step, get, links], differing).entry("missing-fsyncs")?.services).toEqual(["volume", "idle"]);
   });
 
-  test.each(["kill", "pause"])("a %s of one that serves nothing and talks to nobody is in vain", (kind) => {
+  test.each(["kill", "pause"])("a %s of one that serves nothing and talks to nobody tests nothing", (kind) => {
     expect(judged([put, fault(kind, ["idle"]), get, links], differing).why).toMatch(/idle answered no client/);
     expect(judged([put, fault(kind, ["volume"]), get, links], differing).tested).toMatchObject([{ service: "volume" }]);
   });
 
-  test("a service that routing clients may have asked earns nothing, but is not in vain", () => {
+  test("a fault of a service that routing clients may have asked is no witness, but makes no run unknown", () => {
     const routing = { nodes, system: { services, clientsRoute: true } };
     expect(judged([put, fault("kill", ["idle"]), get, links], routing)).toMatchObject({ ids: [], why: null });
   });

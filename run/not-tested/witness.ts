@@ -12,19 +12,22 @@ export interface WitnessInput {
   readonly system: Pick<System, "services" | "servers" | "routesTo" | "clientsRoute" | "groupOfKey">;
   readonly workload: Functions;
   readonly groups: readonly GroupLayout[];
+  /** The faults that took effect, once for each kind that they count as. */
+  readonly faults: readonly FaultSpan[];
   /** The statuses since the load began. */
   readonly samples: readonly Pick<StatusSample, "time_ns" | "node" | "status">[];
   /** A node in virtual time has no file beside its disk. */
   readonly isVirtual: boolean;
 }
 
-/** Why a fault is no witness. `isInVain`: the record shows that it has tested nothing at all. */
-export interface Miss {
+/** Why a fault is no witness. `testedNothing`: the record shows that it has tested nothing at all. */
+interface Miss {
   readonly why: string;
-  readonly isInVain?: true;
+  readonly testedNothing?: true;
 }
 
-export type Finding = Miss | { readonly write: Operation | null; readonly read: Operation };
+/** The acknowledged write before a fault, if the workload has writes, and the read that could have shown the damage. */
+export type Proof = { readonly write: Operation | null; readonly read: Operation };
 
 /** The nodes that a fault has hit, or between which it has hit a link. */
 export const nodesOf = ({ targets }: FaultSpan): readonly string[] => [
@@ -37,10 +40,16 @@ const maxUnsyncedNs = 5e9;
 const isDuring = ({ requested, confirmedOff }: FaultSpan, timeNs: number): boolean =>
   timeNs >= (requested ?? 0) && timeNs <= (confirmedOff ?? Infinity);
 
-const inVain = (why: string): Miss => ({ why, isInVain: true });
+const testedNothing = (why: string): Miss => ({ why, testedNothing: true });
 
 /** A node without a service of its own is like all others. */
 export const serviceOf = ({ services }: WitnessInput["system"], node: string): string => services?.[node] ?? "";
+
+/** This field of the runner's last note that has it. */
+export function noted({ others }: History, name: string): JsonValue | undefined {
+  const note = others.findLast((one) => one.type === "runner" && fieldOf(one.detail, name) !== undefined);
+  return note?.type === "runner" ? fieldOf(note.detail, name) : undefined;
+}
 
 export class Witnesses {
   readonly #operations: Operations;
@@ -49,62 +58,59 @@ export class Witnesses {
   readonly #usedLinks: readonly JsonValue[] | null;
   readonly #hasAnswered = new Map<string, boolean>();
 
-  /** `faults` are the confirmed ones, once for each kind that they count as. */
-  constructor(
-    private readonly input: WitnessInput,
-    private readonly faults: readonly FaultSpan[],
-  ) {
+  constructor(private readonly input: WitnessInput) {
     this.#operations = new Operations(input.history, input.workload);
     this.#events = input.history.others;
-    const used = this.#noted("used_links");
+    const used = noted(input.history, "used_links");
     this.#usedLinks = used === undefined ? null : listOf(used);
   }
 
   /** What this fault shows at this node: of one entry, or without `id` of anything. */
-  find(fault: FaultSpan, node: string, id?: TestedByFault): Finding {
-    const { workload } = this.input;
+  find(fault: FaultSpan, node: string, id?: TestedByFault): Proof | Miss {
+    const { workload, system, groups } = this.input;
     const { hitNs, backNs } = this.#timesOf(fault);
     const write = hasWrites(workload) ? this.#operations.lastWrite(hitNs) : null;
     if (write === undefined) {
       const why = "it came before the first acknowledged write";
       // A fault that leaves its nodes running still meets the writes of its time.
       const hasStopped = this.#hasNodeEvent(node, "exited", fault);
-      return hasStopped || this.#operations.lastWrite(backNs) === undefined ? inVain(why) : { why };
+      return hasStopped || this.#operations.lastWrite(backNs) === undefined ? testedNothing(why) : { why };
     }
     const read = this.#operations.firstRead(fault.confirmedOn ?? hitNs);
-    if (read === undefined) return inVain("no read was answered after it");
+    if (read === undefined) return testedNothing("no read was answered after it");
     const miss = this.#whyIdle(fault, node) ?? this.#whyNoEffect(fault, node, id);
     if (miss !== null) return miss;
     if (id === undefined || entriesOfFaults[id].isLoss !== true) return { write, read };
     const isCut = id === "missing-fsyncs";
     const sinceNs = isCut ? this.#unsyncedSinceNs(fault, node) : 0;
     const needsNode = isCut ? this.#operations.keysThatNeedNodes(fault.confirmedOn ?? hitNs, backNs) : () => true;
-    const { system, groups } = this.input;
     const own = groups.find(({ members }) => members.some((member) => member === node))?.group;
     const counts = ({ callNs }: Operation, key: JsonValue): boolean =>
       callNs >= sinceNs &&
       needsNode(key) &&
       (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
     const why = `each value that it could have lost was overwritten first, never read, or also kept outside of ${node}`;
-    return this.#operations.readOfSurvivor(fault.requested ?? hitNs, backNs, counts) ?? { why };
+    return this.#operations.readThatShowsLoss(fault.requested ?? hitNs, backNs, counts) ?? { why };
   }
 
   /** Why the node, its links or its disk took no part in the work. */
   #whyIdle(fault: FaultSpan, node: string): Miss | null {
-    const { system, groups } = this.input;
+    const { history, system, groups } = this.input;
     const used = this.#usedLinks;
     const links = fault.targets.filter((target) => target.includes(">") && target.split(">").includes(node));
     if (links.length > 0) {
       // Some workloads of programs need no messages, and their faults show just that.
-      if (numberIn(this.#noted("messages") ?? null, "sent") === 0) return { why: "the nodes sent each other nothing" };
+      if (fieldOf(noted(history, "messages"), "sent") === 0) return { why: "the nodes sent each other nothing" };
       const isUsed = links.some((link) => used?.includes(link) ?? true);
-      return isUsed ? null : inVain(`its links of ${node} carried nothing during the load`);
+      return isUsed ? null : testedNothing(`the links of ${node} that it hit carried nothing during the load`);
     }
     const cut = nodesOf(fault).filter((one) => this.#diskOf(fault, one) !== undefined);
     const unused = cut.filter((one) => this.#diskOf(fault, one)?.isWritten === false);
     // The nodes that are killed around a power cut only serve that cut.
     if (unused.includes(node) || (cut.length > 0 && unused.length === cut.length))
-      return inVain(`${unused.join(", ")} had written nothing to the disk that lost its power while clients wrote`);
+      return testedNothing(
+        `${unused.join(", ")} had written nothing to the disk that lost its power while clients wrote`,
+      );
     if (system.services === undefined || cut.includes(node) || this.#answered(node)) return null;
     if (used?.some((link) => typeof link === "string" && link.split(">").includes(node)) === true) return null;
     const { hitNs, backNs } = this.#timesOf(fault);
@@ -115,20 +121,23 @@ export class Witnesses {
     const mayBeAsked = servers.some((server) => (clientsRoute && server === node) || !nodes.includes(server));
     return mayBeAsked || (used === null && nodes.length > 1)
       ? { why: `nothing shows that ${node} took part in the work` }
-      : inVain(`${node} answered no client, and exchanged nothing with another node`);
+      : testedNothing(`${node} answered no client, and exchanged nothing with another node`);
   }
 
   /** Why the node has not met the fault in the way that this entry needs. */
   #whyNoEffect(fault: FaultSpan, node: string, id: TestedByFault | undefined): Miss | null {
-    const on = (name: string) => fieldOf(this.#evidence(fault, "confirmed-on", name), node) ?? null;
-    if (id === "crash-points" && (fieldOf(on("interceptors"), "point") ?? null) === null)
-      return { why: `${node} did not reach its crash point` };
+    if (id === "crash-points") {
+      const point = fieldOf(fieldOf(this.#evidence(fault, "confirmed-on", "interceptors"), node), "point") ?? null;
+      return point === null ? { why: `${node} did not reach its crash point` } : null;
+    }
     if (id === "paused-leaders") {
       const leadersIn = (sample?: WitnessInput["samples"][number]) =>
         sample?.status?.groups.flatMap(({ leader }) => leader ?? []) ?? [];
-      const told = this.input.samples.filter((one) => leadersIn(one).length > 0);
-      const last = told.findLast((one) => one.node === node && one.time_ns <= (fault.confirmedOn ?? 0));
-      return told.length === 0 || leadersIn(last).some((one) => one === node) ? null : { why: `${node} was no leader` };
+      const naming = this.input.samples.filter((one) => leadersIn(one).length > 0);
+      const last = naming.findLast((one) => one.node === node && one.time_ns <= (fault.confirmedOn ?? 0));
+      return naming.length === 0 || leadersIn(last).some((one) => one === node)
+        ? null
+        : { why: `${node} was no leader` };
     }
     if (id === "damaged-disks") {
       const hasRefused = fieldOf(this.#evidence(fault, "confirmed-off", node), "refused") === true;
@@ -140,7 +149,7 @@ export class Witnesses {
       const { hitNs, backNs } = this.#timesOf(fault);
       const hasFailed = this.#operations.hasUnanswered(hitNs, backNs, (at) => (history.node(at) ?? node) === node);
       const hasEnded = this.#hasNodeEvent(node, "exited", fault);
-      return hasFailed || hasEnded ? null : inVain(`nothing shows that a write of ${node} found its disk full`);
+      return hasFailed || hasEnded ? null : testedNothing(`nothing shows that a write of ${node} found its disk full`);
     }
     return id === "missing-fsyncs" ? this.#whyNoLoss(fault, node) : null;
   }
@@ -157,10 +166,12 @@ export class Witnesses {
     const copies = [
       ...new Set([...members.filter((one) => serviceOf(system, one) === serviceOf(system, node)), ...alike]),
     ];
-    const whole = copies.filter(
+    const intact = copies.filter(
       (one) => !fault.targets.includes(one) || this.#diskOf(fault, one)?.isReadBack === false,
     );
-    return 2 * whole.length < copies.length ? null : { why: `${whole.join(", ")} lost nothing, and may hide the loss` };
+    return 2 * intact.length < copies.length
+      ? null
+      : { why: `${intact.join(", ")} lost nothing, and may hide the loss` };
   }
 
   /** A write that was called earlier may be safe for other reasons: from an earlier life, or on a replica that was killed to miss it. */
@@ -193,7 +204,7 @@ export class Witnesses {
     const starts = this.#events.flatMap((one) =>
       one.type === "node" && one.what === "started" && one.node === node ? one.time : [],
     );
-    const ends = this.faults.flatMap(({ targets, confirmedOff }) =>
+    const ends = this.input.faults.flatMap(({ targets, confirmedOff }) =>
       targets.includes(node) ? (confirmedOff ?? []) : [],
     );
     const startNs = starts.findLast((timeNs) => timeNs <= (fault.confirmedOn ?? 0));
@@ -234,10 +245,5 @@ export class Witnesses {
   #specNumber({ fault }: FaultSpan, name: string): number {
     const event = this.#events.find((one) => one.type === "fault" && one.fault === fault);
     return (event?.type === "fault" ? numberIn(event.spec, name) : null) ?? 0;
-  }
-
-  #noted(name: string): JsonValue | undefined {
-    const note = this.#events.findLast((one) => one.type === "runner" && fieldOf(one.detail, name) !== undefined);
-    return note?.type === "runner" ? fieldOf(note.detail, name) : undefined;
   }
 }

@@ -1,11 +1,13 @@
 // Shows which part of a node's log stands in the report, and with which times: files are written as
 // a real run writes them.
-import { appendFileSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { logFile, logRestartsFile, logTimesFile } from "../../cluster/index.js";
-import { logExcerpt } from "./log-excerpts.js";
+import { hide } from "../../history/index.js";
+import { logExcerpt, maskLogs } from "./log-excerpts.js";
+import { runDirectoryAt } from "./results-folder.js";
 
 const zeroMs = Date.parse("2025-01-14T03:12:07.000Z");
 let folder = "";
@@ -69,4 +71,13 @@ test("the excerpt of a crash has only the life in which the node ended", () => {
   writeFileSync(join(folder, logFile), "one\ntwo\nthree\n");
   writeFileSync(join(folder, logRestartsFile), `[4,${zeroMs + 1000}]\n[8,${zeroMs + 3000}]\n`);
   expect(logExcerpt({ folder, node: "n1", zeroMs, causeNs: 2e9, isOneLife: true })?.lines).toEqual(["two"]);
+});
+
+test("a long log is masked piece by piece, also where a secret lies across the end of a piece", () => {
+  const file = join(folder, "compose.log");
+  const logWith = (secret: string): string => `${"\n".repeat(2 ** 20 - 4)}${secret}\nü ${secret}`;
+  hide("q7Zx93kLm2Vw", "");
+  writeFileSync(file, logWith("q7Zx93kLm2Vw"));
+  maskLogs(runDirectoryAt(folder));
+  expect(readFileSync(file, "utf8") === logWith("*".repeat(12))).toBe(true);
 });

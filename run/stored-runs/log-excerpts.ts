@@ -1,5 +1,5 @@
 // Log excerpts for the report: the lines around the violation, or else the last lines.
-import { closeSync, openSync, readFileSync, readSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { logFile, logRestartsFile, logTimesFile, type LogMark } from "../../cluster/index.js";
@@ -13,6 +13,7 @@ const linesBefore = 40;
 const linesAfter = 20;
 /** Of a longer log, only this much around the cause is read. */
 const windowBytes = 16 * 2 ** 20;
+const maskedPieceBytes = 2 ** 20;
 
 const restartSchema = v.tuple([v.pipe(v.number(), v.safeInteger(), v.minValue(0)), v.number()]);
 type Restart = v.InferOutput<typeof restartSchema>;
@@ -63,9 +64,24 @@ export function maskLogs(directory: RunDirectory): void {
   const ofNodes = storedNodes(directory).map((node) => join("nodes", node, logFile));
   for (const name of ["compose.log", join("client", logFile), ...ofNodes]) {
     const file = join(directory.path, name);
-    const text = statSync(file, { throwIfNoEntry: false })?.isFile() === true ? readFileSync(file, "latin1") : "";
-    const without = masked(text, true);
-    if (without !== text) writeFileSync(file, without, { encoding: "latin1", flag: "r+" });
+    if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) maskLog(file);
+  }
+}
+
+/** A log may be longer than a string can be, so it is masked in pieces of whole lines. */
+function maskLog(file: string): void {
+  const descriptor = openSync(file, "r+");
+  const buffer = Buffer.allocUnsafe(maskedPieceBytes);
+  try {
+    for (let offset = 0, length; (length = readSync(descriptor, buffer, 0, buffer.length, offset)) > 0;) {
+      const end = length < buffer.length ? length : buffer.lastIndexOf("\n") + 1 || length;
+      const text = buffer.toString("latin1", 0, end);
+      const without = masked(text, true);
+      if (without !== text) writeSync(descriptor, without, offset, "latin1");
+      offset += end;
+    }
+  } finally {
+    closeSync(descriptor);
   }
 }
 

@@ -9,7 +9,7 @@ import {
   type WatchEvent,
 } from "../../cluster/index.js";
 import { Channel } from "./grpc/channel.js";
-import { deletion, event, header, pair, put, watching, watchOptions } from "./grpc/fields.js";
+import { deletion, event, header, pair, put, watchRequest, watchResponse } from "./grpc/fields.js";
 import { eachMessage } from "./grpc/messages.js";
 import { Message, type Fields } from "./grpc/protobuf.js";
 
@@ -37,11 +37,11 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
   if (sink.closed.aborted) close();
   // "0" follows "/".
   const range: Fields = [
-    [watching.key, prefix],
-    [watching.end, `${prefix.slice(0, -1)}0`],
-    [watching.from, from],
-    [watchOptions.progress, 1],
-    [watchOptions.previous, 1],
+    [watchRequest.key, prefix],
+    [watchRequest.end, `${prefix.slice(0, -1)}0`],
+    [watchRequest.from, from],
+    [watchRequest.progress, 1],
+    [watchRequest.previous, 1],
   ];
   await new Promise<void>((resolve, reject) => {
     const fail = (error: Error): void => {
@@ -50,16 +50,17 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
     };
     const receive = eachMessage((message) => {
       resolve();
-      const events = message.all(watching.events);
+      const events = message.all(watchResponse.events);
       for (const bytes of events) sink.event(eventIn(new Message(bytes), prefix));
-      const oldest = message.integer(watching.oldest);
+      const oldest = message.integer(watchResponse.oldest);
       if (oldest > 0) sink.end({ oldest });
-      else if (message.integer(watching.canceled) === 1) fail(new Error(`canceled: ${message.text(watching.reason)}`));
-      else if (events.length === 0 && message.integer(watching.created) === 0)
+      else if (message.integer(watchResponse.canceled) === 1)
+        fail(new Error(`canceled: ${message.text(watchResponse.reason)}`));
+      else if (events.length === 0 && message.integer(watchResponse.created) === 0)
         sink.progress(message.message(header.field)?.integer(header.revision) ?? 0);
     });
     channel
-      .call("/etcdserverpb.Watch/Watch", [[watching.create, range]], receive)
+      .call("/etcdserverpb.Watch/Watch", [[watchRequest.create, range]], receive)
       .then(() => fail(new Error("etcd has ended the watch")), fail);
   });
 }

@@ -20,7 +20,7 @@ await describeWithCompose("what a power cut of Jar has tested", () => {
 
   test("a cut of a volume that the node does not use makes the run unknown", async () => {
     const result = resultOf(await runJarInCompose("one.yaml", [...cut, "--set", "VARIANT=no-sync,FOLDER=/elsewhere"]));
-    expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause: "faults-in-vain" }], tested: [] });
+    expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause: "faults-tested-nothing" }], tested: [] });
     expect(result.not_tested).toContainEqual(fsyncs);
   });
 

@@ -14,7 +14,7 @@ export class Interruptions {
   #isAtExit = false;
   #wasPauseHarmless = false;
 
-  /** `when` is the interceptor's word: `run`, `pause` or `end`. True at the first call that a living node may see fail. */
+  /** `when` comes from the interceptor: `run`, `pause` or `end`. True at the first call that a living node may see fail. */
   note(when: string): boolean {
     this.#isAtExit ||= when === "end";
     if (!this.canFail || when === "end" || (when === "pause" && this.#wasPauseHarmless)) return false;

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterEvent } from "../../cluster.js";
-import { ExpectedExits, type NodeEnd } from "../../expected-exits.js";
+import type { NodeEnd } from "../../crashes.js";
+import { ExpectedExits } from "../../expected-exits.js";
 import { nodeName } from "../../names.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 

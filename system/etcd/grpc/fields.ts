@@ -1,5 +1,5 @@
 // The numbers of fields in etcd's api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto.
-// A request and its response share one table.
+// A request and its response share one table, except those of a watch.
 export const header = { field: 1, revision: 3 } as const;
 export const range = { key: 1, end: 2, limit: 3, revision: 4, serializable: 7, pairs: 2 } as const;
 export const pair = { key: 1, creation: 2, revision: 3, value: 5, lease: 6 } as const;
@@ -10,16 +10,6 @@ export const step = { range: 1, put: 2 } as const;
 export const grant = { ttlS: 1, id: 2 } as const;
 export const revoke = { id: 1 } as const;
 export const deletion = { count: 2 } as const;
-export const watching = {
-  create: 1,
-  key: 1,
-  end: 2,
-  from: 3,
-  created: 3,
-  canceled: 4,
-  oldest: 5,
-  reason: 6,
-  events: 11,
-} as const;
-export const watchOptions = { progress: 4, previous: 6 } as const;
+export const watchRequest = { create: 1, key: 1, end: 2, from: 3, progress: 4, previous: 6 } as const;
+export const watchResponse = { created: 3, canceled: 4, oldest: 5, reason: 6, events: 11 } as const;
 export const event = { isDelete: 1, pair: 2, previous: 3 } as const;
