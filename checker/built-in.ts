@@ -10,7 +10,7 @@ import { composed, resultsOf, type Checker } from "./common/checker.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
 import { keysIn } from "./common/keys.js";
-import { anyValue, emptyList, listOfElements, withModel, type ModelTraits } from "./common/model-traits.js";
+import { anyValue, emptyList, isEnqueue, listOfElements, withModel } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { circumstancesOf, sequencesOf } from "./common/packed-run.js";
 import { canonical, getOrCreate } from "./common/values.js";
@@ -62,40 +62,36 @@ export function linearizable(model: string | AnyModel): Checker {
     return { ...result, measures: measureCorruptions(input, chosen, result.keys) };
   };
   const growing = new WeakMap<object, GrowingHistory>();
-  const traits: ModelTraits = {
-    initial: models.initialValuesOf(chosen),
-    options: functions?.includes("cas") === true ? ["failedCas", "writeAnswer"] : ["writeAnswer"],
-    // The search has asked the model itself.
-    provesWrite: () => true,
-  };
-  return withModel(
-    ofModel.has(chosen) ? chosen.name : undefined,
-    {
-      name,
-      question: `whether the answers are linearizable for the model \`${chosen.name}\``,
-      functions,
-      checkPrefix(run) {
-        const { operations } = sequencesOf(run);
-        const history = getOrCreate(growing, operations, () => new GrowingHistory(chosen, run.initial));
-        return history.check(operations, run.budget);
-      },
-      check(run) {
-        const searched = resultsOf({ name, check: measured }, run);
-        // The further checker would misread operations that the model rejects.
-        const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
-        const further =
-          isRejected || !withFailedButSeen.includes(chosen)
-            ? []
-            : [failedButSeen(searched.flatMap(({ keys = [] }) => keys))];
-        const proved = searched.flatMap(({ violations }) => violations);
-        return composed([
-          ...searched,
-          ...further.flatMap((one) => resultsOf(one, run).map((result) => withoutRepeats(result, proved))),
-        ]);
-      },
+  return withModel(ofModel.has(chosen) ? chosen.name : undefined, {
+    name,
+    question: `whether the answers are linearizable for the model \`${chosen.name}\``,
+    functions,
+    traits: {
+      initial: models.initialValuesOf(chosen),
+      options: functions?.includes("cas") === true ? ["failedCas", "writeAnswer"] : ["writeAnswer"],
+      // The search has already required a write, by asking the model what changes its state.
+      provesWrite: () => true,
     },
-    traits,
-  );
+    checkPrefix(run) {
+      const { operations } = sequencesOf(run);
+      const history = getOrCreate(growing, operations, () => new GrowingHistory(chosen, run.initial));
+      return history.check(operations, run.budget);
+    },
+    check(run) {
+      const searched = resultsOf({ name, check: measured }, run);
+      // The further checker would misread operations that the model rejects.
+      const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
+      const further =
+        isRejected || !withFailedButSeen.includes(chosen)
+          ? []
+          : [failedButSeen(searched.flatMap(({ keys = [] }) => keys))];
+      const proved = searched.flatMap(({ violations }) => violations);
+      return composed([
+        ...searched,
+        ...further.flatMap((one) => resultsOf(one, run).map((result) => withoutRepeats(result, proved))),
+      ]);
+    },
+  });
 }
 
 const rejections: readonly string[] = ["malformed", "checker-threw"];
@@ -137,49 +133,39 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
   const name = "isolation";
   const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : { ...run, isolation: level });
   const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
-  const traits: ModelTraits = { initial: model === "list-append" ? emptyList : anyValue, options: ["isolation"] };
-  return withModel(
-    model,
-    {
-      name,
-      question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
-      functions: [transactionFunction],
-      ...(level === "planned" ? {} : { level }),
-      checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
-      check(run) {
-        const results = resultsOf({ name, check }, run);
-        // Only the final reads of a settled run must show every append.
-        const mustHoldAll = model === "list-append" && run.isUnsettled !== true;
-        const holds = results.every(({ valid }) => valid === true);
-        return composed([...results, ...(mustHoldAll && holds ? resultsOf(durability, run) : [])]);
-      },
+  return withModel(model, {
+    name,
+    question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
+    functions: [transactionFunction],
+    traits: { initial: model === "list-append" ? emptyList : anyValue, options: ["isolation"] },
+    ...(level === "planned" ? {} : { level }),
+    checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
+    check(run) {
+      const results = resultsOf({ name, check }, run);
+      // Only the final reads of a settled run must show every append.
+      const mustHoldAll = model === "list-append" && run.isUnsettled !== true;
+      const holds = results.every(({ valid }) => valid === true);
+      return composed([...results, ...(mustHoldAll && holds ? resultsOf(durability, run) : [])]);
     },
-    traits,
-  );
+  });
 }
 
 /**
  * Checks queues with `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
  * at least once, and no other may. The run must end with a drain.
  */
-export const atLeastOnceQueue = withModel(
-  "at-least-once-queue",
-  {
-    name: "delivery",
-    question: "whether each acknowledged message is delivered at least once",
-    functions: ["enqueue", "dequeue", "is-empty"],
-    check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
-  },
-  { initial: listOfElements, options: ["writeAnswer"], provesWrite: ({ function: name }) => name === "enqueue" },
-);
+export const atLeastOnceQueue = withModel("at-least-once-queue", {
+  name: "delivery",
+  question: "whether each acknowledged message is delivered at least once",
+  functions: ["enqueue", "dequeue", "is-empty"],
+  check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
+  traits: { initial: listOfElements, options: ["writeAnswer"], provesWrite: isEnqueue },
+});
 
 /** Checks that no process sees less of a growing counter or set than it saw before. */
-export const monotonicReads = withModel(
-  "monotonic",
-  {
-    name: "monotonic",
-    question: "whether no process sees less than it saw before",
-    check: ({ operations }) => checkMonotonicReads(operations),
-  },
-  { options: ["writeAnswer"] },
-);
+export const monotonicReads = withModel("monotonic", {
+  name: "monotonic",
+  question: "whether no process sees less than it saw before",
+  check: ({ operations }) => checkMonotonicReads(operations),
+  traits: { options: ["writeAnswer"] },
+});

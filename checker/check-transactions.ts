@@ -23,6 +23,7 @@ import { initialOf, operationsIn, requireJson, requireKnownOptions, type GivenHi
 import type { BudgetLimits } from "./common/budget.js";
 import { Deadline } from "./common/deadline.js";
 import { isolationLevels } from "./common/isolation.js";
+import { withWarnings } from "./common/verdict.js";
 import { judgeLevelByLevel, unusableResult } from "./transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./transactions/result.js";
 
@@ -116,8 +117,7 @@ export async function checkTransactions(
 
 function withUnjudged(result: TransactionResult, given: GivenTransactions): TransactionResult {
   const records = isRecorded(given) ? given.map((one) => ({ ...one, function: "txn", steps: undefined })) : given;
-  const { warnings } = unjudgedIn(Array.isArray(records) ? records : [], "item");
-  return warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
+  return Array.isArray(records) ? withWarnings(result, unjudgedIn(records, "item").warnings) : result;
 }
 
 function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactionsOptions): TransactionHistory {

@@ -32,6 +32,7 @@ import {
 import { initialValuesOf, modelNamed, resolveModel } from "./models/index.js";
 import { problemOfInitial } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
+import { withWarnings } from "./common/verdict.js";
 
 export type { RecordedOperation };
 
@@ -94,21 +95,35 @@ export async function check(
   model: string | AnyModel,
   options: CheckOptions = {},
 ): Promise<LinearizabilityResult> {
+  const slices = checkInSlices(given as GivenHistory, model, options);
+  for (;;) {
+    const step = slices.next();
+    if (step.done === true) return step.value;
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+/** The work of `check`. It yields after each slice of time, so a caller decides whether to wait for the event loop. */
+export function* checkInSlices(
+  history: GivenHistory,
+  model: string | AnyModel,
+  options: CheckOptions,
+  deadline = new Deadline(options.budget?.timeMs),
+): Generator<void, LinearizabilityResult> {
   requireKnownOptions(options, ["initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
-  const history = given as GivenHistory;
-  const deadline = new Deadline(options.budget?.timeMs);
-  const judged = await checkReading(history, model, options, deadline);
-  // A document names such fields in its own warnings.
-  const { warnings = [], ambiguity } = isDocument(history)
-    ? { ambiguity: history.ambiguity }
+  const judged = yield* checkReading(history, model, options, deadline);
+  const { warnings, ambiguity } = isDocument(history)
+    ? // A document names such fields in its own warnings.
+      { warnings: [], ambiguity: history.ambiguity }
     : unjudgedOf(judged.valid === "unknown" ? [] : history, model);
-  const result = warnings.length === 0 ? judged : { ...judged, warnings: [...(judged.warnings ?? []), ...warnings] };
+  const result = withWarnings(judged, warnings);
   if (ambiguity === undefined) return result;
   const other = ambiguity.other?.();
+  // The other reading may have two meanings itself.
   const agrees =
     other === undefined
       ? result.valid !== false
-      : !(other instanceof Error) && (await checkReading(other, model, options, deadline)).valid === result.valid;
+      : !(other instanceof Error) && (yield* checkInSlices(other, model, options, deadline)).valid === result.valid;
   return agrees ? result : malformedResult(new MalformedHistory(ambiguity.problem));
 }
 
@@ -118,12 +133,12 @@ function unjudgedOf(history: readonly object[], model: string | AnyModel) {
   return unjudgedIn(isOwn ? history.map((one) => ({ ...one, input: null, output: null })) : history, "item");
 }
 
-async function checkReading(
+function* checkReading(
   history: GivenHistory,
   model: string | AnyModel,
   options: CheckOptions,
   deadline: Deadline,
-): Promise<LinearizabilityResult> {
+): Generator<void, LinearizabilityResult> {
   const { signal } = options;
   signal?.throwIfAborted();
   const chosen = resolveModel(model);
@@ -166,7 +181,7 @@ async function checkReading(
   for (;;) {
     const result = deadline.enforced(judgeSlice) ?? joined([...judged, unknownResult(deadline.missedBy("the check"))]);
     if (result !== "more") return byClock(result, operations, isDocument(history) ? history.reading.clock : "times");
-    await new Promise((resolve) => setImmediate(resolve));
+    yield;
     signal?.throwIfAborted();
   }
 }

@@ -36,6 +36,7 @@ import {
   reasonWith,
   resultOf,
   verdictVersion,
+  withWarnings,
   type CheckerResult,
   type Result,
   type UnknownReason,
@@ -105,10 +106,10 @@ export function judge({
   const client = mode === "run" ? brokenClient(history) : null;
   const checkVacuity = (): Result => {
     const elsewhere = mode === "run" ? answersOfDownNodes(history, run) : null;
-    const { unknown: idle = [], warnings = [] } =
+    const { unknown: ineffective = [], warnings = [] } =
       mode === "run" && !early && hasAnswer(history) ? functionsWithoutEffect(run) : {};
-    const result = onlyUnknown([client ?? [], elsewhere ?? [], idle, unknownReasonsOf(run), unsettled ?? []].flat());
-    return warnings.length === 0 ? result : { ...result, warnings };
+    const reasons = [client ?? [], elsewhere ?? [], ineffective, unknownReasonsOf(run), unsettled ?? []].flat();
+    return withWarnings(onlyUnknown(reasons), warnings);
   };
   const fresh = [
     ...found.map(withoutMeasures),

@@ -295,3 +295,7 @@ test("set: a history without a read, or without an acknowledged add, is unknown"
   const histories = [history([1, "add", "a", null, 0, 1]), history([2, "get", null, [], 2, 3])];
   expect(histories.map((one) => checkSet(one, null).valid)).toEqual(["unknown", "unknown"]);
 });
+
+test("set: an answer to contains is a read", () => {
+  expect(checkSet(history([1, "add", "a", null, 0, 1], [2, "contains", "a", true, 2, 3]), null).valid).toBe(true);
+});

@@ -28,7 +28,9 @@ export function checkSet(operations: readonly Operation[], initial: JsonValue): 
       counts[name] += found.filter(({ kind }) => kind === name).length;
     violations = violations.concat(violationsOf("set", found, own), lostFromStart("set", elements, own));
   }
-  const isRead = operations.some(({ function: name, outcome }) => outcome === "ok" && name === "get");
+  const isRead = operations.some(
+    ({ function: name, outcome }) => outcome === "ok" && ["get", "contains"].includes(name),
+  );
   const unread = unknownReason("no-observation", "no read was answered, so no answer could show a lost element");
   const unknown = isRead || violations.length > 0 ? [] : [unread];
   return unknownUnlessWritten(resultOf("set", violations, counts, unknown), operations, initial, addsOrShowsElement);

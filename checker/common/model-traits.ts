@@ -32,6 +32,8 @@ export const anyValue: InitialValues = { fits: () => true, what: "any value" };
 export const listOfElements: InitialValues = { fits: Array.isArray, what: "a list of elements" };
 export const emptyList: InitialValues = { fits: (value) => canonical(value) === "[]", what: "the empty list" };
 
+export const isEnqueue = ({ function: name }: Operation): boolean => name === "enqueue";
+
 /** For sets whose reads list all elements. */
 export function addsOrShowsElement({ function: name, input, output }: Operation, initial: JsonValue): boolean {
   if (name === "contains" || name === "remove") return name === "remove";
@@ -70,8 +72,8 @@ export function unknownUnlessWritten<Judged extends Result>(
  * Makes a checker the model of this name for `minos check`. It is never valid without an acknowledged write.
  * A copy such as `{ ...checker, check }` has no model, or `minos check` would skip the new code and say valid.
  */
-export function withModel(model: string | undefined, checker: Checker, traits: ModelTraits = {}): Checker {
+export function withModel(model: string | undefined, checker: Checker): Checker {
   const check: Checker["check"] = (run) =>
-    unknownUnlessWritten(checker.check(run), sequencesOf(run).operations, run.initial, traits.provesWrite);
-  return Object.defineProperties({ ...checker, check }, { model: { value: model }, traits: { value: traits } });
+    unknownUnlessWritten(checker.check(run), sequencesOf(run).operations, run.initial, checker.traits?.provesWrite);
+  return Object.defineProperty({ ...checker, check }, "model", { value: model, enumerable: false });
 }

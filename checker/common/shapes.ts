@@ -1,7 +1,7 @@
 // A file or a client may give a checker anything. So a checker says which operations it can judge.
 import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import type { Checker } from "./checker.js";
-import { withModel, type ModelTraits } from "./model-traits.js";
+import { withModel } from "./model-traits.js";
 import { show } from "./values.js";
 
 /** What is wrong with the shape of an operation that may have happened, or null. */
@@ -38,7 +38,7 @@ export function validating(rules: Readonly<Record<string, Rule>>): Rule & { read
 }
 
 /** A checker whose name is its model. An operation that breaks a rule makes it unknown, and is no violation. */
-export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rule>>, traits: ModelTraits = {}) {
+export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rule>>) {
   const validate = validating(rules);
   const check: Checker["check"] = (run) => {
     const odd = run.operations.find((one) => one.outcome !== "fail" && validate(one) !== null);
@@ -46,5 +46,5 @@ export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rul
     const sentence = `${validate(odd)}, but operation ${odd.index} has the input ${show(odd.input)} and the output ${show(odd.output)}`;
     return { valid: "unknown", unknown: [{ code: "malformed", sentence }] };
   };
-  return { checker: withModel(checker.name, { ...checker, check }, traits), validate };
+  return { checker: withModel(checker.name, { ...checker, check }), validate };
 }

@@ -251,6 +251,10 @@ export function resultOf(
   return { checker, valid, violations, unknown, ...(details === undefined ? {} : { details }) };
 }
 
+/** The same result, with these warnings after its own. */
+export const withWarnings = <Judged extends Result>(result: Judged, more: readonly string[]): Judged =>
+  more.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...more] };
+
 /** Something that a run has not tested, whatever its verdict. */
 export interface NotTested {
   /** It stays the same from release to release, such as `missing-fsyncs` (docs/verdict.md#what-a-run-has-tested). */
@@ -278,13 +282,15 @@ export interface Witness extends Pick<NotTested, "id" | "sentence"> {
 
 /** The entries in a few words each, for a terminal. Empty if it shows none. */
 export function topicsOf(entries: readonly Omit<NotTested, "sentence">[]): string {
-  const [sure, unsure] = [undefined, true].map((wanted) => {
-    const topics = entries.flatMap(({ topic, isUnknown, services }) =>
-      topic === undefined || isUnknown !== wanted ? [] : topic + (services ? ` (${services.join(", ")})` : ""),
+  const listed = (some: typeof entries): string => {
+    const topics = some.flatMap(({ topic, services }) =>
+      topic === undefined ? [] : topic + (services ? ` (${services.join(", ")})` : ""),
     );
     return [...new Set(topics)].join(", ");
-  });
-  return [sure, unsure && `possibly also: ${unsure}`].filter(Boolean).join("; ");
+  };
+  const possible = listed(entries.filter(({ isUnknown }) => isUnknown));
+  const certain = listed(entries.filter(({ isUnknown }) => !isUnknown));
+  return [certain, possible && `possibly also: ${possible}`].filter(Boolean).join("; ");
 }
 
 /** The format version of `verdict.json`. */

@@ -5,7 +5,7 @@ import type { KeySequence } from "../common/keys.js";
 import { unacknowledged } from "../common/model-traits.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { show } from "../common/values.js";
-import type { CheckerResult, UnknownReason } from "../common/verdict.js";
+import { withWarnings, type CheckerResult, type UnknownReason } from "../common/verdict.js";
 import { probedRoles, type Role } from "./probe.js";
 
 /** What the operations on one key have changed and seen. */
@@ -41,11 +41,11 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const written = evidence.filter(({ isWritten }) => isWritten);
   const unread = written.filter(({ isWriteRead }) => !isWriteRead);
   const isRead = evidence.some((one) => one.isRead);
-  const isBlind = written.length > 0 && unread.length === written.length;
+  const isNoWriteRead = written.length > 0 && unread.length === written.length;
   if (!isRead) return unobserved(result, lackOf(operations, isRead, model));
   if (!evidence.some(({ isProved }) => isProved))
     return unobserved(result, hasOne(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
-  if (isBlind && model.open((opened) => beginsEmpty(opened, initial)))
+  if (isNoWriteRead && model.open((opened) => beginsEmpty(opened, initial)))
     return unobserved(result, lackOf(operations, isRead, model));
   if (unread.length === 0) return result;
   const named = `${unread
@@ -54,7 +54,7 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
     .join(", ")}${unread.length > 3 ? ", …" : ""}`;
   const were = unread.length === 1 ? "was" : "were";
   const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a loss there cannot show: ${named}`;
-  return { ...result, warnings: [...(result.warnings ?? []), warning] };
+  return withWarnings(result, [warning]);
 }
 
 const isAcknowledgedPut = ({ function: name, outcome }: Operation): boolean => name === "put" && outcome === "ok";

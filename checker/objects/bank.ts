@@ -6,7 +6,7 @@ import { splitByKey } from "../common/keys.js";
 import type { ModelTraits } from "../common/model-traits.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { canonical, fieldOf, grouped, numberIn, show } from "../common/values.js";
-import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../common/verdict.js";
+import { resultOf, violationAt, type CheckerResult } from "../common/verdict.js";
 import { answered, endNs, unless, who, describeWith } from "./common.js";
 
 /** What a bank began with. */
@@ -87,8 +87,6 @@ function judgeBank(operations: readonly Operation[], { initial, clock }: Recorde
   return [{ violations, reads: reads.length, wrong: wrong.length, total: opening.total, isGuessed, isObserved }];
 }
 
-const askFor = (sentence: string): UnknownReason[] => [{ code: "not-applicable", sentence }];
-
 function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const keys = splitByKey(run.operations);
   const banks = keys.flatMap((one) => judgeBank(one.operations, run, mayOverdraw));
@@ -98,12 +96,9 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const unobserved = keys.length - banks.filter((one) => one.isObserved).length;
   const isObserved = unobserved < keys.length;
   const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
-  const unknown = [
-    ...unless(isObserved, "no read shows balances after a successful transfer"),
-    ...(guess === undefined
-      ? []
-      : askFor(`each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`)),
-  ];
+  const unknown = unless(isObserved, "no read shows balances after a successful transfer");
+  const guessed = `each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`;
+  if (guess !== undefined) unknown.push({ code: "not-applicable", sentence: guessed });
   const violations = banks.flatMap((one) => one.violations);
   const sentence = `${reads - wrong} of ${reads} reads show the total of their bank${mayOverdraw ? "" : " and no negative balance"}.`;
   const warnings = isObserved && unobserved > 0 ? [warning] : [];
@@ -131,16 +126,15 @@ const rules = {
 const traits: ModelTraits = {
   options: ["writeAnswer"],
   initial: {
-    fits: (value: JsonValue) => Number.isSafeInteger(value) || isBalances(value),
+    fits: (value) => Number.isSafeInteger(value) || isBalances(value),
     what: "the bank's total or its first balances",
   },
 };
 
 const question = "whether each read shows the bank's total, and no negative balance";
 
-export const bank = shapedModel({ name: "bank", question, check: (run) => checkBanks(run, false) }, rules, traits);
+export const bank = shapedModel({ name: "bank", question, traits, check: (run) => checkBanks(run, false) }, rules);
 export const bankWithOverdraft = shapedModel(
-  { name: "bank-with-overdraft", check: (run) => checkBanks(run, true) },
+  { name: "bank-with-overdraft", traits, check: (run) => checkBanks(run, true) },
   rules,
-  traits,
 );

@@ -71,7 +71,6 @@ function check({ operations, initial }: Recorded): CheckerResult {
 }
 
 export const setFull = shapedModel(
-  { name, check },
+  { name, check, traits: { initial: listOfElements, options: ["writeAnswer"], provesWrite: addsOrShowsElement } },
   { add: takes(isSome, "an element"), get: answers(Array.isArray, "the list of elements") },
-  { initial: listOfElements, options: ["writeAnswer"], provesWrite: addsOrShowsElement },
 );

@@ -4,7 +4,7 @@ import type { Operation } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
-import { emptyList } from "../common/model-traits.js";
+import { emptyList, isEnqueue } from "../common/model-traits.js";
 import { anyShape, isSome, shapedModel, takes } from "../common/shapes.js";
 import { canonical, grouped, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
@@ -93,7 +93,6 @@ function check({ operations, clock }: Recorded): CheckerResult {
 }
 
 export const totalQueue = shapedModel(
-  { name, check },
+  { name, check, traits: { initial: emptyList, options: ["writeAnswer"], provesWrite: isEnqueue } },
   { enqueue: takes(isSome, "a message"), dequeue: anyShape },
-  { initial: emptyList, options: ["writeAnswer"], provesWrite: ({ function: called }) => called === "enqueue" },
 );

@@ -3,7 +3,6 @@ import { hasOne, plural, type History, type Operation, type Sequence } from "../
 import { unknownReason } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { getOrCreate } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 /** What shows that a function works. `all` are the operations of the run, and `index` is an operation's place in them. */
@@ -14,7 +13,7 @@ export interface Effect {
   readonly isIn: (operation: Operation, all: Sequence<Operation>) => boolean;
   /** Whether a correct system could have given the effect to this call. Default: to each. */
   readonly wasDue?: (operation: Operation, all: Sequence<Operation>) => boolean;
-  /** So many such calls without one effect are no chance. Default: 20, because fewer may all meet a fault. */
+  /** This many such calls without an effect cannot be a coincidence. Default: 20, because fewer may all meet a fault. */
   readonly enoughCalls?: number;
 }
 
@@ -38,26 +37,19 @@ type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
  * only gets a warning, unless the workload has declared that it needs an answer from each.
  */
 export function functionsWithoutEffect({ history, setup, signatures = {} }: Input) {
-  const effectOf = (name: string): Effect => signatures[name]?.effect ?? anyAnswer;
   const required = setup?.declared?.functions ?? [];
-  const counts = new Map(required.map((name) => [name, { calls: 0, answers: 0, hasEffect: false }]));
-  for (let index = 0; index < history.length; index++) {
-    const name = history.function(index);
-    const count = getOrCreate(counts, name, () => ({ calls: 0, answers: 0, hasEffect: false }));
-    if (count.hasEffect) continue;
-    count.calls += 1;
-    const operation = history.outcome(index) === "ok" ? history.at(index) : undefined;
-    if (operation === undefined) continue;
-    count.answers += 1;
-    count.hasEffect = effectOf(name).isIn(operation, history);
-  }
+  const names = new Set(required);
+  for (let index = 0; index < history.length; index++) names.add(history.function(index));
   const [unknown, warnings]: [UnknownReason[], string[]] = [[], []];
-  for (const [name, { calls, answers, hasEffect }] of counts) {
-    if (hasEffect) continue;
-    const own = () => history.where((index) => history.function(index) === name);
-    const effect = answers === 0 ? anyAnswer : effectOf(name);
-    const lack = `no ${name} ${effect.did}${answers === 0 ? "" : ` in ${plural(calls, "call")}`}${withCommonestError(own())}`;
-    if ((answers === 0 && required.includes(name)) || hadChances(own(), effect, history))
+  for (const name of names) {
+    const isOwn = (index: number): boolean => history.function(index) === name;
+    const answers = () => history.where((index) => isOwn(index) && history.outcome(index) === "ok");
+    const isAnswered = hasOne(answers(), () => true);
+    const effect = (isAnswered ? signatures[name]?.effect : undefined) ?? anyAnswer;
+    if (hasOne(answers(), (one) => effect.isIn(one, history))) continue;
+    const [calls, own] = [history.count(isOwn), () => history.where(isOwn)];
+    const lack = `no ${name} ${effect.did}${isAnswered ? ` in ${plural(calls, "call")}` : ""}${withCommonestError(own())}`;
+    if ((!isAnswered && required.includes(name)) || hadChances(own(), effect, history))
       unknown.push(unknownReason(calls === 0 ? "too-short" : "function-fails", lack, "vacuous"));
     else warnings.push(`${name} was not tested: ${lack}, but it had too few chances to tell whether it works`);
   }

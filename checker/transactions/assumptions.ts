@@ -2,6 +2,7 @@
 import { outcomeCodes } from "../../history/index.js";
 import type { IsolationLevel } from "../common/isolation.js";
 import { canonical, show } from "../common/values.js";
+import { unacknowledged } from "../common/model-traits.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { lastValueOf, roles, type Facts } from "./common/facts.js";
 import { allowsDirtyReads } from "./common/levels.js";
@@ -29,7 +30,9 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
     return { code: "nothing-to-judge", sentence: "no transaction with a read or a write is known to have committed" };
   // Writes alone can break a level only through their version numbers.
   const hasRead = history.isWrite.includes(0);
-  if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts)) return null;
+  if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts))
+    // Without a flaw or a committed write, each read shows the initial value, and all levels hold whatever the system does.
+    return facts.flaws.length > 0 || hasCommittedWrite(facts) ? null : unacknowledged;
   const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";
   return {
     code: "nothing-to-judge",
@@ -39,7 +42,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
 }
 
 /** An indeterminate transaction counts if a read shows one of its writes. */
-export const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolean =>
+const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolean =>
   history.isWrite.some((writes, step) => writes === 1 && committed[transactionOf[step] ?? 0] === 1);
 
 /** Whether some write has committed, and no read could have shown any. */

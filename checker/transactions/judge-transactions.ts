@@ -5,11 +5,10 @@ import { Budget, BudgetExhausted } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
 import { isolationLevelNamed, whyNoLevel } from "../common/level-names.js";
-import { unacknowledged } from "../common/model-traits.js";
 import { finished, getOrCreate } from "../common/values.js";
 import type { UnknownReason, Validity } from "../common/verdict.js";
 import { verifyOrder } from "../verifier/transactions/verify-order.js";
-import { assumptionsOf, hasCommittedWrite, whyUnusable } from "./assumptions.js";
+import { assumptionsOf, whyUnusable } from "./assumptions.js";
 import type { Answer, Cycle, Engine } from "./common/engine.js";
 import { factsOf, withoutInfos, type Facts } from "./common/facts.js";
 import { flawRules, type Flaw } from "./common/flaws.js";
@@ -43,8 +42,6 @@ export function* judgeLevelByLevel(
   const facts = factsOf(history);
   const unusable = whyUnusable(facts);
   if (unusable !== null) return unusableResult(options, unusable);
-  // Without a flaw, each read then shows the initial value, and all levels hold whatever the system does.
-  if (facts.flaws.length === 0 && !hasCommittedWrite(facts)) return unusableResult(options, unacknowledged);
   const judgement = new Judgement(facts, asked);
   const { levels } = judgement;
   yield levels;

@@ -123,3 +123,8 @@ test("toBeLinearizable does not pass on a weaker proof", () => {
   const history = [add(2), add(5), { process: 0, function: "get", input: null, output: 3, callNs: 1, returnNs: 2 }];
   expect(() => expect(history).toBeLinearizable("counter", { budget: { configurations: 1 } })).toThrow(/only proved/);
 });
+
+test("a violation that a time to live may explain fails both ways, as it is unknown to `check`", () => {
+  const expiring = [{ ...put, ttl: 1 }, ...stale.slice(1)];
+  expect(messageOf(() => expect(expiring).not.toBeLinearizable("cas-register"))).toMatch(/unknown.*the field "ttl"/s);
+});

@@ -1,13 +1,10 @@
 // The logic and messages of the matchers, independent of vitest.
 import {
-  checkLinearizability,
+  checkInSlices,
   completed,
+  finished,
   formatExplanation,
-  initialOf,
-  initialValuesOf,
   operationsIn,
-  problemOfInitial,
-  resolveModel,
   type AnyModel,
   type BudgetLimits,
   type CheckerResult,
@@ -60,27 +57,16 @@ export function matchLinearizable(
   isNot: boolean,
 ): Matched {
   const name = typeof model === "string" ? model : model.name;
-  const result = judged(received, (operations, given) => {
-    const problem = problemOfInitial(name, initialValuesOf(resolveModel(model)), options.initial ?? null);
-    if (problem !== null) return unknown({ code: "malformed", sentence: problem });
-    const found = checkLinearizability(operations, model, {
-      initial: options.initial ?? initialOf(given),
-      ...(options.budget === undefined ? {} : { budget: options.budget }),
-    });
-    // A weaker property is not what this matcher asserts.
-    return found.proved === undefined
-      ? found
-      : unknown({ code: "budget", sentence: `the search did not end; it is only proved that ${found.proved}` });
-  });
+  const found = finished(checkInSlices(historyIn(received), model, options));
+  // A weaker property is not what this matcher asserts.
+  const sentence = `the search did not end; it is only proved that ${found.proved}`;
+  const result = found.proved === undefined ? found : unknown({ code: "budget", sentence });
   return matched(`be linearizable by ${name}`, result, isNot);
 }
 
 /** Checks a history with a custom checker. */
 export function matchChecker(received: unknown, checker: HistoryChecker, isNot: boolean): Matched {
-  const result = judged(received, (operations) =>
-    completed(checker.name, checker.check({ operations: [...operations] }), operations),
-  );
-  return matched(`satisfy ${checker.name}`, result, isNot);
+  return matched(`satisfy ${checker.name}`, judged(historyIn(received), checker), isNot);
 }
 
 export function isHistoryChecker(value: unknown): value is HistoryChecker {
@@ -89,12 +75,10 @@ export function isHistoryChecker(value: unknown): value is HistoryChecker {
 
 type Judged = Pick<CheckerResult, "valid" | "violations" | "unknown">;
 
-function judged(received: unknown, judge: (operations: readonly Operation[], given: GivenHistory) => Judged): Judged {
-  if (!isHistory(received))
-    throw new TypeError("expected a history: events or operations in a list, or what readHistory gives");
+function judged(history: GivenHistory, checker: HistoryChecker): Judged {
   let operations: readonly Operation[];
   try {
-    operations = operationsIn(received);
+    operations = operationsIn(history);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return unknown({ code: "malformed", sentence: error.message });
@@ -102,7 +86,7 @@ function judged(received: unknown, judge: (operations: readonly Operation[], giv
   // Every model would accept a history without answers.
   if (!operations.some(({ outcome }) => outcome === "ok"))
     return unknown({ code: "nothing-to-judge", sentence: "the history holds no answered operation" });
-  return judge(operations, received);
+  return completed(checker.name, checker.check({ operations: [...operations] }), operations);
 }
 
 const unknown = (reason: CheckerResult["unknown"][number]): Judged => ({
@@ -111,9 +95,12 @@ const unknown = (reason: CheckerResult["unknown"][number]): Judged => ({
   unknown: [reason],
 });
 
-function isHistory(value: unknown): value is GivenHistory {
-  if (Array.isArray(value)) return value.every((item) => typeof item === "object" && item !== null);
-  return typeof value === "object" && value !== null && "kind" in value && value.kind === "history";
+function historyIn(value: unknown): GivenHistory {
+  const isHistory = Array.isArray(value)
+    ? value.every((item) => typeof item === "object" && item !== null)
+    : typeof value === "object" && value !== null && "kind" in value && value.kind === "history";
+  if (isHistory) return value as GivenHistory;
+  throw new TypeError("expected a history: events or operations in a list, or what readHistory gives");
 }
 
 function detailLines({ valid, violations, unknown: reasons }: Judged): readonly string[] {

@@ -21,16 +21,16 @@ import { checkWriteCycles } from "./write-cycles.js";
 export const programCheckers = {
   echo: withModel("echo", { name: "echo", check: checkEcho }),
   uniqueIds: objectModels.uniqueIds.checker,
-  eventualSet: withModel(
-    "eventual-set",
-    { name: "convergence", check: eachKey(checkEventualSet) },
-    { options: ["writeAnswer"], provesWrite: addsOrShowsElement },
-  ),
-  eventualCounter: withModel(
-    "eventual-counter",
-    { name: "convergence", check: eachKey(checkEventualCounter) },
-    { options: ["writeAnswer"], provesWrite: ({ function: name, input }) => name === "add" && input !== 0 },
-  ),
+  eventualSet: withModel("eventual-set", {
+    name: "convergence",
+    check: eachKey(checkEventualSet),
+    traits: { options: ["writeAnswer"], provesWrite: addsOrShowsElement },
+  }),
+  eventualCounter: withModel("eventual-counter", {
+    name: "convergence",
+    check: eachKey(checkEventualCounter),
+    traits: { options: ["writeAnswer"], provesWrite: ({ function: name, input }) => name === "add" && input !== 0 },
+  }),
 } satisfies Record<string, Checker>;
 
 /** Ends the sentence of a violation with its typical cause, and says if Maelstrom would be more lenient. */

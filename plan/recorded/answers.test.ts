@@ -322,6 +322,20 @@ test("a file with two meanings says so if the time ran out for one of them", () 
   expect(verdict.unknown[0]?.code).toBe("budget");
 });
 
+test.each([
+  ["a time to live", "register", ["write 1 -> 1, :ttl 5", "read nil -> nil", "read nil -> nil"]],
+  ["falling tokens", "mutex", ["acquire nil -> 9", "release nil -> nil", "acquire nil -> 4", "release nil -> nil"]],
+])("times that run backwards do not hide %s", async (_, model, steps) => {
+  const text = edn([
+    ...steps,
+    `:type :invoke, :process 9, :f :${model === "mutex" ? "acquire" : "read"}, :value nil`,
+  ]).replace(/:time \d+(?=, :type :invoke, :process 9)/, ":time 1");
+  const document = readHistory(text, { model });
+  if (document instanceof Error) throw document;
+  expect(document.ambiguity?.problem).toContain("runs backwards");
+  expect([judged(text, { model }).valid, (await check(document, model)).valid]).toEqual(["unknown", "unknown"]);
+});
+
 describe("a first read is not taken for the truth", () => {
   const transfer = "transfer {:amount 1} -> true";
   const reads = (...values: string[]) => values.map((value) => `read nil -> ${value}`);

@@ -72,10 +72,9 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   if (ambiguity === undefined || (ambiguity.other === undefined && judged.verdict.valid !== false)) return judged;
   const other = ambiguity.other?.();
   const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
-  const second =
-    other === undefined || other instanceof Error
-      ? null
-      : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
+  const rest = { ...settings, budget: { ...settings.budget, timeMs } };
+  // The other reading may have two meanings itself.
+  const second = other === undefined || other instanceof Error ? null : judgeDocument(other, rest);
   if (second?.verdict.valid === judged.verdict.valid) return judged;
   // Without both verdicts, it is not known whether the meanings differ.
   if (isOutOfBudget(judged)) return judged;
