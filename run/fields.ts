@@ -42,7 +42,7 @@ const workloadSchema = {
   ...optional(text, "description"),
   ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers"),
   ...optional(list, "reads", "overwrites", "ownOptions"),
-  ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "cannotSee"),
+  ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
   ...optional(object, "signatures", "native", "prefers", "floorsBeyond"),
   ...optional(method, "readsOf", "ownFaults", "floors", "problemOfOperation"),
 } satisfies SchemaOf<Workload>;

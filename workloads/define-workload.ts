@@ -7,7 +7,7 @@ import { generatedWorkload, nextStep, type Beginning } from "./generated-workloa
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { limitsOfTransactions } from "./transactions.js";
-import type { CannotSee, Workload } from "./workload.js";
+import type { MissedBugs, Workload } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
 export interface Choice {
@@ -63,10 +63,10 @@ export interface WorkloadDefinition {
   /** `linearizable(model)`, your own checker, or `all` of several. Default: `linearizable("cas-register")`. */
   readonly checker?: Checker;
   /**
-   * The bugs that it cannot see, such as `{ "stale-reads": "Reads may be old." }`. Default: none if the checker
+   * The bugs that it misses, such as `{ "stale-reads": "Reads may be old." }`. Default: none if the checker
    * has a model, and else `lost-writes`. Give `{}` if your checker notices the loss of an acknowledged write.
    */
-  readonly cannotSee?: CannotSee;
+  readonly notTested?: MissedBugs;
 }
 
 const fields = [
@@ -79,10 +79,10 @@ const fields = [
   "begin",
   "finalReads",
   "checker",
-  "cannotSee",
+  "notTested",
 ];
 const ownChecker =
-  "The workload has a checker of its own, and its `cannotSee` does not say whether that notices a lost write.";
+  "The workload has a checker of its own, and its `notTested` does not say whether that notices a lost write.";
 const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 /**
@@ -112,8 +112,8 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   const signatures = new Map(functions.map((one) => [one, signatureOf(one, definition)]));
   const hasModel = checker.model !== undefined || checker.functions !== undefined;
   const model = transactionModels.find((one) => one === checker.model);
-  const ofModel = model === undefined ? {} : limitsOfTransactions(model, model === "list-append").cannotSee;
-  const cannotSee = definition.cannotSee ?? (hasModel ? ofModel : { "lost-writes": ownChecker });
+  const ofModel = model === undefined ? {} : limitsOfTransactions(model, model === "list-append").notTested;
+  const notTested = definition.notTested ?? (hasModel ? ofModel : { "lost-writes": ownChecker });
   // Minos does not know what the other functions leave of an earlier write.
   const overwrites = functions.filter((one) => !reads.includes(one) && one !== "cas");
   const about = {
@@ -124,7 +124,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     overwrites,
     signatures,
     checker,
-    cannotSee,
+    notTested,
     readsOf,
     floorsBeyond,
   };

@@ -32,7 +32,7 @@ export const queue: Workload = generatedWorkload(
     problemOfOperation: validateDeliveryOperation,
     functions,
     signatures,
-    cannotSee: { "message-order": "A queue may deliver a message twice and in any order, so neither was judged." },
+    notTested: { "message-order": "A queue may deliver a message twice and in any order, so neither was judged." },
     prefers: { keys: 1 },
     floorsBeyond: {
       mean_concurrency: "a lost message shows without concurrent operations",

@@ -15,7 +15,7 @@ import { chainsOf, keySuccessors } from "./keys.js";
 import { burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber } from "./options.js";
 import { TaskLoad, type Task } from "./task-load.js";
-import type { CannotSee, Workload, WorkloadOptions } from "./workload.js";
+import type { MissedBugs, Workload, WorkloadOptions } from "./workload.js";
 
 const maxSteps = 64;
 const keysInFinalRead = 16;
@@ -156,7 +156,7 @@ const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
 
 /** What transactions cannot see. `checksDurability`: the final reads must show each acknowledged write, at any level. */
 export function limitsOfTransactions(model: TransactionModel, checksDurability: boolean) {
-  const cannotSee = (level = "strict-serializable"): CannotSee => {
+  const notTested = (level = "strict-serializable"): MissedBugs => {
     if (levelsWithRealTime.includes(level)) return {};
     const lost = { "lost-writes": `${level} may order a lost write after all reads, so its loss is no violation.` };
     return {
@@ -164,7 +164,7 @@ export function limitsOfTransactions(model: TransactionModel, checksDurability: 
       "stale-reads": `${level} ignores real time, so a stale read is no violation.`,
     };
   };
-  return { cannotSee, overwrites: model === "rw-register" ? [transactionFunction] : [] };
+  return { notTested, overwrites: model === "rw-register" ? [transactionFunction] : [] };
 }
 
 function transactionWorkload(name: TransactionModel, action: "append" | "w", description: string): Workload {

@@ -43,7 +43,7 @@ export interface WorkloadFloors {
  * A sentence for each id, which every run lists as not tested. With `lost-writes`, no fault tests recovery, fsyncs
  * or disks either. docs/verdict.md#what-a-run-has-tested has the other ids of Minos, and you may add your own.
  */
-export type CannotSee = Readonly<Record<string, string>>;
+export type MissedBugs = Readonly<Record<string, string>>;
 
 export interface Workload {
   readonly name: string;
@@ -55,8 +55,8 @@ export interface Workload {
   readonly reads?: readonly string[];
   /** The functions that replace a value without showing it, and so hide the loss of an earlier write. Default: `put`. */
   readonly overwrites?: readonly string[];
-  /** The bugs that its checker cannot see. A function gets the isolation level of the run. Default: none. */
-  readonly cannotSee?: CannotSee | ((isolation: string | undefined) => CannotSee);
+  /** The bugs that its checker misses. A function gets the isolation level of the run. Default: none. */
+  readonly notTested?: MissedBugs | ((isolation: string | undefined) => MissedBugs);
   /** What its own functions store and answer, and what counts as their effect. `declareFunctions` gives this, `functions` and `reads`. */
   readonly signatures?: Signatures;
   /**

@@ -145,7 +145,7 @@ export const kafka = programWorkload(
     calls: calls.kafka,
     effects: { commit: anyAnswer, "list-committed": showsCommit },
     reads: ["poll", "list-committed"],
-    cannotSee: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },
+    notTested: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },
     options: [retireAfter],
     dependsOnAnswers: true,
     converges: true,

@@ -45,7 +45,7 @@ interface About
   extends
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
     Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">>,
-    Pick<Workload, "reads" | "overwrites" | "cannotSee"> {
+    Pick<Workload, "reads" | "overwrites" | "notTested"> {
   readonly options?: readonly OwnOption[];
   /** What counts as the effect of each function that no other workload has. */
   readonly effects?: Readonly<Record<string, Effect>>;

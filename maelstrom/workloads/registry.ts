@@ -25,7 +25,7 @@ const echo = programWorkload(
     calls: calls.echo,
     effects: { echo: anyAnswer },
     reads: ["echo"],
-    cannotSee: { "lost-writes": "An echo stores nothing." },
+    notTested: { "lost-writes": "An echo stores nothing." },
   },
   // The texts repeat, as in Maelstrom.
   only((count) => once("echo", `Please echo ${count % 128}`)),
@@ -58,7 +58,7 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
       checker: programCheckers.eventualSet,
       converges: true,
       effects: { [add]: anyAnswer },
-      cannotSee: eventual,
+      notTested: eventual,
       ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
     },
     ({ options }) => {
@@ -85,7 +85,7 @@ const counterFrom = (min: number, name: string, description: string) =>
       calls: calls.counter,
       effects: { add: anyAnswer },
       converges: true,
-      cannotSee: eventual,
+      notTested: eventual,
     },
     ({ options }) => ({
       source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(min, 4)) }),

@@ -11,7 +11,7 @@ import { nodesOf, noted, serviceOf, Witnesses, type Proof, type WitnessInput } f
 
 export interface Evidence extends WitnessInput {
   readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand">;
-  readonly workload: WitnessInput["workload"] & Pick<Workload, "cannotSee">;
+  readonly workload: WitnessInput["workload"] & Pick<Workload, "notTested">;
   /** The isolation level that the run requires. */
   readonly isolation?: string | undefined;
   /** What the logs show, if the run has counted that. */
@@ -26,7 +26,7 @@ export interface Evidence extends WitnessInput {
 export function testedIn(evidence: Evidence) {
   const { system, workload, isolation, faults, mayMissNodes = false, isOpaque = false } = evidence;
   const witnesses = new Witnesses(evidence);
-  const missed = (typeof workload.cannotSee === "function" ? workload.cannotSee(isolation) : workload.cannotSee) ?? {};
+  const missed = (typeof workload.notTested === "function" ? workload.notTested(isolation) : workload.notTested) ?? {};
   const searches = (Object.keys(entriesOfFaults) as readonly TestedByFault[]).map((id) => {
     const isMissed = id in missed || (entriesOfFaults[id].isLoss === true && "lost-writes" in missed);
     return search(id, evidence, isMissed ? null : witnesses);
@@ -60,7 +60,7 @@ function search(id: TestedByFault, { system, groups, faults }: Evidence, witness
     for (const node of nodesOf(fault)) {
       const service = serviceOf(system, node);
       if (found.has(service)) continue;
-      const finding = witnesses?.find(fault, node, id) ?? { why: "the workload cannot see what it would have lost" };
+      const finding = witnesses?.find(fault, node, id) ?? { why: "the workload would not notice what it has lost" };
       if (!("why" in finding)) found.set(service, witnessOf(id, fault, node, finding, service));
       else if (!misses.has(service)) misses.set(service, ` Fault ${fault.fault} does not count: ${finding.why}.`);
     }

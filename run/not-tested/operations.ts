@@ -12,8 +12,17 @@ export const keysChanged = (one: Pick<Operation, "function" | "key" | "input" | 
 export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
   functions.some((name) => !reads.includes(name));
 
+/**
+ * A search for a loss may pass the whole history and find nothing, and a long run has thousands of faults. So after
+ * this many passes, each further search looks only at the operations right after its fault.
+ */
+const [maxPasses, shortSearch] = [5, 10_000];
+
 /** Searches the operations of a history by time. */
 export class Operations {
+  /** How many operations the searches for a loss have passed. */
+  #searched = 0;
+
   constructor(
     private readonly history: History,
     private readonly workload: Functions,
@@ -28,20 +37,20 @@ export class Operations {
 
   /** The last write that was acknowledged by then. */
   lastWrite(untilNs: TimeNs): Operation | undefined {
-    return this.#writesBackwards(untilNs).next().value;
+    return this.#writesBackwards(0, untilNs).next().value;
   }
 
-  *#writesBackwards(untilNs: TimeNs): Generator<Operation, undefined> {
+  *#writesBackwards(sinceNs: TimeNs, untilNs: TimeNs): Generator<Operation, undefined> {
     const { history, workload } = this;
-    for (let index = history.calledBy(untilNs) - 1; index >= 0; index--) {
+    for (let index = history.calledBy(untilNs) - 1; index >= 0 && history.callNs(index) >= sinceNs; index--) {
       const one = history.outcome(index) === "ok" && history.completedNs(index) <= untilNs ? history.at(index) : null;
       if (one != null && keysChanged(one, workload).length > 0) yield one;
     }
   }
 
-  /** Gives the last write of each key by then, in one pass over the history. A read without a key may show any. */
-  #lastWrites(untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
-    const [writes, last] = [this.#writesBackwards(untilNs), new Map<string, Operation>()];
+  /** Gives the last write of each key between these times, in one pass. A read without a key may show any. */
+  #lastWrites(sinceNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
+    const [writes, last] = [this.#writesBackwards(sinceNs, untilNs), new Map<string, Operation>()];
     return (wanted) => {
       for (let one; !last.has(canonical(wanted)) && (one = writes.next().value) !== undefined;)
         for (const key of [null, ...keysChanged(one, this.workload)].map(canonical))
@@ -57,14 +66,16 @@ export class Operations {
   }
 
   /**
-   * A write, and a read that would have shown its loss at a fault. The read ends after the nodes begin to return
-   * at `backNs`, and no write since then can have replaced the value.
+   * A write that was called from `sinceNs` on, and a read that would have shown its loss at the fault that began at `fromNs`.
+   * The read ends after the nodes begin to return at `backNs`, and no write since then can have replaced the value.
    */
-  readThatShowsLoss(fromNs: TimeNs, backNs: TimeNs, counts: (write: Operation, key: JsonValue) => boolean) {
+  readThatShowsLoss(sinceNs: TimeNs, fromNs: TimeNs, backNs: TimeNs, counts: (key: JsonValue) => boolean) {
     const { history } = this;
-    const [ruledOut, lastWriteOf] = [new Set<string>(), this.#lastWrites(backNs)];
+    const [ruledOut, lastWriteOf] = [new Set<string>(), this.#lastWrites(sinceNs, backNs)];
+    const lastOfShortSearch = history.calledBy(backNs) + shortSearch;
     let ahead = history.calledBy(fromNs);
     for (const read of this.#acknowledged(fromNs, Infinity)) {
+      if (++this.#searched > maxPasses * history.length && read.index > lastOfShortSearch) break;
       const endNs = history.completedNs(read.index);
       if (endNs < backNs) continue;
       for (; ahead < history.length && history.callNs(ahead) < endNs; ahead++) {
@@ -77,7 +88,7 @@ export class Operations {
       for (const key of this.#keysShown(read)) {
         if (ruledOut.has(canonical(key))) continue;
         const write = lastWriteOf(key);
-        if (write !== undefined && counts(write, key) && !this.#isDelivered(write, backNs)) return { write, read };
+        if (write !== undefined && counts(key) && !this.#isDelivered(write, backNs)) return { write, read };
         ruledOut.add(canonical(key));
       }
       for (const key of this.#keysReplaced(read)) ruledOut.add(canonical(key));

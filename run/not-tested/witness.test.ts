@@ -335,6 +335,6 @@ describe("a workload", () => {
       begin: () => ({ next: () => ({ function: "get" }) }),
     };
     expect(judged([put, cut(), get], { workload: defineWorkload(own) }).ids).toEqual([]);
-    expect(judged([put, cut(), get], { workload: defineWorkload({ ...own, cannotSee: {} }) }).ids).toHaveLength(2);
+    expect(judged([put, cut(), get], { workload: defineWorkload({ ...own, notTested: {} }) }).ids).toHaveLength(2);
   });
 });

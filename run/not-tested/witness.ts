@@ -85,12 +85,10 @@ export class Witnesses {
     const sinceNs = isCut ? this.#unsyncedSinceNs(fault, node) : 0;
     const needsNode = isCut ? this.#operations.keysThatNeedNodes(fault.confirmedOn ?? hitNs, backNs) : () => true;
     const own = groups.find(({ members }) => members.some((member) => member === node))?.group;
-    const counts = ({ callNs }: Operation, key: JsonValue): boolean =>
-      callNs >= sinceNs &&
-      needsNode(key) &&
-      (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
+    const counts = (key: JsonValue): boolean =>
+      needsNode(key) && (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
     const why = `each value that it could have lost was overwritten first, never read, or also kept outside of ${node}`;
-    return this.#operations.readThatShowsLoss(fault.requested ?? hitNs, backNs, counts) ?? { why };
+    return this.#operations.readThatShowsLoss(sinceNs, fault.requested ?? hitNs, backNs, counts) ?? { why };
   }
 
   /** Why the node, its links or its disk took no part in the work. */

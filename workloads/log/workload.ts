@@ -93,7 +93,7 @@ export const log: Workload = generatedWorkload(
     problemOfOperation: validateLogOperation,
     readsOf,
     hasOwnFinalReads: true,
-    cannotSee: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },
+    notTested: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },
     prefers: { keys: 4 },
     floorsBeyond: {
       mean_concurrency: "a lost message shows without concurrent operations",

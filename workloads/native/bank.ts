@@ -10,7 +10,7 @@ export const bank = nativeWorkload({
   description:
     "Each key is a bank. Clients [transfer money and read all balances](clients.md#native-objects), each in one transaction. A lost update, a read skew or half a transfer changes the total, so the system needs at least snapshot isolation. A stale read or the loss of a whole transfer keeps the total: `list-append` finds those.",
   checker: objectModels.bank.checker,
-  cannotSee: {
+  notTested: {
     "lost-writes": "The loss of a whole transfer keeps the total, so the workload bank cannot see it.",
     "stale-reads": "Old balances have the same total, so the workload bank cannot see a stale read.",
   },

@@ -35,7 +35,7 @@ export const nativeMutex = nativeForm({
   description:
     "A client takes a lock on a lease, writes under its fencing token, and releases it. Some holders stall until their lease has expired. Their write and their release then arrive while the next client holds the lock. [The model](models.md#leases) lists the guarantees.",
   checker: objectModels.lease.checker,
-  cannotSee: {
+  notTested: {
     "lost-writes":
       "Nothing reads what was written under a lease, so the workload mutex sees a loss only if a token is given out or accepted again.",
   },

@@ -19,7 +19,7 @@ interface Context extends Beginning {
 
 interface Specification extends Pick<
   Workload,
-  "name" | "description" | "checker" | "cannotSee" | "prefers" | "createsKeys"
+  "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys"
 > {
   readonly functions: DeclaredFunctions;
   readonly options: readonly OwnOption[];
