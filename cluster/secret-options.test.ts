@@ -125,3 +125,8 @@ test("on another machine, the user is told how to give the secret", () => {
   vi.stubEnv("MINOS_MASKED_0123ABCD", "yarrow18");
   expect(rerun()).toBe("NAME=yarrow18");
 });
+
+test("a variable that holds its own name, as CI leaves an undefined one, is no secret", () => {
+  vi.stubEnv("UNSET_PASS", "$UNSET_PASS");
+  expect(() => hideSetting("DB_PASS", "$UNSET_PASS")).not.toThrow();
+});

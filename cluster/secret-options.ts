@@ -41,27 +41,33 @@ const placeholders = new Map<string, string>();
 
 /** A value keeps its placeholder, so that equal plans stay equal. It is random, because a hash would let people guess. */
 function placeholderOf(value: string): string {
-  const isIts = (name: string): boolean => readText(join(folder(), name)) === value;
-  const stored = placeholders.get(value) ?? namesIn(folder()).toSorted().find(isIts);
-  const name = stored ?? `masked-${randomBytes(4).toString("hex")}`;
+  const name = placeholders.get(value) ?? storedName(value);
   placeholders.set(value, name);
-  if (stored !== undefined) return name;
+  return name;
+}
+
+/** The name under which the cache holds a value. A new value is stored first. */
+function storedName(value: string): string {
+  const name = `masked-${randomBytes(4).toString("hex")}`;
   try {
+    const holdsValue = (one: string): boolean => readText(join(folder(), one)) === value;
+    const stored = namesIn(folder()).toSorted().find(holdsValue);
+    if (stored !== undefined) return stored;
     mkdirSync(folder(), { recursive: true, mode: 0o700 });
     writeFileSync(join(folder(), name), value, { mode: 0o600 });
   } catch {
-    // The runs of a campaign still get it.
+    // The user has no cache, but the runs of a campaign still get the value.
     process.env[variableOf(name)] = value;
   }
   return name;
 }
 
-/** `isNeeded`: the value is part of the plan. Otherwise a rerun finds it where this run did. */
-function hideFound(value: string, before: string, isNeeded: boolean): void {
-  const variable = /^\$\{?(\w+)\}?$/.exec(value)?.[1];
-  if (variable !== undefined) hideFound(process.env[variable] ?? "", before, false);
-  else if (value !== "" && !value.startsWith("$") && !isPlainValue(value))
-    hide(value, before, isNeeded ? placeholderOf(value) : undefined);
+/** `isNeeded`: the text is part of the plan. Otherwise, and for a `$VARIABLE`, a rerun finds the value where this run did. */
+function hideFound(text: string, before: string, isNeeded: boolean): void {
+  const variable = /^\$\{?(\w+)\}?$/.exec(text)?.[1];
+  const value = variable === undefined ? text : (process.env[variable] ?? "");
+  if (value === "" || value.startsWith("$") || isPlainValue(value)) return;
+  hide(value, before, isNeeded && variable === undefined ? placeholderOf(value) : undefined);
 }
 
 function hideForms(text: string, forms: readonly RegExp[], isNeeded: boolean): void {

@@ -29,3 +29,11 @@ test("the record keeps a brief of a run, which still shows that it was starved, 
   expect(tally.state(0).last).not.toHaveProperty("errors");
   expect(summarise(tally, null)).toMatchObject({ starved: 1, canary: { caught: 1 } });
 });
+
+test.each([2, 2_001])("a campaign of %s runs lists what no valid run has tested, also when it is reopened", (runs) => {
+  const record = newRecord(newResultsFolder(), campaignWork(runs));
+  record.ended(0, resultOf(0, { not_tested: [{ id: "partitions" }, { id: "clock-skew" }] }), true);
+  record.ended(1, resultOf(0, { not_tested: [{ id: "clock-skew" }] }), true);
+  for (const { tally } of [record, reopened(record)])
+    expect(summarise(tally, null).not_tested).toEqual([{ id: "clock-skew" }]);
+});

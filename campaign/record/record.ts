@@ -2,6 +2,7 @@
 // A campaign or a hunt resumes from its records after any crash.
 import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { maskedValue, maxBytesOf } from "../../history/index.js";
 import {
@@ -59,12 +60,12 @@ const lineSchema = v.object({
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /** The valid runs of a hunt: number, sizes, and the protocol states that were still rare. */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
-  /** What none of these valid runs, or of those before them, has tested. */
+  /** What no valid run so far has tested. Only a line that changes this list has it. */
   not_tested: untested,
 });
 
 type Line = Omit<v.InferOutput<typeof lineSchema>, "ended" | "not_tested"> & {
-  readonly not_tested?: readonly Untested[];
+  not_tested?: readonly Untested[];
   readonly ended: { readonly run: number; readonly final: boolean; readonly result: RunSummary }[];
 };
 
@@ -160,6 +161,11 @@ export class BatchRecord {
   ended(run: number, whole: RunSummary, final: boolean): void {
     const result = keptOf(this.header, run, whole);
     this.tally.ended(run, result, final);
+    // Neither a hunt nor a large campaign keeps this list for each run.
+    if (whole.exit_code === exitCodes.valid && whole.not_tested !== undefined) {
+      const left = untestedInBoth(this.tally.notTested, whole.not_tested);
+      if (!isDeepStrictEqual(left, this.tally.notTested)) this.tally.notTested = this.#line.not_tested = left;
+    }
     // Summaries ask only whether a state was seen never, once or more often.
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
@@ -185,8 +191,7 @@ export class BatchRecord {
     this.#counted = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.tally.spent.elapsedMs += times.elapsed_ms;
     this.tally.spent.processorMs += times.processor_ms;
-    const notTested = this.#line.valid.length === 0 ? undefined : (this.tally.notTested ?? undefined);
-    const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times, not_tested: notTested }))}\n`;
+    const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
     // A full disk can tear the line. Nothing may follow it in this file.

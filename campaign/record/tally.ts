@@ -3,7 +3,6 @@
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
-import { untestedInBoth } from "./coverage.js";
 import { shardsOf, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
@@ -82,8 +81,6 @@ export class Tally {
     else this.#states.set(run, starvedBefore === null ? state : { ...state, starvedBefore });
     if (stays || !this.#isCounted(run)) return;
     this.counts[last.exit_code] += 1;
-    if (last.exit_code === exitCodes.valid && last.not_tested !== undefined)
-      this.notTested = untestedInBoth(this.notTested, last.not_tested);
     if (before.last === null) this.#measure(last, states);
     else this.counts[before.last.exit_code] -= 1;
     if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last.exit_code);

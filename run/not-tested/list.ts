@@ -60,7 +60,7 @@ function search(id: TestedByFault, { system, groups, faults }: Evidence, witness
     for (const node of nodesOf(fault)) {
       const service = serviceOf(system, node);
       if (found.has(service)) continue;
-      const finding = witnesses?.find(fault, node, id) ?? { why: "the workload would not notice what it has lost" };
+      const finding = witnesses?.find(fault, node, id) ?? { why: "the workload would not notice the damage" };
       if (!("why" in finding)) found.set(service, witnessOf(id, fault, node, finding, service));
       else if (!misses.has(service)) misses.set(service, ` Fault ${fault.fault} does not count: ${finding.why}.`);
     }

@@ -298,11 +298,11 @@ describe("a workload", () => {
   const { bank, queue, log, rwRegister, listAppend, uniqueIds } = builtInWorkloads;
   const transaction = (...step: JsonValue[]) => operation("transaction", { key: null, input: [step] });
 
-  test("that cannot see a loss keeps missing fsyncs on the list", () => {
+  test("that misses a loss keeps missing fsyncs on the list", () => {
     const { entry, why } = judged([operation("transfer"), cut(), operation("balances")], { workload: bank });
     expect(entry("missing-fsyncs")).toMatchObject({
       topic: "missing fsyncs",
-      sentence: expect.stringMatching(/cannot see/),
+      sentence: expect.stringMatching(/would not notice/),
     });
     expect([entry("lost-writes")?.topic, why]).toEqual(["lost writes", null]);
   });
