@@ -82,7 +82,7 @@ test.each([
 
 /** Applies to every summary, interrupted or not. */
 const fields =
-  "canary combinations counts damaged directory elapsed_ms exit_code hunt kind missing_shards name not_run pairs results runs shard starved stopped valid version violation_rate_below".split(
+  "canary combinations counts damaged directory elapsed_ms exit_code hunt kind missing_shards name not_run not_tested pairs results runs shard starved stopped valid version violation_rate_below".split(
     " ",
   );
 
