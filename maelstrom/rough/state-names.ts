@@ -1,5 +1,5 @@
-// Tells a file of state by its name, where nothing else can. A wrong yes brings kills that accuse a correct program,
-// and a wrong no only leaves kills untested, which the verdict says.
+// Tells a file of state by its name, where nothing else can. A false positive brings kills that accuse a correct program.
+// A false negative only means that no node is killed, and the verdict says so.
 
 const ofState =
   /state|stor(?:e|age)|data|db|raft|paxos|snap|vote|persist|checkpoint|(?<![a-z])(?:wal|term|kv)(?![a-z])/i;

@@ -1,9 +1,9 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { History, type HistoryEvent } from "../../history/index.js";
 import { Operations } from "./operations.js";
 
 test("searches that find no loss do not pass a long history again and again", () => {
-  const events = Array.from({ length: 30_000 }, (_, key): HistoryEvent[] => [
+  const events = Array.from({ length: 24_000 }, (_, key): HistoryEvent[] => [
     { type: "invoke", time: 2 * key, process: 0, thread: 0, node: "n1", function: "get", key, input: null },
     { type: "ok", time: 2 * key + 1, process: 0, function: "get", key, output: null },
   ]);
@@ -11,7 +11,12 @@ test("searches that find no loss do not pass a long history again and again", ()
   const operations = new Operations(history, { functions: ["get", "put"] });
   const search = () => operations.readThatShowsLoss(0, 0, 0, () => true);
   for (let pass = 0; pass < 6; pass++) expect(search()).toBeUndefined();
-  const made = vi.spyOn(history, "at");
+  const at = history.at.bind(history);
+  let made = 0;
+  history.at = (index) => {
+    made += 1;
+    return at(index);
+  };
   search();
-  expect(made.mock.calls.length).toBeLessThan(history.length);
+  expect(made).toBeLessThan(history.length);
 });

@@ -43,7 +43,7 @@ await describeWithCompose("what a power cut of Jar has tested", () => {
     expect(checked).toMatchObject({ results: [{ valid: true, tested: result.tested, notTested: result.not_tested }] });
   });
 
-  test("a bank cannot see the loss, and says so", async () => {
+  test("a bank misses the loss, and says so", async () => {
     const bank = ["--workload", "bank", "--concurrency", "1", "--nemesis", "deep", "--time-limit", "8s", "--seed", "1"];
     const result = resultOf(await runJar("no-sync", [...jarClient, ...bank]));
     expect(result.not_tested).toEqual(expect.arrayContaining([fsyncs, expect.objectContaining({ id: "lost-writes" })]));
