@@ -5,7 +5,7 @@ import { checkAgreement } from "./checkers/agreement.js";
 import { checkAvailability } from "./checkers/availability.js";
 import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
-import { checkCrashes, hindranceIn } from "./checkers/crash.js";
+import { checkCrashes, outsideCauseIn } from "./checkers/crash.js";
 import { nodesNotBack } from "./checkers/not-back.js";
 import { touchedKeys } from "./common/access.js";
 import { causesFirst, unknownReason, type Cause } from "./common/causes.js";
@@ -121,8 +121,8 @@ export function judge({
       if (client !== null && result.violations.some((one) => ofWrongValues.has(one.class)))
         return downgraded(result, "no-observation", "a broken client may have garbled a value");
       if (result.isBoundByTime !== true) return result;
-      const hindrance = hindranceIn(events);
-      if (hindrance !== undefined) return downgraded(result, hindrance.cause, hindrance.why);
+      const outside = outsideCauseIn(events);
+      if (outside !== undefined) return downgraded(result, outside.cause, outside.why);
       if (isStarved(strength)) return downgraded(result, "runner-starved", starved);
       const waits = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
       if (waits[0] != null && !waits.includes(null)) return downgraded(result, "nodes-starved", waits[0]);

@@ -125,7 +125,7 @@ export interface Ambiguity {
   readonly problem: string;
   /** Each `when` is a condition that follows the word "if". */
   readonly choices: readonly { readonly when: string; readonly options: ReadOptions }[];
-  /** Reads the file in its other meaning. Absent if no model has that meaning: then only a violation is in doubt. */
+  /** Reads the file in its other meaning. Absent if no model has that meaning: then only a violation is ambiguous. */
   readonly other?: () => HistoryDocument | MalformedHistory;
 }
 

@@ -1,5 +1,5 @@
 // Masks secrets in what people share. Whatever writes a report, a result or a line on the terminal passes it through
-// `masked` or `maskedValue`. They know the values that `hide` was given, and the usual forms of credentials.
+// `masked` or `maskedValue`. They know the values that `hide` was given, and the common forms of credentials.
 
 /** A name such as `TOKEN_FILE` or `--auth-mode` only says something about a secret. */
 const aboutSecret = String.raw`[\w-]{0,32}(?:file|path|dir|mode|method|type|ttl|timeout|[_-]ms)(?![\w-])`;

@@ -78,7 +78,7 @@ export const allModels: readonly string[] = [...new Set(checkers.flatMap(({ mode
 /** What `--model` takes: each model, and each workload. */
 export const modelChoices: readonly string[] = [...new Set([...allModels, ...aliases.keys(), ...workloads.keys()])];
 
-/** What `--function` takes beside the usual spellings: each function of each model. */
+/** What `--function` takes beside the common spellings: each function of each model. */
 export const modelFunctions: readonly string[] = [
   ...new Set([...checkers, ...fileModels.map(({ validate }) => validate)].flatMap(({ functions = [] }) => functions)),
 ];

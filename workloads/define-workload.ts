@@ -1,6 +1,6 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
-import { createRandom, transactionModels, type JsonValue, type Operation, type Random } from "../history/index.js";
+import { createRandom, type JsonValue, type Operation, type Random } from "../history/index.js";
 import { assertChecker, linearizable, type Checker } from "../checker/index.js";
 import type { NodeName, Signature } from "../cluster/index.js";
 import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
@@ -109,29 +109,23 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   const floorsBeyond = ["get,put", "get,put,cas"].includes(String(checker.functions))
     ? {}
     : { exposing_read_share: onlyRegisters, exposing_reads_near_faults: onlyRegisters };
-  const signatures = new Map(functions.map((one) => [one, signatureOf(one, definition)]));
-  const hasModel = checker.model !== undefined || checker.functions !== undefined;
-  const model = transactionModels.find((one) => one === checker.model);
-  const ofModel = model === undefined ? {} : limitsOfTransactions(model, model === "list-append").notTested;
-  const notTested = definition.notTested ?? (hasModel ? ofModel : { "lost-writes": ownChecker });
-  // Minos does not know what the other functions leave of an earlier write.
-  const overwrites = functions.filter((one) => !reads.includes(one) && one !== "cas");
-  const about = {
-    name,
-    description,
-    functions,
-    reads,
-    overwrites,
-    signatures,
-    checker,
-    notTested,
-    readsOf,
-    floorsBeyond,
+  const about = { name, description, functions, reads, checker, readsOf, floorsBeyond };
+  const evidence = {
+    signatures: new Map(functions.map((one) => [one, signatureOf(one, definition)])),
+    notTested: definition.notTested ?? missedBy(checker),
+    // Minos does not know what the other functions leave of an earlier write.
+    overwrites: functions.filter((one) => !reads.includes(one) && one !== "cas"),
   };
-  return generatedWorkload(about, [...shapeOptions, burstOption], (beginning) => ({
+  return generatedWorkload({ ...about, ...evidence }, [...shapeOptions, burstOption], (beginning) => ({
     load: loadOf(definition, beginning),
     declared: { functions, reads, finalReads: readsOf(beginning.keys) },
   }));
+}
+
+/** The bugs that a checker is taken to miss, unless its workload says otherwise. */
+function missedBy({ model, functions }: Checker) {
+  if (model === "list-append" || model === "rw-register") return limitsOfTransactions(model).notTested;
+  return model === undefined && functions === undefined ? { "lost-writes": ownChecker } : {};
 }
 
 function signatureOf(name: string, { effects = {}, buffered = [] }: WorkloadDefinition): Signature {

@@ -155,7 +155,7 @@ const replaced = "transactions must meet contended_transactions instead";
 const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
 
 /** What transactions cannot see. `checksDurability`: the final reads must show each acknowledged write, at any level. */
-export function limitsOfTransactions(model: TransactionModel, checksDurability: boolean) {
+export function limitsOfTransactions(model: TransactionModel, checksDurability = model === "list-append") {
   const notTested = (level = "strict-serializable"): MissedBugs => {
     if (levelsWithRealTime.includes(level)) return {};
     const lost = { "lost-writes": `${level} may order a lost write after all reads, so its loss is no violation.` };
@@ -174,7 +174,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
       description,
       checker: isolation("planned", name),
       functions: [transactionFunction],
-      ...limitsOfTransactions(name, name === "list-append"),
+      ...limitsOfTransactions(name),
       createsKeys: true,
       readsOf,
       floorsBeyond: { mean_concurrency: replaced, exposing_read_share: replaced, exposing_reads_near_faults: replaced },

@@ -44,7 +44,7 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
 }
 
 /** What may have kept a correct node from serving although no fault asked for it, such as a full disk. */
-export function hindranceIn(events: readonly HistoryEvent[]): ReturnType<typeof unknownIn> | undefined {
+export function outsideCauseIn(events: readonly HistoryEvent[]): ReturnType<typeof unknownIn> | undefined {
   const note = events.find((event) => event.type === "runner" && fieldOf(event.detail, "unknown") !== undefined);
   return note?.type === "runner" ? unknownIn(note.detail) : undefined;
 }

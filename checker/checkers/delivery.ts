@@ -108,14 +108,12 @@ function lossOf(
   }
 
   const [first] = missing;
-  const kept = messages.find(({ initially, takes }) => initially.length > 0 && takes.length === 0);
-  if (first === undefined)
-    return kept === undefined
-      ? null
-      : {
-          code: "not-applicable",
-          sentence: `never delivered ${show(kept.value)}: it is lost, or the initial value is wrong`,
-        };
+  if (first === undefined) {
+    const initial = messages.find(({ initially, takes }) => initially.length > 0 && takes.length === 0);
+    if (initial === undefined) return null;
+    const sentence = `never delivered ${show(initial.value)}: it is lost, or the initial value is wrong`;
+    return { code: "not-applicable", sentence };
+  }
   const unknown = operations.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
   if (missing.length <= unknown)
     return unknownReason(

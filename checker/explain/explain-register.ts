@@ -69,17 +69,13 @@ function explainPart(
 ): UndescribedViolation | null {
   const { operations, log } = input;
   const first = firstContradiction(focus, known, () => oneSearch(time));
-  // A search of a long history may not end again. The operations around the place where it got stuck may still do.
+  // A search of a long history may not end again. The operations around the place where it got stuck may be enough.
   const last =
     first?.operation ?? focus.operations.find(({ position, required }) => required && position === known.stuck);
   if (last === undefined) return null;
   // The searches may have used up the time, but only a small core can be read and verified.
-  const few = coreOfRegister(
-    focus,
-    last.return,
-    Math.max(200, time.leftMs, input.timeMs / 4),
-    (first?.trouble ?? known).conflict,
-  );
+  const coreMs = Math.max(200, time.leftMs, input.timeMs / 4);
+  const few = coreOfRegister(focus, last.return, coreMs, (first?.trouble ?? known).conflict);
   if (first === null && few?.positions.includes(last.position) !== true) return null;
   const core = few ?? allOf(operations);
   const witness = witnessOf(last, core, focus.operations);

@@ -41,11 +41,9 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const written = evidence.filter(({ isWritten }) => isWritten);
   const unread = written.filter(({ isWriteRead }) => !isWriteRead);
   const isRead = evidence.some((one) => one.isRead);
-  const isNoWriteRead = written.length > 0 && unread.length === written.length;
-  if (!isRead) return unobserved(result, lackOf(operations, isRead, model));
-  if (!evidence.some(({ isProved }) => isProved))
+  if (isRead && !evidence.some(({ isProved }) => isProved))
     return unobserved(result, hasOne(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
-  if (isNoWriteRead && model.open((opened) => beginsEmpty(opened, initial)))
+  if (!isRead || (unread.length === written.length && model.open((opened) => beginsEmpty(opened, initial))))
     return unobserved(result, lackOf(operations, isRead, model));
   if (unread.length === 0) return result;
   const named = `${unread

@@ -138,19 +138,21 @@ const assumedSteady =
 const minLatencyNs = 20_000;
 
 /** When clocks may first have been wrong, and what the user can do about it. Null if they never were. */
-function clockDoubtIn({ operations, faults, events, clock = "times" }: Recorded, isForeign: boolean) {
+function firstClockFault({ operations, faults, events, clock = "times" }: Recorded, isForeign: boolean) {
   if (clock !== "times" || (isForeign && operations.some((one) => endNs(one) - one.callNs < minLatencyNs)))
-    return { fromNs: -Infinity, way: "the length of a lease needs a :time in nanoseconds on each event" };
+    return { fromNs: -Infinity, advice: "the length of a lease needs a :time in nanoseconds on each event" };
   const movedNs = faults.filter(({ kind }) => kind.includes("clock")).map(({ requested }) => requested ?? -Infinity);
   if (movedNs.length > 0)
-    return { fromNs: Math.min(...movedNs), way: "the history must show a refused client before the first clock fault" };
+    return {
+      fromNs: Math.min(...movedNs),
+      advice: "the history must show a refused client before the first clock fault",
+    };
   // Jepsen calls many faults just `start`, so only some names rule a clock out.
   for (const event of isForeign ? events : []) {
     if (event.type !== "runner") continue;
     const fault = fieldOf(event.detail ?? null, "nemesis");
-    if (typeof fault !== "string" || (!/clock/.test(fault) && /partition|kill|pause|resume|crash/.test(fault)))
-      continue;
-    return { fromNs: event.time, way: `say --function ${fault}=ignored if the fault "${fault}" moved no clock` };
+    if (typeof fault === "string" && (/clock/.test(fault) || !/partition|kill|pause|resume|crash/.test(fault)))
+      return { fromNs: event.time, advice: `say --function ${fault}=ignored if the fault "${fault}" moved no clock` };
   }
   return null;
 }
@@ -158,8 +160,8 @@ function clockDoubtIn({ operations, faults, events, clock = "times" }: Recorded,
 function check(run: Recorded): CheckerResult {
   const { operations, clock } = run;
   const isForeign = run.mode === "history" && run.events[0]?.type !== "header";
-  const doubt = clockDoubtIn(run, isForeign);
-  const steadyUntilNs = doubt?.fromNs ?? Infinity;
+  const clockFault = firstClockFault(run, isForeign);
+  const steadyUntilNs = clockFault?.fromNs ?? Infinity;
   const locks = splitByKey(operations).map((one) => judgeLock(one.operations, steadyUntilNs, clock));
   const isContested = answered(operations, "lease-acquire").some(
     (one) => one.output === null && endNs(one) < steadyUntilNs,
@@ -174,7 +176,7 @@ function check(run: Recorded): CheckerResult {
   };
   const violations = locks.flatMap((one) => one.violations);
   const unknown = [
-    ...unless(isContested, doubt === null ? "no client was refused a lock" : `${unjudged}: ${doubt.way}`),
+    ...unless(isContested, clockFault === null ? "no client was refused a lock" : `${unjudged}: ${clockFault.advice}`),
     ...unless(counts.expired > 0, "no lock passed to another client because its lease expired"),
     ...unless(counts.fenced > 0, "no write with an old token followed an accepted write"),
   ];
@@ -182,7 +184,7 @@ function check(run: Recorded): CheckerResult {
     ...resultOf(name, violations, counts, violations.length > 0 ? [] : unknown),
     sentence: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; ${counts.fenced} writes with an old token were refused.`,
     warnings: [
-      ...(isContested && doubt !== null ? [`${partlyJudged}${isForeign ? `: ${doubt.way}` : ""}`] : []),
+      ...(isContested && clockFault !== null ? [`${partlyJudged}${isForeign ? `: ${clockFault.advice}` : ""}`] : []),
       ...(isForeign && violations.some((one) => one.class === "lock held twice") ? [assumedSteady] : []),
     ],
   };

@@ -115,11 +115,8 @@ function moved(consumer: Consumer, call: Entry, end: Entry, hasFields: boolean, 
     const position = seeks || (isLast && maySeek && kept === undefined) ? { min: 0, max: 0 } : kept;
     if (position !== undefined) positions.set(key, { ...position, isUnclear: maySeek });
   }
-  return {
-    positions,
-    isMember,
-    finalKeys: (seeks || !hasFields) && !isMember && isLast && keys.length > 0 ? keys : null,
-  };
+  const isFinal = (seeks || !hasFields) && !isMember && isLast && keys.length > 0;
+  return { positions, isMember, finalKeys: isFinal ? keys : null };
 }
 
 function stepOf(step: Edn, { place }: Entry): LogStep {
@@ -152,8 +149,11 @@ function answerOf(
   }
   const batches = batchesOf(polled, end, consumer, hasFields);
   const finalKeys = isPartial || offsets.length === called.length ? null : consumer.finalKeys;
-  if (isPartial) consumer.positions.clear();
-  if (isPartial || finalKeys !== null) consumer.finalKeys = isPartial ? null : [];
+  // Nothing is known of a consumer after a poll whose messages the file lacks.
+  if (isPartial) {
+    consumer.positions.clear();
+    consumer.finalKeys = null;
+  } else if (finalKeys !== null) consumer.finalKeys = [];
   return {
     offsets,
     batches,
@@ -196,6 +196,11 @@ export const isLogPairs = (pairs: JsonValue | undefined): pairs is LogBatch["pai
   Array.isArray(pairs) &&
   pairs.every((pair) => Array.isArray(pair) && pair.length > 1 && Number.isSafeInteger(pair[0]));
 
+function keysOfRebalance(form: Edn): readonly string[] {
+  const event = untag(form);
+  return event.kind === "map" ? listIn(event.entries.find(([name]) => nameIn(name) === "keys")?.[1]).map(nameOf) : [];
+}
+
 /** The polls of a transaction go on from each other, so they make one batch, unless the group moved the key. */
 function batchesOf(
   polled: ReadonlyMap<string, readonly LogBatch["pairs"][]>,
@@ -203,25 +208,18 @@ function batchesOf(
   { positions, isMember }: Consumer,
   hasFields: boolean,
 ): readonly LogBatch[] {
-  const rebalanced = new Set(
-    listIn(end.fields.get("rebalance-log")).flatMap((form) => {
-      const event = untag(form);
-      return listIn(event.kind === "map" ? event.entries.find(([name]) => nameIn(name) === "keys")?.[1] : null).map(
-        nameOf,
-      );
-    }),
-  );
+  const rebalanced = new Set(listIn(end.fields.get("rebalance-log")).flatMap(keysOfRebalance));
   const batches = [...polled].flatMap(([key, parts]) => {
     const isMoved = rebalanced.has(key);
-    const apart = isMoved || (isMember && !hasFields) ? parts : [parts.flat()];
+    const runs = isMoved || (isMember && !hasFields) ? parts : [parts.flat()];
     const before = positions.get(key);
-    return apart.map((pairs, at): LogBatch => {
+    return runs.map((pairs, at): LogBatch => {
       const [first, next] = [pairs[0]?.[0] ?? 0, (pairs.at(-1)?.[0] ?? 0) + 1];
       const old = positions.get(key);
       const min = end.type === "ok" ? next : Math.min(before?.min ?? first, first);
       positions.set(key, { min, max: end.type === "ok" ? next : Math.max(old?.max ?? next, next) });
       if (old === undefined) return { key, from: null, pairs };
-      const position = at === 0 ? old.min : (apart[at - 1]?.at(-1)?.[0] ?? 0) + 1;
+      const position = at === 0 ? old.min : (runs[at - 1]?.at(-1)?.[0] ?? 0) + 1;
       if (old.isUnclear === true || (at > 0 && !isMoved)) return { key, from: null, pairs, position, isUnclear: true };
       const from = isMember || isMoved ? null : Math.min(Math.max(first, old.min), old.max);
       return { key, from, pairs, ...(from === position ? {} : { position }) };

@@ -43,16 +43,16 @@ function saidByText(text: string): Said {
 
 function saidByFields(fields: readonly Extra[]): Said {
   const flags = fields.flatMap(([name, value]) => (roleOf(name) === "success" ? [saidBy(value)] : []));
-  const doubts = fields.filter(([name, value]) => {
+  const signsOfFailure = fields.filter(([name, value]) => {
     const role = roleOf(name);
     const isOutcome = role === "status" || role === "value" || name === "type" || name === "reason";
     const isNoFlag = value === false && (role === null || isOutcome);
     const isCode = role === "status" && typeof value === "number" && value >= 300;
     return deniesSuccess([name, value]) || isNoFlag || isCode || (isOutcome && isFailure(value));
   });
-  if (doubts.length === 0) return flags.includes("yes") ? "yes" : "value";
+  if (signsOfFailure.length === 0) return flags.includes("yes") ? "yes" : "value";
   // Beside an error, `:ok false` may only say that no answer came.
-  return doubts.length === 1 && flags.includes("no") ? "no" : "unclear";
+  return signsOfFailure.length === 1 && flags.includes("no") ? "no" : "unclear";
 }
 
 const isFailure = (value: JsonValue): boolean =>

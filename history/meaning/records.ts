@@ -88,13 +88,11 @@ export function foundQueueEmpty(
   return (model === "queue" || model === "unordered-queue") && reasonIn(error) === "empty";
 }
 
+/** A request and its answer. */
+export type Exchange = Pick<Operation, "function" | "input" | "outcome" | "output">;
+
 /** What is wrong with the answer of a write, if its model would pass over a part that matters. */
-export function refusedAnswer({
-  function: called,
-  input,
-  outcome,
-  output,
-}: Pick<Operation, "function" | "input" | "outcome" | "output">): string | null {
+export function refusedAnswer({ function: called, input, outcome, output }: Exchange): string | null {
   if (outcome !== "ok" || output === null) return null;
   const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(called)?.includes(name));
   for (const [name, value] of fields ?? []) {

@@ -56,20 +56,19 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
     return [];
   });
   const readAgain = (more: ReadOptions): HistoryDocument => readPorcupine(text, { ...options, ...more });
-  let unjudged: Pick<HistoryDocument, "warnings" | "ambiguity"> = { warnings: [] };
   const hasAppends = all.some(({ asked }) => asked.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const statements = new Statements(all, options.writeAnswer === "result");
-  const understood = (emptyRead: "absent" | "failed", failed: "fail" | "info"): readonly Understood[] => {
+  const understood = (emptyRead: "absent" | "failed", failed: "fail" | "info") => {
     const stated = all.map((one) => statements.of(one, emptyRead, failed));
-    const { meanings, ...rest } = understand(stated, { ...options, model, failedCas: "unknown-reason", readAgain });
-    unjudged = rest;
-    return all.flatMap(({ record, asked, answered: { error } }, at) => {
+    const { meanings, ...unjudged } = understand(stated, { ...options, model, failedCas: "unknown-reason", readAgain });
+    const operations = all.flatMap(({ record, asked, answered: { error } }, at): readonly Understood[] => {
       const meaning = meanings[at] ?? null;
       return meaning === null ? [] : [{ record, function: asked.function, key: asked.key ?? null, error, meaning }];
     });
+    return { operations, unjudged };
   };
-  const documentOf = (operations: readonly Understood[]): HistoryDocument => {
+  const documentOf = ({ operations, unjudged }: ReturnType<typeof understood>): HistoryDocument => {
     const { events, places } = eventsOf(operations);
     const placeOf = (event: number): TextPlace => places[event] ?? { line: 1, column: 1 };
     return {
@@ -96,11 +95,11 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
   };
   const strict = understood(options.emptyRead ?? "absent", "fail");
   const emptyRead = options.emptyRead === undefined ? statements.firstEmptyRead : null;
-  const versions = versionsIn(all, strict);
+  const versions = versionsIn(all, strict.operations);
   const failed = all.find(({ asked, answered }) => answered.failedIn !== null && asked.function !== "get");
   if (emptyRead === null && failed === undefined && versions.length === 0) return documentOf(strict);
   // One reading requires the least, and the other the most. If they agree, so do all between them.
-  const other = () => orMalformed(() => documentOf([...strict, ...versions]));
+  const other = () => orMalformed(() => documentOf({ ...strict, operations: [...strict.operations, ...versions] }));
   const ambiguities = [
     ...(failed === undefined ? [] : [ambiguityOfFailure(failed)]),
     ...(emptyRead === null && versions.length === 0 ? [] : [ambiguityOf(emptyRead, versions.length > 0)]),

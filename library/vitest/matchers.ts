@@ -11,6 +11,7 @@ import {
   type GivenHistory,
   type Recorded,
   type Result,
+  type UnknownReason,
   type Violation,
 } from "../../checker/index.js";
 import type { JsonValue, Operation } from "../../history/index.js";
@@ -89,11 +90,7 @@ function judged(history: GivenHistory, checker: HistoryChecker): Judged {
   return completed(checker.name, checker.check({ operations: [...operations] }), operations);
 }
 
-const unknown = (reason: CheckerResult["unknown"][number]): Judged => ({
-  valid: "unknown",
-  violations: [],
-  unknown: [reason],
-});
+const unknown = (reason: UnknownReason): Judged => ({ valid: "unknown", violations: [], unknown: [reason] });
 
 function historyIn(value: unknown): GivenHistory {
   const isHistory = Array.isArray(value)

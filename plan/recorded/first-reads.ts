@@ -24,20 +24,13 @@ function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, mod
   return same(name === "delete" ? null : input, value);
 }
 
-/** The reads that end before the first write of their key, and differ from most such reads. */
-function outvoted(operations: readonly Operation[]): ReadonlySet<Operation> {
-  const keys = [...grouped(operations, ({ key }) => canonical(key)).values()];
-  return new Set(
-    keys.flatMap((own) => {
-      const writeNs = own.find(({ function: name }) => name !== "get")?.callNs ?? Infinity;
-      const early = own.filter(({ outcome, returnNs }) => outcome === "ok" && (returnNs ?? Infinity) < writeNs);
-      const votes = [...grouped(early, ({ output }) => canonical(output)).values()];
-      return votes
-        .sort((one, other) => other.length - one.length)
-        .slice(1)
-        .flat();
-    }),
-  );
+/** The reads of one key that end before its first write, and differ from most such reads. */
+function outvoted(own: readonly Operation[]): readonly Operation[] {
+  const writeNs = own.find(({ function: name }) => name !== "get")?.callNs ?? Infinity;
+  const early = own.filter(({ outcome, returnNs }) => outcome === "ok" && (returnNs ?? Infinity) < writeNs);
+  const votes = [...grouped(early, ({ output }) => canonical(output)).values()];
+  const [, ...minorities] = votes.sort((one, other) => other.length - one.length);
+  return minorities.flat();
 }
 
 /**
@@ -52,7 +45,7 @@ export function valueBefore(
 ): JsonValue | undefined {
   const nothing = showsOneValue.includes(model) ? null : showsWhole[model];
   if (nothing === undefined) return undefined;
-  const odd = outvoted(operations);
+  const odd = new Set([...grouped(operations, ({ key }) => canonical(key)).values()].flatMap(outvoted));
   const first = new Map<string, { readonly value: JsonValue; readonly callNs: number; readonly endNs: number }>();
   for (const operation of operations) {
     const value = observed(operation);

@@ -107,10 +107,10 @@ const lossRule: Rule = {
         only,
         steps.some(({ key }) => key !== undefined) && only?.[0] === "edn" ? { keyed: true } : {},
       );
-    const blind = emptied(reads);
+    const empty = emptied(reads);
     expect("no final read", before);
-    expect("final reads before the writes", [...blind, ...before]);
-    expect("final reads that begin before the writes", [...changed(blind, "final", { overlaps: true }), ...before]);
+    expect("final reads before the writes", [...empty, ...before]);
+    expect("final reads that begin before the writes", [...changed(empty, "final", { overlaps: true }), ...before]);
     expect("writes that end after the final reads", changed(emptied(faulty), "write", { overlaps: true }));
     for (const outcome of unanswered) {
       expect(`final reads that end with ${outcome}`, changed(faulty, "final", { outcome }));
@@ -128,7 +128,7 @@ const lossRule: Rule = {
     // A transaction names its keys in its steps.
     for (const format of isTransactionModel(subject.model) ? [] : (["jsonl", "edn"] as const)) {
       expect("a key without a final read", [...onKey("a", before), ...onKey("b", valid)], [format]);
-      expect("final reads of another key", [...onKey("a", before), ...onKey("b", blind)], [format]);
+      expect("final reads of another key", [...onKey("a", before), ...onKey("b", empty)], [format]);
     }
     expect("a node without a final read", [
       ...valid,

@@ -32,12 +32,8 @@ export function byOffset(log: Log, operations: readonly Operation[], marked: rea
     const { from, pairs } = batchIn(log, operation);
     const sent = sentTo(log, operation);
     const span = pairs.length > 0 ? pairs : sent;
-    return {
-      operation,
-      first: from ?? span[0]?.[0] ?? Infinity,
-      last: span.at(-1)?.[0] ?? Infinity,
-      pairs: [...sent, ...pairs],
-    };
+    const [first, last] = [from ?? span[0]?.[0] ?? Infinity, span.at(-1)?.[0] ?? Infinity];
+    return { operation, first, last, pairs: [...sent, ...pairs] };
   });
   const shown = answers.flatMap(({ pairs }) => pairs.map(([offset]) => offset));
   const all = [...new Set([...marked, ...shown])].toSorted((one, other) => one - other);

@@ -51,7 +51,7 @@ test.each([
   ["two polls of a transaction skip", `${three}; ${all}; 1 subscribe x; 1 ok x:0=1 x:2=3`, "skip"],
   ["two polls of a transaction overlap", `${three}; 1 subscribe x; 1 ok x:0=1,1=2 x:1=2`, "poll order"],
   [
-    "a rebalance of another key excuses nothing",
+    "a rebalance of another key allows no skip",
     `${three}; 1 ok x:0=1 x:0=1 | :rebalance-log [{:keys [:y]}]`,
     "poll order",
   ],
@@ -63,7 +63,7 @@ test.each([
   ["a group passes over a message", `${three}; 1 subscribe x; 2 subscribe x; 1 ok x:0=1; 2 ok x:2=3`, "passed"],
   ["a rebalance loses a message", `${three}; 1 subscribe x; 1 ok x:0=1 x:2=3 ${rebalance}`, "passed"],
   [
-    "a rebalance does not excuse a fall within one poll",
+    "a rebalance does not allow a fall within one poll",
     `${three}; 1 subscribe x; 1 ok x:1=2,0=1,2=3 ${rebalance}`,
     "poll order",
   ],

@@ -1,4 +1,4 @@
-// What only the whole history says about transactions, for consumers at Kafka's `read_committed`.
+// Judges what only the whole history shows about transactions, for consumers at Kafka's `read_committed`.
 // The anomalies, and what Kafka allows, are those of "Jepsen: Redpanda 21.10.1" and "Bufstream 0.1.0".
 import { endOf, nodeOf, show, type UnknownReason } from "../../checker/index.js";
 import { plural, type Operation } from "../../history/index.js";
@@ -33,11 +33,11 @@ export function judgeTransactions(logs: Logs): Remarks {
   const moved = `not judged: ${plural(allowed.length, "poll")} skipped messages or went back, as Kafka allows in a consumer group and after an abort, such as that of ${allowed[0]?.example}`;
   const lacking = `a poll of ${unclear?.example} skips messages or goes back, and ${lacksSeeks}`;
   // Maelstrom's history.edn has `[:poll]` in place of some answers.
-  const bare = logs.transactions.filter((one) => one.outcome === "ok" && answerOf(one).isPartial === true);
-  const unlisted = `not judged: the file lacks the answers of ${plural(bare.length, "poll")} with the outcome ok; the history.txt of the same test may have them`;
+  const unanswered = logs.transactions.filter((one) => one.outcome === "ok" && answerOf(one).isPartial === true);
+  const unlisted = `not judged: the file lacks the answers of ${plural(unanswered.length, "poll")} with the outcome ok; the history.txt of the same test may have them`;
   return {
     warnings: [
-      ...(bare.length === 0 ? [] : [unlisted]),
+      ...(unanswered.length === 0 ? [] : [unlisted]),
       ...(allowed.length === 0 || logs.violations.length > 0 ? [] : [moved]),
       ...judgeCycles(logs),
     ],
@@ -74,17 +74,17 @@ function judgeGroup(logs: Logs): void {
   const lowest = new Map<Log, number>();
   /** By the first message of a poll. Null if some poll was free to begin there. */
   const starts = new Map<LogRecord, { readonly log: Log; readonly poll: Operation; readonly since: number } | null>();
-  const hidden = logs.transactions.find((one) => answerOf(one).isPartial === true);
+  const partial = logs.transactions.find((one) => answerOf(one).isPartial === true);
   for (const poll of logs.transactions) {
     const { batches, isMember = false } = answerOf(poll);
     for (const { key, from, pairs } of batches) {
       const [log, first] = [logs.logOf(key), pairs[0]?.[0] ?? Infinity];
       const [record, since] = [log.from(first), lowest.get(log) ?? Infinity];
-      const isBound = isMember && since < first && (poll.returnNs ?? Infinity) <= (hidden?.callNs ?? Infinity);
-      if (record !== undefined && from === null && !starts.has(record))
-        starts.set(record, isBound ? { log, poll, since } : null);
-      else if (record !== undefined && from === null && !isMember) starts.set(record, null);
       if (isMember && poll.outcome === "ok") lowest.set(log, Math.min(since, first));
+      if (record === undefined || from !== null || (isMember && starts.has(record))) continue;
+      // A poll whose answer the file lacks may have taken the messages in between.
+      const mustGoOn = isMember && since < first && (poll.returnNs ?? Infinity) <= (partial?.callNs ?? Infinity);
+      starts.set(record, mustGoOn ? { log, poll, since } : null);
     }
   }
   for (const [{ offset }, start] of starts) {

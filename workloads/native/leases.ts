@@ -21,12 +21,10 @@ function isWithinLease(acquire: Operation | undefined, release: Operation, all: 
 const frees: Effect = {
   did: "freed a lock before its lease expired",
   isIn: (release, all) => isWithinLease(nearest(release, all, 1, isGrant), release, all),
-  wasDue: (release, all) =>
-    isWithinLease(
-      nearest(release, all, 1, (one) => isAcquire(one) && precedes(release, one)),
-      release,
-      all,
-    ),
+  wasDue(release, all) {
+    const next = nearest(release, all, 1, (one) => isAcquire(one) && precedes(release, one));
+    return isWithinLease(next, release, all);
+  },
   enoughCalls: 3,
 };
 

@@ -1,6 +1,6 @@
 // The form of the functions of `watch`. docs/models.md describes them.
 import { watchFunctions, type EntryInput } from "../../cluster/index.js";
-import { fieldOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
+import { fieldOf, refusedAnswer, type Exchange, type JsonValue, type Operation } from "../../history/index.js";
 
 /** The load sends no transactions, but a file may have them. */
 export const judgedFunctions = [...watchFunctions, "change-entries"];
@@ -35,7 +35,10 @@ const listOf = (test: Test) => (value: unknown) => Array.isArray(value) && value
 const pairOf = (first: Test, second: Test) => (value: unknown) =>
   Array.isArray(value) && value.length === 2 && first(value[0]) && second(value[1]);
 
-/** A field that nobody judges might change the meaning, so it is refused. Returns null, "" or a remark on such a field. */
+/**
+ * Null if the value has these fields. Otherwise the end of the refusal, which is empty unless it names a further field.
+ * Such a field is refused because it might change the meaning.
+ */
 function misfit(value: unknown, fields: Fields): string | null {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return "";
   for (const name in value) if (!Object.hasOwn(fields, name)) return `; it has no field "${name}"`;
@@ -76,11 +79,8 @@ const isEvent: Test = (value) =>
 const answer: Fields = { events: listOf(isEvent), oldest: optional(isRevision), progress: optional(isRevision) };
 
 /** What is wrong with the form of an operation, or null. */
-export function validateWatchOperation(
-  operation: Pick<Operation, "function" | "input" | "outcome" | "output">,
-): string | null {
-  return problemOfInput(operation.function, operation.input) ?? problemOfAnswer(operation);
-}
+export const validateWatchOperation = (operation: Exchange): string | null =>
+  problemOfInput(operation.function, operation.input) ?? problemOfAnswer(operation);
 
 export function problemOfInput(name: string, input: JsonValue): string | null {
   const form = inputs.get(name);
@@ -89,18 +89,14 @@ export function problemOfInput(name: string, input: JsonValue): string | null {
   return remark === null ? null : `${name} takes ${form[1]}${remark}`;
 }
 
-export function problemOfAnswer({
-  function: name,
-  input,
-  outcome,
-  output,
-}: Pick<Operation, "function" | "input" | "outcome" | "output">): string | null {
+export function problemOfAnswer(operation: Exchange): string | null {
+  const { function: name, input, outcome, output } = operation;
   if (outcome !== "ok") return null;
-  if (name === "watch") return refusedAnswer({ function: name, input, outcome, output });
+  if (name === "watch") return refusedAnswer(operation);
   if (name !== "events") {
     const changes = (fieldOf(input, "changes") ?? []) as readonly EntryChange[];
-    const isIdle = output === null && name !== "put-entry" && changes.every(([, value]) => value === null);
-    return isIdle || isRevision(output) ? null : `${name} answers its revision, a whole number from 1`;
+    const changedNothing = output === null && name !== "put-entry" && changes.every(([, value]) => value === null);
+    return changedNothing || isRevision(output) ? null : `${name} answers its revision, a whole number from 1`;
   }
   const remark = misfit(output, answer);
   return remark === null

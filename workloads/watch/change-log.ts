@@ -188,14 +188,11 @@ export class ChangeLog {
     let names: string[] = [];
     /** Moves the watcher to a revision, and finds a change that it has passed over. */
     const pass = (to: number): Mistake | null => {
-      const open = watcher.nextRevision - Math.sign(names.length);
-      for (
-        let at = this.#placeOf(open), change;
-        (change = this.changes[at]) !== undefined && change.revision < to;
-        at++
-      )
-        for (const { seen } of change.entries)
-          if (!(seen.revision === open && names.includes(seen.name)) && covers(watcher, seen.name))
+      // The newest revision of this answer may have further entries than those in `names`.
+      const first = names.length > 0 ? watcher.nextRevision - 1 : watcher.nextRevision;
+      for (let at = this.#placeOf(first); (this.changes[at]?.revision ?? to) < to; at++)
+        for (const { seen } of this.changes[at]?.entries ?? [])
+          if (!(seen.revision === first && names.includes(seen.name)) && covers(watcher, seen.name))
             return { kind: "missed event", opened, before, by, missed: seen };
       names = [];
       watcher.nextRevision = Math.max(watcher.nextRevision, to);
@@ -205,19 +202,16 @@ export class ChangeLog {
       const event = { revision, name, value, by };
       const { last } = watcher;
       const previous = watcher.progress ?? last;
-      const isFurther = names.length > 0 && revision === last?.revision && !names.includes(name);
+      const isSameRevision = names.length > 0 && revision === last?.revision && !names.includes(name);
       if (!covers(watcher, name)) return { kind: "unwatched event", opened, before: previous, received: event };
       // The rest of a revision that an earlier answer has begun. Its delivery finds that answer.
       const isRest =
         revision === last?.revision && revision >= watcher.unbrokenFrom && this.#entryOf(event) === undefined;
-      if (revision < watcher.nextRevision && !isFurther && !isRest)
-        return {
-          kind: previous === null ? "early event" : "watch goes back",
-          opened,
-          before: previous,
-          received: event,
-        };
-      const mistake = this.#deliver(event, told, timeNs) ?? (isFurther ? null : pass(revision));
+      if (revision < watcher.nextRevision && !isSameRevision && !isRest) {
+        const kind = previous === null ? "early event" : "watch goes back";
+        return { kind, opened, before: previous, received: event };
+      }
+      const mistake = this.#deliver(event, told, timeNs) ?? (isSameRevision ? null : pass(revision));
       if (mistake !== null) return mistake;
       names.push(name);
       watcher.last = event;
@@ -236,7 +230,7 @@ export class ChangeLog {
     return mistake;
   }
 
-  /** Takes the word of a watcher for its place. But one without a start must get each write that began after it was open. */
+  /** Lets a watcher go on at the revision that it shows. But one without a start must get each write that began after it was open. */
   #resume(watcher: Watcher, revision: number): void {
     const openNs = watcher.opened.returnNs ?? Infinity;
     const due = watcher.isBroken ? undefined : this.changes.find(({ write }) => (write?.callNs ?? -Infinity) > openNs);

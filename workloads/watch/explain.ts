@@ -12,7 +12,7 @@ import {
 import type { Events } from "../../cluster/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
 import type { WatcherInput } from "./calls.js";
-import type { Mistake, Observation, Received } from "./mistakes.js";
+import type { MissedEvent, Mistake, Observation, Received, WrongPrevious } from "./mistakes.js";
 
 type Row = SideBySide["rows"][number];
 
@@ -28,13 +28,11 @@ const changeOf = ({ name, value }: Observation): string =>
   value === null ? `delete of ${name}` : `put of ${name} = ${show(value)}`;
 const nameOf = (one: Received): string =>
   `${"name" in one ? "" : "a progress notification for "}revision ${one.revision}`;
+const textOf = ({ name, value }: Observation): string =>
+  value === null ? `delete ${name}` : `${name} = ${show(value)}`;
 const cellOf = (seen: Received, mark?: Cell["mark"]): Cell => ({
   title: `revision ${seen.revision}`,
-  text: !("name" in seen)
-    ? "progress"
-    : seen.value === null
-      ? `delete ${seen.name}`
-      : `${seen.name} = ${show(seen.value)}`,
+  text: "name" in seen ? textOf(seen) : "progress",
   ...(mark === undefined ? {} : { mark }),
 });
 const missingCell = (missed: Observation): Cell => ({ ...cellOf(missed, "missing"), text: "not received" });
@@ -77,7 +75,7 @@ class Narrator {
   }
 
   /** Finds what the answer showed on both sides of the missed change. */
-  #ofMissed({ opened, before, by, missed }: Mistake & { kind: "missed event" }): Description {
+  #ofMissed({ opened, before, by, missed }: MissedEvent): Description {
     const { events, progress } = this.at(by).output as Events;
     const shown = events.map(([revision, name, value]) => ({ revision, name, value, by }));
     const next = shown.findIndex(({ revision }) => revision > missed.revision);
@@ -111,11 +109,7 @@ class Narrator {
     };
   }
 
-  #ofPrevious({
-    event,
-    told: { previous, created },
-    against,
-  }: Mistake & { kind: "wrong previous value" }): Description {
+  #ofPrevious({ event, told: { previous, created }, against }: WrongPrevious): Description {
     const claims = [
       ...(previous == null ? [] : [`replaced ${show(previous[1])} of revision ${previous[0]}`]),
       ...(created == null ? [] : [created ? "created the entry" : "found the entry"]),

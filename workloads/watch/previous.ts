@@ -13,6 +13,7 @@ export function wrongPrevious(changeLog: ChangeLog): Mistake | null {
     for (const [name, value] of write?.changes ?? []) {
       if (value !== null || write?.seen == null || entries.some(({ seen }) => seen.name === name)) continue;
       const deleted = { ...write.seen, name, value };
+      // The entry certainly existed if no put could have created it here.
       const hasExisted = contradiction(changeLog, deleted, { created: true }, lastOf.get(name) ?? null) !== undefined;
       const mistake = hasExisted ? changeLog.addEntry(change, deleted) : null;
       if (mistake !== null) return mistake;
@@ -29,7 +30,7 @@ export function wrongPrevious(changeLog: ChangeLog): Mistake | null {
   return null;
 }
 
-/** `last` is the newest known change of the entry before the event. Undefined: the event may be right. */
+/** Returns `last`, the newest known change of the entry before the event, if the event contradicts it. Else undefined. */
 function contradiction(
   changeLog: ChangeLog,
   { name, revision }: Observation,
