@@ -1,7 +1,7 @@
 // Whether polls could have found the messages of transactions that they do not show. Jepsen ends a
 // test with final polls: after the last send, consumers go back to the beginning of all logs.
 import { endOf, grouped, nodeOf, sequencesOf, show, type Recorded, type UnknownReason } from "../../checker/index.js";
-import { plural, type LogBatch, type Operation } from "../../history/index.js";
+import { plural, type Operation } from "../../history/index.js";
 import { patienceNs } from "./coverage.js";
 import { isPolled, type Log } from "./log.js";
 import type { Logs } from "./logs.js";
@@ -38,7 +38,7 @@ export function judgeUnplaced(logs: Logs): void {
 
 /** A consumer in the final polls. */
 interface Reader {
-  readonly keys: readonly string[];
+  readonly keys: ReadonlySet<string>;
   /** By log: the highest offset that it got. */
   readonly reached: Map<Log, number>;
   readonly isAfterSeek: boolean;
@@ -59,17 +59,17 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   const quietNs = sends.reduce((last, one) => Math.max(last, one.returnNs ?? one.callNs), fault?.time ?? 0);
   // Only a few seconds of the wait may come before a consumer's start or its last message.
   const waitOf = ({ empty, activeNs }: Reader) => (empty?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
-  const late = logs.transactions.filter((one) => one.callNs > quietNs && answerOf(one).batches.length > 0);
+  const latePolls = logs.transactions.filter(({ callNs }) => callNs > quietNs).flatMap(endsOfBatches);
+  const late = grouped(latePolls, ({ key }) => logs.logOf(key));
   const undecided = grouped(logs.transactions.flatMap(undecidedIn(logs)), ({ key }) => logs.logOf(key));
   const hasTransactions = logs.transactions.some(({ input }) => Array.isArray(input) && input.length > 1);
+  const hasSeek = readers.some((one) => one.isAfterSeek);
   const unknown: UnknownReason[] = [];
   let unread = 0;
   for (const log of logs.all) {
     const reached = readers.reduce((max, one) => Math.max(max, one.reached.get(log) ?? -1), -1);
     const tail = log.records.slice(log.placeOf(reached + 1));
-    unread += tail.filter((record) =>
-      isPolled(record) ? readers.some((one) => one.isAfterSeek) : !record.isAcknowledged,
-    ).length;
+    unread += tail.filter((record) => (isPolled(record) ? hasSeek : !record.isAcknowledged)).length;
     unread += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
     // No open transaction hides a message that an earlier poll showed.
     const [record, unplaced] = [tail.find(isPolled) ?? tail[0], log.unplaced[0]];
@@ -84,11 +84,10 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
       return mayBeOpen || reader.reached.size === 0 ? patienceNs : 0;
     };
     // A consumer has not come to the end of the log if another is further, or if a later poll shows that there is more.
-    const isFurther = ({ key, pairs }: LogBatch): boolean => key === log.key && (pairs.at(-1)?.[0] ?? -1) > reached;
-    const further = late.findLast((poll) => answerOf(poll).batches.some(isFurther));
+    const further = late.get(log)?.findLast(({ last }) => last > reached);
     const sinceNs = Math.max(further?.callNs ?? 0, record === undefined ? (unplaced?.doneNs ?? 0) : 0);
     const [reader] = readers
-      .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.includes(String(log.key)))
+      .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.has(String(log.key)))
       .filter((one) => (one.reached.get(log) ?? -1) === reached && (one.isAfterSeek || one.reached.size > 0))
       .toSorted((one, other) => waitOf(other) - neededOf(other) - (waitOf(one) - neededOf(one)));
     if (reader?.empty == null) continue;
@@ -111,6 +110,10 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   return { warnings: unread === 0 ? [] : [warning], unknown: unknown.slice(0, 1) };
 }
 
+/** How far an operation has polled each log. */
+const endsOfBatches = (poll: Operation) =>
+  answerOf(poll).batches.map(({ key, pairs }) => ({ key, last: pairs.at(-1)?.[0] ?? -1, callNs: poll.callNs }));
+
 /** The sends of a transaction that may still be open. Even an abort may not have reached the log. */
 const undecidedIn = (logs: Logs) => (transaction: Operation) => {
   const sends = transaction.outcome === "ok" ? [] : sendsOf(transaction);
@@ -123,7 +126,8 @@ function readersOf(logs: Logs): readonly Reader[] {
   for (const poll of logs.transactions) {
     const { finalKeys: keys, isAfterSeek = false, batches } = answerOf(poll);
     if (keys !== undefined && keys.length > 0) {
-      const reader = { keys, reached: new Map<Log, number>(), isAfterSeek, activeNs: poll.callNs, empty: null };
+      const [reached, activeNs] = [new Map<Log, number>(), poll.callNs];
+      const reader = { keys: new Set(keys), reached, isAfterSeek, activeNs, empty: null };
       current.set(poll.process, reader);
       readers.push(reader);
     }
