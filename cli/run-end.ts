@@ -68,7 +68,8 @@ function violationLines(
   const [first, ...others] = verdict.violations;
   const isolation = isolationOf(verdict);
   const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
-  const more = others.length === 0 ? "" : ` And ${others.length} more.`;
+  const more =
+    others.length === 0 ? "" : `${first?.sentence.endsWith(".") === true ? "" : "."} And ${others.length} more.`;
   const folder = quoted(directory);
   // The messages of a node explain its mistakes, and its log explains a crash.
   const isTraced = isSimulated || (source?.tracesMessages && first?.class !== "crash");

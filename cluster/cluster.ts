@@ -129,6 +129,8 @@ export type ClusterEvent =
       readonly isException?: true;
       readonly unknown?: UnknownEnd;
     }
+  /** A supervisor in the node has replaced a server that ended by itself. Only the supervisor knows the exit code. */
+  | { readonly type: "server-replaced"; readonly node: NodeName; readonly server: string }
   | { readonly type: "proxy-died"; readonly detail: string }
   /** `endsRun`: the machine has failed, or a client if `cause` says so. Later events say nothing about the system. */
   | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }

@@ -66,3 +66,9 @@ test("a job that has finished may fail when Minos starts it again", () => {
   expect([end(1), end(0), end(1)]).toMatchObject([{ expected: false }, { expected: true }, { expected: true }]);
   expect(exits.isFinishedJob(node)).toBe(true);
 });
+
+test("a replaced server is reported only if Minos gave it no reason to end", () => {
+  const replaced = { type: "server-replaced", node, server: "db" } as const;
+  expect(judged(replaced, { cause: "interceptor" })).toEqual([]);
+  expect(judged(replaced, { cause: "interceptor", until: () => true })).toEqual([replaced]);
+});

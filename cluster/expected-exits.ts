@@ -50,16 +50,19 @@ export class ExpectedExits {
     this.#sources.push(source);
   }
 
+  #rulesInForce(node: NodeName): readonly ExitRule[] {
+    return causes.flatMap((cause) => this.#rules.get(node)?.[cause] ?? []).filter((one) => one.until?.() !== true);
+  }
+
   /** Returns the events to report for one that was observed. Each end that is left is a crash, unless it is `expected` or `unknown`. */
   judge(event: ClusterEvent): readonly ClusterEvent[] {
     if (event.type === "started") this.#starts.set(event.node, (this.#starts.get(event.node) ?? 0) + 1);
     if (event.type === "proxy-died" || (event.type === "error" && event.endsRun === true && event.cause === undefined))
       this.#run.failure ??= { cause: "test-failed", why: `the test itself had failed: ${event.detail.split("\n")[0]}` };
+    if (event.type === "server-replaced" && this.#rulesInForce(event.node).length > 0) return [];
     if (event.type !== "panic" && (event.type !== "exited" || event.expected)) return [event];
     const { node } = event;
-    const rule = causes
-      .map((cause) => this.#rules.get(node)?.[cause])
-      .find((one) => one !== undefined && one.until?.() !== true && one.allows?.(event) !== false);
+    const rule = this.#rulesInForce(node).find((one) => one.allows?.(event) !== false);
     const evidence: Evidence = { ...this.#run, hasReason: rule !== undefined };
     for (const source of this.#sources) Object.assign(evidence, source(node));
     const judged = judgeEnd(event, evidence);

@@ -31,6 +31,8 @@ export function meaningOf({ valid, unknown, counts, checkers, summary, strength 
   const [first] = unknown;
   if (first?.cause === "client-broke-contract" && valid === "unknown")
     return "The client broke its contract: the run says nothing about the system.";
+  if (first?.cause === "answered-while-down" && valid === "unknown")
+    return "The clients do not talk to these nodes: the run says nothing about them.";
   if (valid !== true) return first === undefined ? summary : meanings[first.code];
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
   const on = keys === 0 ? "" : ` on ${keys} ${keys === 1 ? "key" : "keys"}`;

@@ -50,6 +50,8 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     }
     case "output":
       return { type: "runner", what: "note", detail: event.line };
+    case "server-replaced":
+      return { type: "runner", what: "note", detail: { replaced: event.server, node: event.node } };
     case "proxy-died":
       return { type: "runner", what: "proxy-died", detail: event.detail };
     case "notice": {

@@ -97,7 +97,7 @@ export class Recording {
     if (!this.isOn) return;
     if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
     if (event.type === "exited" && !event.expected)
-      this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
+      this.note(`${event.node} exited by itself (${event.signal ?? `code ${event.code}`})`);
     if ("unknown" in event && event.unknown !== undefined && isMachineFailure(event.unknown)) {
       // A run goes on after a violation, and would then blame the node for its absence.
       if (this.endedByViolation) this.#cutShort = null;

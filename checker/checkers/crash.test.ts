@@ -27,3 +27,12 @@ test("an unknown end is one reason for each node and cause, also if a file names
   const { valid, unknown } = checkCrashes(ends);
   expect([valid, ...unknown.map(({ cause }) => cause)]).toEqual(["unknown", "disk-full", "test-failed"]);
 });
+
+test("a server that a supervisor has replaced is a warning, unless a crash explains it", () => {
+  const replaced: HistoryEvent = { type: "runner", time: 1e9, what: "note", detail: { replaced: "db", node: "n1" } };
+  expect(checkCrashes([replaced, replaced])).toMatchObject({
+    valid: true,
+    warnings: [expect.stringMatching(/in n1 \(db\) ended by itself.* 2 times/)],
+  });
+  expect(checkCrashes([replaced, exited({ code: 1 })]).warnings).toBeUndefined();
+});

@@ -2,6 +2,7 @@
 import type { HistoryEvent, JsonValue, NodeEvent } from "../../history/index.js";
 import { seconds } from "../explain/moments.js";
 import { causeOf, unknownReason, type Cause } from "../common/causes.js";
+import { startOfPhase } from "../common/events.js";
 import { fieldOf, listOf } from "../common/values.js";
 import {
   resultOf,
@@ -40,7 +41,22 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
     const sentence = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
     if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, sentence));
   }
-  return resultOf("crash", violations, undefined, [...unknown.values()]);
+  const result = resultOf("crash", violations, undefined, [...unknown.values()]);
+  const warnings = violations.length > 0 ? [] : hiddenEnds(events);
+  return warnings.length === 0 ? result : { ...result, warnings };
+}
+
+/** Warns of servers that a supervisor has replaced. Start scripts do that too, so the boot does not count. */
+function hiddenEnds(events: readonly HistoryEvent[]): readonly string[] {
+  const loadNs = startOfPhase(events, "load") ?? 0;
+  const ends = events.flatMap((one) =>
+    one.type === "runner" && one.time >= loadNs && fieldOf(one.detail, "replaced") !== undefined ? one : [],
+  );
+  return ends.slice(0, 1).map(({ time, detail }) => {
+    const [program, node] = ["replaced", "node"].map((name) => quoted(fieldOf(detail, name)));
+    const more = ends.length > 1 ? ` Servers were replaced ${ends.length} times in all.` : "";
+    return `A server in ${node} (${program}) ended by itself, and was replaced at ${seconds(time)}.${more} A supervisor hides the exit code, so this may be a crash: read the node's log, or start the server without its supervisor.`;
+  });
 }
 
 /** What may have kept a correct node from serving although no fault asked for it, such as a full disk. */

@@ -171,7 +171,7 @@ export const causes = {
     "vacuous",
     "each fault came before the first write or after the last read, or hit a node, link or disk that did no work",
     "let the node keep its data in its volume or data directory, and aim the faults at nodes that do the work, " +
-      "between a write and a read (docs/verdict.md#what-a-run-has-tested)",
+      "between a write and a read; list sidecars and jobs in `x-minos.exclude` (docs/verdict.md#what-a-run-has-tested)",
   ],
   "node-serves-little": [
     "weak",

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LogFollower, readTail, tailLines } from "./log-follower.js";
+import { steadyUnixMs } from "./log-times.js";
 
 const untroubled = (detail: string) => expect.fail(detail);
 let directory = "";
@@ -110,4 +111,18 @@ test("an exit has the lines and the panic of its own life only", async () => {
   await follower.endLife((one) => said.push(one));
   expect(said).toMatchObject([{ logTail: panic.trim().split("\n"), panic: { line: "panic: bad" } }]);
   await follower.stop();
+});
+
+test.for([
+  ["python", 1_500, ["KeyError: 3"]],
+  ["python", 10_000, []],
+  ["python", -1_000, []],
+  ["postgres", 1_500, []],
+] as const)("if %s ends %d ms after a traceback and is replaced, the panics are %j", async ([program, ms, lines]) => {
+  const seen: string[] = [];
+  const follower = new LogFollower(log, [], (line) => seen.push(line), untroubled);
+  appendFileSync(log, 'Traceback (most recent call last):\n  File "a.py"\nKeyError: 3\n');
+  await follower.stop();
+  follower.reportReplaced({ program, atMs: steadyUnixMs() + ms });
+  expect(seen).toEqual(lines);
 });

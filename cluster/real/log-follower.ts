@@ -105,6 +105,7 @@ export class LogFollower {
   async beginLife(): Promise<void> {
     await this.finishLine();
     this.reportPanic();
+    this.#panics.outlived = undefined;
     [this.#lifeOffset, this.#reports, this.#requestedEnd, this.#recent] = [this.#offset, 0, null, []];
     try {
       if (this.#offset > 0)
@@ -141,6 +142,15 @@ export class LogFollower {
     const panic = this.#panics.find((program) => this.#requestedEnd === null && this.hasEnded(program));
     if (panic === undefined || this.#requestedEnd === "out-of-memory" || this.#matchesCrashPattern(panic.line)) return;
     if (this.#reports++ < maxReports) this.onMatch(panic.line, panic.isException);
+  }
+
+  /** Reports a panic after which a server took a while to end. False: Minos itself is ending the node. */
+  reportReplaced({ program, atMs }: { readonly program: string; readonly atMs: number }): boolean {
+    if (this.#requestedEnd !== null) return false;
+    const panic = this.#panics.outlived;
+    if (panic?.endOf.test(program) === true && panic.atMs <= atMs && atMs - panic.atMs < recentMs)
+      this.onMatch(panic.line, panic.isException);
+    return true;
   }
 
   /** `search` ignores the state that a /g pattern would carry from line to line. */

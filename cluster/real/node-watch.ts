@@ -1,6 +1,6 @@
 // Gathers evidence while a real node runs, because it is gone by the time of the node's end: a disk
 // may be free again, and a supervisor may have replaced a process.
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import type { NodeName } from "../names.js";
@@ -34,6 +34,8 @@ export class NodeWatch {
   /** The programs of the processes that listen on a TCP port, by pid. */
   readonly #servers = new Map<number, string>();
   #ended: { readonly program: string; readonly atMs: number }[] = [];
+  /** When the last server of a program ended, until another replaces it. The end of one worker of several is normal. */
+  readonly #missing = new Map<string, number>();
   #pids: readonly number[] = [];
   #hasListened: boolean | undefined;
   #fullDisk: string | undefined;
@@ -65,6 +67,7 @@ export class NodeWatch {
     if (event.type !== "started" && event.type !== "exited") return;
     this.#stopPolling();
     this.#servers.clear();
+    this.#missing.clear();
     this.#ended = [];
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
@@ -122,9 +125,19 @@ export class NodeWatch {
     const listening = listeningSockets(programs[0][0]);
     for (const [pid, program] of programs) {
       const held = socketInodes(pid);
-      if (listening.some(({ inode }) => held.has(inode))) this.#servers.set(pid, program);
+      if (listening.some(({ inode }) => held.has(inode))) this.#addServer(pid, program);
     }
     this.#hasListened ||= this.#servers.size > 0;
+  }
+
+  #addServer(pid: number, program: string): void {
+    const { node, emit } = this.options;
+    this.#recentlyEnded();
+    this.#servers.set(pid, program);
+    const atMs = this.#missing.get(program);
+    this.#missing.delete(program);
+    if (atMs !== undefined && this.log.reportReplaced({ program, atMs }))
+      emit({ type: "server-replaced", node, server: basename(program) });
   }
 
   #recentlyEnded() {
@@ -133,6 +146,7 @@ export class NodeWatch {
       if (isAlive(pid)) continue;
       this.#servers.delete(pid);
       this.#ended.push({ program, atMs: nowMs });
+      if (![...this.#servers.values()].includes(program)) this.#missing.set(program, nowMs);
       this.#due = { ...this.#due, searchMs: 0, searchEveryMs: firstSearchMs };
     }
     return (this.#ended = this.#ended.filter(({ atMs }) => nowMs - atMs < recentMs));

@@ -48,6 +48,8 @@ test.for([
     "python",
     "KeyError: 1",
   ],
+  [python.replaceAll(/^/gm, "0|db  | "), "python", "KeyError: 3"],
+  [`10:00:01 db.1 | ${java}`, "java", "IllegalStateException"],
   ["Crash dump is being written to: erl_crash.dump...done", "/erts/beam.smp", "Crash dump"],
   ["thread 'tokio-runtime-worker' panicked at a.rs:1:1:", "/bin/db", "tokio"],
   ["0|db | panic: bad index", "/bin/db", "panic: bad index"],

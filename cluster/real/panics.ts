@@ -1,5 +1,6 @@
 // The default patterns: what runtimes, shells and supervisors print when a process dies of its own mistake.
 import type { Panic } from "../cluster.js";
+import { steadyUnixMs } from "./log-times.js";
 
 interface Pattern {
   /** Matches whole lines. The group `line`, or else the match, is what a verdict quotes. */
@@ -35,7 +36,10 @@ const patterns: readonly Pattern[] = [
 
 /** Each pattern has a line that this matches. It is all that an ordinary line costs. */
 const suspicious =
-  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|Traceback|^Exception in|^Unhandled|^SIG|^Node\.js|^Crash dump/;
+  /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|Traceback|Exception in|^Unhandled|^SIG|Node\.js v|^Crash dump/;
+
+/** What a supervisor such as pm2 puts before each line of an exception. Its width stays, also if it holds the time. */
+const prefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
 
 /** A program that gives up when it loses a connection has made no mistake. A variable named `connection` does not match. */
 const lostConnection =
@@ -51,6 +55,8 @@ export class PanicReader {
   #hasSuspect = false;
   /** A start script may print the end of an old log again. */
   readonly #known = new Set<string>();
+  /** The last panic whose server still ran, and which may yet end with it. */
+  outlived: (Panic & { readonly endOf: RegExp; readonly atMs: number }) | undefined;
 
   /** Returns true at the first line that may belong to a panic. Call `find` a moment later. */
   take(line: string): boolean {
@@ -68,14 +74,17 @@ export class PanicReader {
   /** The panic in the lines since the last call. `hasEnded` says whether a server with such a program has just ended. */
   find(hasEnded: (program: RegExp) => boolean): Panic | undefined {
     const text = this.#hasSuspect ? `${this.#lines.join("\n")}\n` : "";
+    const width = prefix.exec(text)?.[0].length;
+    const bare = width === undefined ? "" : `${this.#lines.map((line) => line.slice(width)).join("\n")}\n`;
     [this.#lines, this.#hasSuspect] = [[], false];
     for (const { text: pattern, endOf, isException = false } of patterns)
-      for (const match of [...text.matchAll(new RegExp(pattern, "gm"))].toReversed()) {
+      for (const match of [...(isException ? bare + text : text).matchAll(new RegExp(pattern, "gm"))].toReversed()) {
         const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");
         if (isException && lostConnection.test(line)) continue;
         const isCertain = endOf === undefined && !this.#known.has(line);
         if (this.#known.size < maxLines) this.#known.add(line);
         if (isCertain || hasEnded(endOf ?? anyProgram)) return { line, isCertain, isException };
+        this.outlived = { line, isCertain, isException, endOf: endOf ?? anyProgram, atMs: steadyUnixMs() };
       }
     return undefined;
   }

@@ -172,6 +172,7 @@ function troubleOf(event: ClusterEvent): readonly string[] {
       return [event.sentence];
     case "output":
     case "started":
+    case "server-replaced":
     case "notice":
       return [];
   }

@@ -16,7 +16,7 @@ interface Entry {
 export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
   "recovery-from-disk": {
     topic: "recovery from disk",
-    sentence: "Recovery from disk was not tested. That takes a node that is killed after it has stored a write.",
+    sentence: "Recovery from disk was not tested. That takes a kill of most replicas after they have stored a write.",
     isLoss: true,
   },
   "missing-fsyncs": {

@@ -67,12 +67,14 @@ export class Operations {
 
   /**
    * A write that was called from `sinceNs` on, and a read that would have shown its loss at the fault that began at `fromNs`.
-   * The read ends after the nodes begin to return at `backNs`, and no write since then can have replaced the value.
+   * The read ends after the nodes begin to return at `backNs`, and no write since then has replaced the value.
    */
   readThatShowsLoss(sinceNs: TimeNs, fromNs: TimeNs, backNs: TimeNs, counts: (key: JsonValue) => boolean) {
     const { history } = this;
     const [ruledOut, lastWriteOf] = [new Set<string>(), this.#lastWrites(sinceNs, backNs)];
     const lastOfShortSearch = history.calledBy(backNs) + shortSearch;
+    /** The inputs of the writes that may have replaced the value of each key. The read can show that none did. */
+    const later = new Map<string, Set<string>>();
     let ahead = history.calledBy(fromNs);
     for (const read of this.#acknowledged(fromNs, Infinity)) {
       if (++this.#searched > maxPasses * history.length && read.index > lastOfShortSearch) break;
@@ -83,12 +85,15 @@ export class Operations {
           history.outcome(ahead) === "fail" || history.completedNs(ahead) < backNs ? null : history.at(ahead);
         // A transaction reads a key before it replaces the value.
         if (other != null && other.index !== read.index)
-          for (const key of this.#keysReplaced(other)) ruledOut.add(canonical(key));
+          for (const key of this.#keysReplaced(other).map(canonical))
+            if (!ruledOut.has(key)) later.set(key, (later.get(key) ?? new Set<string>()).add(canonical(other.input)));
       }
       for (const key of this.#keysShown(read)) {
         if (ruledOut.has(canonical(key))) continue;
         const write = lastWriteOf(key);
-        if (write !== undefined && counts(key) && !this.#isDelivered(write, backNs)) return { write, read };
+        const [others, value] = [later.get(canonical(key)), canonical(write?.input ?? null)];
+        const isKept = others === undefined || (canonical(read.output) === value && !others.has(value));
+        if (write !== undefined && isKept && counts(key) && !this.#isDelivered(write, backNs)) return { write, read };
         ruledOut.add(canonical(key));
       }
       for (const key of this.#keysReplaced(read)) ruledOut.add(canonical(key));

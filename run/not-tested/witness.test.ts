@@ -204,9 +204,21 @@ test("a key that is overwritten before its next read shows no loss, but any othe
   expect(judged([put, cut(), operation("cas"), get]).ids).toContain("missing-fsyncs");
 });
 
-test("replicas that keep running hide a missing fsync", () => {
+test("a write after the cut hides no loss if the read still returns the value from before", () => {
+  const [other, seen] = [operation("put", { input: 2 }), (input: number) => operation("get", { input })];
+  const indeterminate: Step = (time, place) =>
+    other(time, place).map((event) => (event.type === "ok" ? { ...event, type: "info" } : event));
+  expect(judged([put, cut(), indeterminate, seen(1)]).ids).toContain("missing-fsyncs");
+  expect(judged([put, cut(), indeterminate, seen(2)]).ids).toEqual([]);
+  expect(judged([put, cut(), put, seen(1)]).ids).toEqual([]);
+});
+
+test("replicas that keep running hide a missing fsync, and a node that recovers nothing", () => {
   const nodes = ["n1", "n2", "n3"];
-  expect(judged([put, cut(), get], { nodes }).ids).toEqual(["recovery-from-disk"]);
+  expect(judged([put, cut(), get], { nodes }).ids).toEqual([]);
+  expect(judged([put, fault("kill"), get], { nodes })).toMatchObject({ ids: [], why: null });
+  expect(judged([put, fault("kill", ["n1", "n2"]), get], { nodes }).ids).toEqual(["recovery-from-disk"]);
+  expect(judged([put, fault("kill", ["n1"], null, null, get), get]).ids).toEqual([]);
   expect(judged([put, cut({ n1: 109 }, nodes), get], { nodes }).ids).toContain("missing-fsyncs");
 });
 

@@ -83,7 +83,8 @@ export class Witnesses {
     if (id === undefined || entriesOfFaults[id].isLoss !== true) return { write, read };
     const isCut = id === "missing-fsyncs";
     const sinceNs = isCut ? this.#unsyncedSinceNs(fault, node) : 0;
-    const needsNode = isCut ? this.#operations.keysThatNeedNodes(fault.confirmedOn ?? hitNs, backNs) : () => true;
+    const mayBeCached = isCut || id === "recovery-from-disk";
+    const needsNode = mayBeCached ? this.#operations.keysThatNeedNodes(fault.confirmedOn ?? hitNs, backNs) : () => true;
     const own = groups.find(({ members }) => members.some((member) => member === node))?.group;
     const counts = (key: JsonValue): boolean =>
       needsNode(key) && (own === undefined || groups.length === 1 || system.groupOfKey(key, groups) === own);
@@ -149,24 +150,25 @@ export class Witnesses {
       const hasEnded = this.#hasNodeEvent(node, "exited", fault);
       return hasFailed || hasEnded ? null : testedNothing(`nothing shows that a write of ${node} found its disk full`);
     }
-    return id === "missing-fsyncs" ? this.#whyNoLoss(fault, node) : null;
+    if (id === "recovery-from-disk") return this.#whyHidden(node, fault.targets);
+    if (id !== "missing-fsyncs") return null;
+    if (this.#specNumber(fault, "hang_ms") > 0) return { why: "a disk that hangs is synced first" };
+    if (!this.input.isVirtual && this.#diskOf(fault, node)?.isReadBack !== true)
+      return { why: `nothing shows that ${node} keeps its data on a disk that lost its power` };
+    const cut = fault.targets.filter((one) => this.#diskOf(fault, one)?.isReadBack !== false);
+    return this.#whyHidden(node, cut);
   }
 
-  /** Why a power cut may have taken nothing from the system, even if the node never syncs. */
-  #whyNoLoss(fault: FaultSpan, node: string): Miss | null {
-    const { system, groups, isVirtual } = this.input;
-    if (this.#specNumber(fault, "hang_ms") > 0) return { why: "a disk that hangs is synced first" };
-    if (!isVirtual && this.#diskOf(fault, node)?.isReadBack !== true)
-      return { why: `nothing shows that ${node} keeps its data on a disk that lost its power` };
+  /** A node that has lost data gets it back from its replicas, unless most of them were hit too. */
+  #whyHidden(node: string, hit: readonly string[]): Miss | null {
+    const { system, groups } = this.input;
     const members = groups.find((one) => one.members.some((name) => name === node))?.members ?? [];
     // Those of `routesTo` run one program, also if they start differently or get no faults.
     const alike = groups.length === 1 && system.routesTo?.some((one) => one === node) === true ? system.routesTo : [];
     const copies = [
       ...new Set([...members.filter((one) => serviceOf(system, one) === serviceOf(system, node)), ...alike]),
     ];
-    const intact = copies.filter(
-      (one) => !fault.targets.includes(one) || this.#diskOf(fault, one)?.isReadBack === false,
-    );
+    const intact = copies.filter((one) => !hit.includes(one));
     return 2 * intact.length < copies.length
       ? null
       : { why: `${intact.join(", ")} lost nothing, and may hide the loss` };

@@ -109,7 +109,9 @@ export const optionTable = {
     help: "do a rolling upgrade to this version, or to this image of a compose file; several versions are installed in turn, and --nemesis defaults to `upgrade` (docs/upgrades.md)",
   },
   settings: {
-    type: text("name=value", /^(?:(?:[\w-]+=[\w.+:/@-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/, "NAME=VALUE, or several with commas between them"),
+    type: text("name=value", /^(?:(?:[\w-]+=[\w.+:/@-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/, "NAME=VALUE, or several with commas between them; a value has only letters, digits and _.+:/@-, so pass any other in the environment",
+      // A refused value may be a secret, and may hold commas.
+      (given) => given.replace(/=.+(?=")/, "=…")),
     group: "System", flag: "set",
     help: "a setting of the system, or a compose variable; for a program, a setting of its network; repeat the option or use commas for several",
   },

@@ -99,8 +99,12 @@ export const choice = <const T extends string>(choices: readonly T[]): OptionTyp
 /** `on` or `off`. The flag alone means `on`. */
 export const onOrOff: OptionType<"on" | "off"> = { ...choice(["on", "off"]), bare: "on" };
 
-export function text(placeholder: string, pattern: RegExp, allowed: string): OptionType<string> {
-  const wrong = isNot(`valid; expected ${allowed}`);
+const asGiven = (given: string): string => given;
+
+/** `shown` gives what a refusal may quote of a text. */
+export function text(placeholder: string, pattern: RegExp, allowed: string, shown = asGiven): OptionType<string> {
+  const wrong = ({ input }: v.BaseIssue<unknown>): string =>
+    `${shown(JSON.stringify(input))} is not valid; expected ${allowed}`;
   return {
     placeholder,
     allowed,
