@@ -152,13 +152,7 @@ function* checkReading(
     if (!(error instanceof MalformedHistory)) throw error;
     return malformedResult(error);
   }
-  const totals = {
-    operations: operations.length,
-    keysJudged: 0,
-    operationsJudged: 0,
-    violations: 0,
-    configurations: 0,
-  };
+  const totals = { operationsJudged: 0, violations: 0, configurations: 0 };
   const onVisited = (configurations: number): void => void (totals.configurations += configurations);
   const initial = asJson(options.initial ?? initialOf(history));
   const budget = { ...options.budget, onVisited, isChosen: options.budget?.timeMs !== undefined };
@@ -169,11 +163,11 @@ function* checkReading(
       const step = judging.next();
       if (step.done === true) return step.value;
       const [result, keys] = step.value;
-      totals.keysJudged = judged.push(result);
+      const keysJudged = judged.push(result);
       totals.operationsJudged += result.keys[0]?.operations ?? 0;
       totals.violations += result.violations.length;
-      options.onProgress?.({ keys, ...totals });
-      if (totals.keysJudged === keys) continue;
+      options.onProgress?.({ keys, keysJudged, operations: operations.length, ...totals });
+      if (keysJudged === keys) continue;
       if (performance.now() - beganMs > sliceMs) return "more";
       signal?.throwIfAborted();
     }

@@ -29,7 +29,7 @@ export * from "./secrets.js";
 export * from "./sink.js";
 export { History } from "./table/history.js";
 export { IntList } from "./table/int-list.js";
-export { hasOne, listed, Picked, those, type Sequence } from "./table/sequence.js";
+export { hasOne, itemAt, listed, Picked, those, type Sequence } from "./table/sequence.js";
 export { ReasonTally, type CountedReason } from "./tally.js";
 export { TransactionHistoryBuilder } from "./transactions/builder.js";
 export { grown } from "./transactions/column.js";

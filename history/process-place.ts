@@ -11,7 +11,7 @@ function orEmpty(read: () => string): string {
   }
 }
 
-const briefly = (text: string, length: number): string =>
+const shortHash = (text: string, length: number): string =>
   createHash("sha256").update(text).digest("hex").slice(0, length);
 
 /** The number of a process's PID namespace. Empty if it is hidden, or if the system has no namespaces. */
@@ -27,8 +27,8 @@ let place: string | undefined;
 export function placeOfProcess(): string {
   const read = (path: string): string => orEmpty(() => readFileSync(path, "utf8"));
   return (place ??= [
-    briefly(`${hostname()} ${read("/etc/machine-id")}`, 8),
+    shortHash(`${hostname()} ${read("/etc/machine-id")}`, 8),
     pidNamespaceOf("self"),
-    briefly(read("/proc/self/timens_offsets"), 4),
+    shortHash(read("/proc/self/timens_offsets"), 4),
   ].join("_"));
 }

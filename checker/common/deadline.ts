@@ -1,4 +1,4 @@
-// The one deadline of a check. Each `Budget` that is made during the check ends with it, whoever
+// A check has one deadline. Each `Budget` that is made during the check ends with it, whoever
 // makes it: an engine, an explanation, the verifier, or a measure of test strength. Code that asks
 // no budget, such as a user's model in an endless loop, is stopped from outside a little later.
 import { createContext, Script, type Context } from "node:vm";
@@ -40,7 +40,7 @@ export class Deadline {
     return this.during(() => (timeout < 2 ** 31 ? stoppable(work, { timeout }) : work()));
   }
 
-  /** Why there is no result after `enforced` has returned null. */
+  /** The reason for an unknown result after `enforced` has returned null. */
   missedBy(who: string): { readonly code: "budget"; readonly sentence: string } {
     const sentence = `${who} did not end within the time limit of ${Math.round(this.timeMs ?? 0)} ms, and was stopped`;
     return { code: "budget", sentence };

@@ -4,7 +4,7 @@
 // ambiguous. A class needs claims that are true of the history in any case. Without them, the class
 // is "wrong answer". Writes and comparisons weigh more than reads, because the system itself orders
 // them.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { canonical, fieldOf } from "../common/values.js";
 import type { ViolationClass } from "../common/verdict.js";
@@ -115,9 +115,7 @@ class Finder {
   }
 
   #at({ position }: RegisterOperation): Operation {
-    const operation = this.#evidence.operations[position];
-    if (operation === undefined) throw new Error(`invariant: no operation at ${position}`);
-    return operation;
+    return itemAt(this.#evidence.operations, position);
   }
 
   #index(one: RegisterOperation): number {

@@ -1,5 +1,5 @@
 // Finds the core, the class and the claims of a register's violation.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { Contradiction } from "../engines/register/columns.js";
@@ -93,11 +93,11 @@ function explainPart(
   const { classified, logClaims } = classifyWithLog(
     classify(evidence),
     logEvidence,
-    operationAt(operations, witness.position),
+    itemAt(operations, witness.position),
   );
   const { class: name, culprit, claims } = classified;
   return {
-    ...violationOf(input, name, operationAt(operations, culprit.position), [...claims, ...logClaims], core),
+    ...violationOf(input, name, itemAt(operations, culprit.position), [...claims, ...logClaims], core),
     ...(logClaims.length === 0 ? {} : { evidence: "decided-log" as const }),
     // The culprit may have returned before the violation became certain.
     timeNs: Math.max(last.return, culprit.return),
@@ -159,7 +159,7 @@ function violationOf(
     checker: "linearizability",
     claims,
     key,
-    operations: core.positions.map((position) => operationAt(operations, position).index),
+    operations: core.positions.map((position) => itemAt(operations, position).index),
     certificate: { kind: "core", context: core.context, minimal: core.minimal, verified: false },
     culprit: culprit.index,
     timeNs: culprit.returnNs,
@@ -180,12 +180,6 @@ function fingerprintOf(name: ViolationClass, culprit: string): string {
 /** Classes that are about what was answered, rather than about what became of a write. */
 const mentions: ReadonlySet<ViolationClass> = new Set(["value from nowhere", "read of a failed write", "wrong answer"]);
 
-function operationAt(operations: readonly Operation[], position: number): Operation {
-  const operation = operations[position];
-  if (operation === undefined) throw new Error(`invariant: no operation at ${position}`);
-  return operation;
-}
-
 /** The positions of all operations that did not fail. */
 function happened(operations: readonly Operation[]): readonly number[] {
   return operations.flatMap(({ outcome }, position) => (outcome === "fail" ? [] : [position]));
@@ -193,7 +187,7 @@ function happened(operations: readonly Operation[]): readonly number[] {
 
 /** One answer that no state at all can give: a mismatch that saw what it expected. */
 function selfContradiction(input: ExplainInput, positions: readonly number[]): UndescribedViolation {
-  const culprit = operationAt(input.operations, positions[0] ?? -1);
+  const culprit = itemAt(input.operations, positions[0] ?? -1);
   const claims: readonly Claim[] = [
     { says: "answer", operation: culprit.index },
     { says: "contradicts itself", operation: culprit.index },
@@ -203,7 +197,7 @@ function selfContradiction(input: ExplainInput, positions: readonly number[]): U
 
 /** The violation to report if the budget for explaining ran out. */
 function unexplained({ key, operations }: ExplainInput): UndescribedViolation {
-  const kept = happened(operations).map((position) => operationAt(operations, position).index);
+  const kept = happened(operations).map((position) => itemAt(operations, position).index);
   return {
     class: "wrong answer",
     checker: "linearizability",

@@ -35,6 +35,13 @@ export function* itemsOf<Item>(items: Pick<Sequence<Item>, "length" | "at">): Ge
   }
 }
 
+/** The item at a place that must exist. */
+export function itemAt<Item>(items: Sequence<Item>, place: number): Item {
+  const item = place < 0 ? undefined : items.at(place);
+  if (item === undefined) throw new Error(`invariant: a sequence of ${items.length} items has none at ${place}`);
+  return item;
+}
+
 /** All items in memory. An array is not copied. */
 export function listed<Item>(items: Sequence<Item>): readonly Item[] {
   if (Array.isArray(items)) return items as readonly Item[];

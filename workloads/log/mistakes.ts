@@ -1,7 +1,7 @@
 // The sentence and the picture of each mistake. One mistake repeats all through a run, so only one
 // example is kept.
 import { endOf, nodeOf, show, violationAt, type SideBySide, type Violation } from "../../checker/index.js";
-import type { Operation, Sequence } from "../../history/index.js";
+import { itemAt, type Operation, type Sequence } from "../../history/index.js";
 import type { Dependency } from "./cycles.js";
 import type { Log, Observation, Unplaced } from "./log.js";
 import { asReceived, batchIn, byOffset } from "./picture.js";
@@ -164,9 +164,7 @@ export class Mistakes {
   }
 
   at(index: number): Operation {
-    const operation = this.operations.at(index);
-    if (operation === undefined) throw new Error(`invariant: the history has no operation ${index}`);
-    return operation;
+    return itemAt(this.operations, index);
   }
 
   #said(log: Log, { offset, value, by }: Observation): string {

@@ -10,7 +10,7 @@ import {
   type Violation,
 } from "../../checker/index.js";
 import type { Events } from "../../cluster/index.js";
-import type { Operation, Sequence } from "../../history/index.js";
+import { itemAt, type Operation, type Sequence } from "../../history/index.js";
 import type { WatcherInput } from "./calls.js";
 import type { MissedEvent, Mistake, Observation, Received, WrongPrevious } from "./mistakes.js";
 
@@ -41,9 +41,7 @@ class Narrator {
   constructor(private readonly operations: Sequence<Operation>) {}
 
   at(index: number): Operation {
-    const operation = this.operations.at(index);
-    if (operation === undefined) throw new Error(`invariant: operation ${index} exists`);
-    return operation;
+    return itemAt(this.operations, index);
   }
 
   tell(mistake: Mistake): Description {
