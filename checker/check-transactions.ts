@@ -107,7 +107,7 @@ export async function checkTransactions(
   for (;;) {
     const step = deadline.enforced(() => judging.next());
     if (step === null) return unusableResult(options, deadline.missedBy("the check"));
-    if (step.done === true) return withUnjudged(step.value, given);
+    if (step.done === true) return withUnjudged(step.value, given, options);
     const levelsDecided = isolationLevels.filter((level) => step.value[level] !== "unknown").length;
     onProgress?.({ transactions: history.count, levels: isolationLevels.length, levelsDecided, configurations });
     await setImmediate();
@@ -115,9 +115,12 @@ export async function checkTransactions(
   }
 }
 
-function withUnjudged(result: TransactionResult, given: GivenTransactions): TransactionResult {
+function withUnjudged(result: TransactionResult, given: GivenTransactions, asked: TransactionOptions) {
   const records = isRecorded(given) ? given.map((one) => ({ ...one, function: "txn", steps: undefined })) : given;
-  return Array.isArray(records) ? withWarnings(result, unjudgedIn(records, "item").warnings) : result;
+  const { warnings, ambiguity } = unjudgedIn(Array.isArray(records) ? records : [], "item");
+  const sentence = ("ambiguity" in given ? given.ambiguity : ambiguity)?.problem;
+  if (result.valid === false && sentence !== undefined) return unusableResult(asked, { code: "malformed", sentence });
+  return withWarnings(result, warnings);
 }
 
 function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactionsOptions): TransactionHistory {
@@ -143,7 +146,7 @@ function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactio
   const operations = operationsIn(history);
   const first = initial ?? initialOf(history);
   requireJson(first, "the initial value");
-  if ("ambiguity" in given) throw new MalformedHistory(given.ambiguity.problem);
+  if ("ambiguity" in given && given.ambiguity.other !== undefined) throw new MalformedHistory(given.ambiguity.problem);
   return transactionsOf(operations, {
     time,
     initial: first,

@@ -12,7 +12,7 @@ export type { Cell, SideBySide } from "./common/side-by-side.js";
 export { endOf, nodeOf, seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
 export { growingRun, sequencesOf } from "./common/packed-run.js";
-export { isCalledIn, startOfPhase } from "./common/events.js";
+export { isCalledIn, startOfPhase, unhealedFault } from "./common/events.js";
 export { isCrash } from "./checkers/crash.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { answers as describeAnswers } from "./explain/describe-claims.js";

@@ -39,7 +39,7 @@ test.each<readonly [options: string, message: string, code: number, steps: reado
   ["total-queue", "1 duplicated", 0, ["enqueue|7", "dequeue|nil|7", "drain|nil|[7]"]],
   ["total-queue", "only 1 of its 2 acknowledged copies", 1, ["enqueue|7", "enqueue|7", "drain|nil|[7]"]],
   ["total-queue", "Jepsen counts as lost (2)", 2, ["enqueue|7", "enqueue|8", "drain|nil|nil|info"]],
-  ["total-queue", "end the test with a drain", 2, ["enqueue|7"]],
+  ["total-queue", "end the test with final reads or a drain", 2, ["enqueue|7"]],
   ["total-queue", "no dequeue returned it", 1, ["enqueue|7", "drain|nil|[]"]],
   ["bank", "no read shows balances", 2, ["read|nil|{}", transfer, "read|nil|{}"]],
   ["bank", "after a successful transfer", 2, ["read|nil|[5 5]", `${transfer}|nil|info`, "read|nil|[5 5]"]],

@@ -75,6 +75,17 @@ test("a weak run is unknown, unless the user asks another question", async () =>
   expect([verdict.valid, (await checked(text, "--model", "kv")).valid]).toEqual(["unknown", true]);
 });
 
+test.for([builtIn.register, builtIn.listAppend])(
+  "the history.edn of an unknown run of $name is not valid",
+  async (workload) => {
+    const weak = { ...baseTest, workload, floors: { completed_operations: 10_000 } };
+    const { cwd, minos } = folderWith({});
+    const { directory } = await run(weak, { results: cwd });
+    expect((await minos("check", directory.ednFile)).out).toContain("the run that wrote this file was not valid");
+    expect((await minos("check", directory.ednFile, "--field", "minos/verdict=ignored")).code).toBe(0);
+  },
+);
+
 test("a run that a failure of the cluster cuts short is unknown, whatever the question", async () => {
   const on: Backend = {
     ...baseTest.on,

@@ -51,6 +51,10 @@ test("what is not proved to be linearizable is never called plainly valid", asyn
   const { out } = await minos("check", "odd.edn", "--model", "counter", "--configurations", "1", "--explain");
   expect(out).toContain("✓ valid by a weaker check");
   expect(out).toContain("the object: valid by a weaker check");
+  const open = Array.from({ length: 40 }, (_, at) => line("invoke", at + 3, `add, :value ${2 * at + 2}`)).join("");
+  const slow = folderWith({ "odd.edn": open + line("invoke", 2, "read") + line("ok", 2, "read, :value 801") });
+  const { code } = await slow.minos("check", "odd.edn", "--model", "counter", "--checker-time", "100ms");
+  expect(code).not.toBe(0);
 });
 
 test("one command detects and judges files of every format", async () => {

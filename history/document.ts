@@ -108,7 +108,7 @@ export interface Reading {
   readonly leftOut: readonly LeftOut[];
 }
 
-export interface TransactionsRead {
+export interface TransactionsRead extends Pick<HistoryDocument, "ambiguity" | "isRunNotValid"> {
   readonly history: TransactionHistory;
   readonly leftOut: readonly LeftOut[];
   /** What a reader guessed, for people. */
@@ -143,6 +143,8 @@ export interface HistoryDocument {
   /** Locates an event of `events` in the text. */
   readonly placeOf: (event: number) => TextPlace;
   readonly ambiguity?: Ambiguity;
+  /** It is the history.edn of a run whose verdict was unknown or a violation. */
+  readonly isRunNotValid?: boolean;
   /** What a reader guessed or left out, for people. */
   readonly warnings: readonly string[];
 }

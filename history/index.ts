@@ -10,6 +10,7 @@ export * from "./event.js";
 export { fieldOf } from "./field-of.js";
 export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
+export { fieldsIn } from "./meaning/answers.js";
 export { fieldMeanings, KeySuspects, type Extra } from "./meaning/fields.js";
 export { ignoredFunction, knownFunction, nothingIn, takesValue } from "./meaning/functions.js";
 export { notJsonIn, onlyJson } from "./meaning/json.js";

@@ -34,6 +34,8 @@ export function assertOptionsUsed(reader: Reader, options: ReadOptions): void {
     // Each reader that names a field as not judged can also ignore it.
     const isNeeded = (meaning: string) => option !== "fields" || meaning !== "ignored" || reader === "sessions";
     const isGiven = typeof value === "object" ? Object.values(value).some(isNeeded) : value !== undefined;
+    // No reader finds keys inside the values of Porcupine.
+    if (reader === "porcupine" && option === "keyed" && value === false) continue;
     if (isGiven && !readers.includes(reader))
       throw new MalformedHistory(`${flagOfOption(option)} applies only to ${description}: leave it out for this file`, {
         line: 1,

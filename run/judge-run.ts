@@ -80,7 +80,8 @@ function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   const lastLine = jsonLines(ends.map((event) => ({ ...event, findings })));
   appendFileSync(directory.historyFile, lastLine);
   writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault")));
-  if (history.length <= maxOperationsInEdn) writeText(directory.ednFile, formatEdn(listed(history.events)));
+  if (history.length <= maxOperationsInEdn)
+    writeText(directory.ednFile, formatEdn(listed(history.events), verdict.valid));
   else if (statSync(directory.historyFile).size <= maxBytesOf.text)
     observer.note(
       `a run this long gets no history.edn; to write it: minos report ${quoted(directory.path)} --edn FILE`,

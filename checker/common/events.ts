@@ -1,5 +1,6 @@
 // What the events of a run say beside its operations.
 import {
+  canonical,
   fieldOf,
   type History,
   type HistoryEvent,
@@ -30,6 +31,24 @@ export function isCalledIn(events: readonly HistoryEvent[], { callEvent }: Opera
 export function startOfPhase(events: readonly HistoryEvent[], phase: Phase | "end"): TimeNs | null {
   for (const event of events) if (event.type === "phase" && event.phase === phase) return event.time;
   return null;
+}
+
+/** The usual names with which Jepsen's nemesis begins and ends a fault that cuts nodes off. */
+const faultNames = [
+  [/partition|isolate/, /stop|heal|end-|reconnect/],
+  [/kill/, /start(?!-partition|-kill)|recover|revive|heal|stop-kill|^stop$/],
+  [/pause/, /resume|unpause|cont|heal|stop-pause|^stop$/],
+] as const;
+
+/** Says which fault another tool's file begins and never ends. Null if there is none. */
+export function unhealedFault(events: readonly HistoryEvent[]): string | null {
+  const details = events.flatMap((event) => (event.type === "runner" ? [event.detail ?? null] : []));
+  // Minos' own history.edn has the stages of a fault in its values.
+  const names = details.flatMap((one) => (canonical(one).includes(":stage") ? [] : String(fieldOf(one, "nemesis"))));
+  const pairs = names.every((name) => name === "start" || name === "stop") ? [[/start/, /stop/] as const] : faultNames;
+  const after = (ends: RegExp) => names.slice(names.findLastIndex((name) => ends.test(name)) + 1);
+  const [fault] = pairs.flatMap(([begins, ends]) => after(ends).filter((name) => begins.test(name)));
+  return fault === undefined ? null : `the nemesis never ended its fault "${fault}"`;
 }
 
 export interface LeaderChange {

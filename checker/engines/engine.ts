@@ -146,7 +146,8 @@ function judgeCollection(
   try {
     return { engine: "wing-gong", answer: judgeGenerally(operations, model, initial, allowed) };
   } catch (error) {
-    if (!(error instanceof BudgetExhausted)) throw error;
+    // A time limit that the user has set must not turn a violation into a valid result.
+    if (!(error instanceof BudgetExhausted) || (budget.isChosen && budget.leftMs === 0)) throw error;
     onEngine("no-search");
     throw new PartlyProved(direct.proved, error);
   }

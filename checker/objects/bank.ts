@@ -1,6 +1,6 @@
 // Transfers keep the total of a bank, so each read of all accounts must show it. Each key is a bank.
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
-import type { JsonValue, Operation } from "../../history/index.js";
+import { fieldsIn, type JsonValue, type Operation } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
 import type { ModelTraits } from "../common/model-traits.js";
@@ -56,6 +56,11 @@ function mistakeIn(output: JsonValue, { total, accounts }: Opening, mayOverdraw:
   return debt === undefined ? null : { name: "negative balance", description: `account ${debt[0]} holds ${debt[1]}` };
 }
 
+function movesMoney({ input, output }: Operation): boolean {
+  const { from, to, amount } = Object.fromEntries(fieldsIn(input) ?? []);
+  return output !== false && amount !== 0 && (from === undefined || canonical(from) !== canonical(to ?? null));
+}
+
 /** Reports the first read with each class of mistake. */
 function judgeBank(operations: readonly Operation[], { initial, clock }: Recorded, mayOverdraw: boolean) {
   const reads = answered(operations, "balances", "get");
@@ -78,7 +83,7 @@ function judgeBank(operations: readonly Operation[], { initial, clock }: Recorde
     return violationAt(name, ["bank", "read"], other === undefined ? [read] : [other, read], sentence);
   });
   const isGuessed = opening.shownBy !== undefined && reads.every((read) => endNs(read) >= transferNs);
-  const isAcknowledged = answered(operations, "transfer").some(({ output }) => output !== false);
+  const isAcknowledged = answered(operations, "transfer").some(movesMoney);
   const mayShowTransfer = ({ function: name, input, output }: Operation): boolean =>
     name === "balances"
       ? balancesIn(output).some(([, balance]) => balance !== fieldOf(input, "opening"))
@@ -96,7 +101,7 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const unobserved = keys.length - banks.filter((one) => one.isObserved).length;
   const isObserved = unobserved < keys.length;
   const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
-  const unknown = unless(isObserved, "no read shows balances after a successful transfer");
+  const unknown = unless(isObserved, "no read shows balances after a successful transfer that moves money");
   const guessed = `each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`;
   if (guess !== undefined) unknown.push({ code: "not-applicable", sentence: guessed });
   const violations = banks.flatMap((one) => one.violations);

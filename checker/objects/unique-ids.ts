@@ -35,5 +35,5 @@ function check({ operations, clock }: Recorded): CheckerResult {
 
 export const uniqueIds = shapedModel(
   { name, question: "whether a key gave an id twice", check },
-  { generate: answers(isSome, "an id") },
+  { generate: answers((id) => isSome(id) && id !== false, "an id") },
 );

@@ -92,7 +92,8 @@ export function registerReport(program: Command, session: Session): void {
       }
       if (options.edn !== undefined) {
         makeFolder(dirname(resolve(options.edn)));
-        writeText(resolve(options.edn), formatEdn(input.events));
+        const isOfRun = input.events[0]?.type === "header";
+        writeText(resolve(options.edn), formatEdn(input.events, !isOfRun || input.verdict.valid));
         terminal.out(resolve(options.edn));
       }
       const { valid, summary } = input.verdict;

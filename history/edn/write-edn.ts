@@ -10,13 +10,14 @@ const names: Readonly<Record<string, string>> = { get: "read", put: "write", [tr
 /**
  * Formats calls, completions and faults as EDN, one map per line.
  * Faults become operations of the nemesis. A mismatch or not-found becomes `:fail`, with the
- * observed value. Keyed histories use `[k v]`. Other events are omitted.
+ * observed value. Keyed histories use `[k v]`. Other events are omitted, so the first line says
+ * if the run was not `valid`.
  *
  * Knossos treats a read of nil as unknown, which would hide a lost write. So an absent value has
  * its own name. If needed, each key starts with a write of its initial value, because Knossos'
  * models start with nil.
  */
-export function formatEdn(events: readonly HistoryEvent[]): string {
+export function formatEdn(events: readonly HistoryEvent[], valid: boolean | "unknown" = true): string {
   const [header] = events;
   const keyed = header?.type === "header" ? header.keyed : events.some((event) => "key" in event && event.key !== null);
   const inputs = new Map<number, JsonValue>();
@@ -26,7 +27,8 @@ export function formatEdn(events: readonly HistoryEvent[]): string {
     const body = bodyOf(event, keyed, inputs);
     if (body !== null) lines.push(`{:index ${lines.length}, ${body}}\n`);
   }
-  return lines.join("");
+  const verdict = valid === true ? "" : `, :minos/verdict :${valid === false ? "violation" : valid}`;
+  return lines.join("").replace("}\n", `${verdict}}\n`);
 }
 
 /** A write of the initial value for each key, marked so that our own reader recognises it. */

@@ -74,6 +74,7 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
     placeOf,
     ...unjudged,
     ...(ambiguity === null ? {} : { ambiguity }),
+    ...(all[0]?.fields.has("minos/verdict") === true ? { isRunNotValid: true } : {}),
     torn,
     warnings: [
       ...read.warnings,

@@ -75,6 +75,17 @@ export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null 
   }
 }
 
+/** Whether it is a status code with which HTTP servers refuse a request. */
+export const isErrorCode = (answer: JsonValue): boolean =>
+  typeof answer !== "object" && /^(?:40[013489]|41[02]|42[239]|50[0234])$/.test(String(answer));
+
+/** The id in a whole reply, for replies differ although their ids repeat. Any other answer is an id itself. */
+export function idIn(answer: JsonValue): JsonValue {
+  const fields = new Map(fieldsIn(answer));
+  const isReply = [...fields.keys()].some((name) => /^(?:type|ok|status|in.?reply.?to|(?:msg|req).*id)$/i.test(name));
+  return (isReply ? fields.get("id") : null) ?? answer;
+}
+
 /** Whether an answer that should be data, such as an id or a message, may say that there is none. */
 export const isBlank = (answer: JsonValue | undefined): boolean =>
   answer === false || answer === "" || (Array.isArray(answer) && answer.length === 0);

@@ -107,7 +107,7 @@ export class KeySuspects {
   /** Takes a field of a call. Returns whether it is now known to look like a key. */
   take([name, value]: Extra, process: unknown): boolean {
     const isNamed = roleOf(name) === "key" || (/key/i.test(name) && !/idem|req|trace|dedup|api|exist/i.test(name));
-    if (!isNamed && !/^(?:id|name|row|account|queue|topic|lock|counter|set|doc)$/i.test(name)) return false;
+    if (!isNamed && !/^(?:id|name|row|account|queue|topic|lock|counter|set|doc|table|db)$/i.test(name)) return false;
     const users = this.#seen.get(name) ?? new Map<string, unknown>();
     this.#seen.set(name, users);
     const text = JSON.stringify(value);

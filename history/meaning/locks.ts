@@ -3,7 +3,7 @@ import { canonical } from "../canonical.js";
 import type { Ambiguity } from "../document.js";
 import { orMalformed } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
-import { fieldsIn } from "./answers.js";
+import { fieldsIn, isErrorCode } from "./answers.js";
 import type { Stated, Understanding } from "./stated.js";
 
 const acquiresIn = (all: readonly Stated[]) => all.filter(({ function: name }) => name === "acquire");
@@ -31,11 +31,10 @@ function kindOf(value: JsonValue): string | null {
 export function ambiguityOfNames(all: readonly Stated[], { keyed }: Understanding): Ambiguity | undefined {
   const calls = keyed === undefined ? acquiresIn(all) : [];
   const count = (of: (call: Stated) => JsonValue) => new Set(calls.map((call) => canonical(of(call)))).size;
-  const pairs = count(({ process = null, input = null }) => [process, input]);
-  if (pairs === count(({ process = null }) => process) || pairs === count(({ input = null }) => input))
-    return undefined;
+  const pairs = count(({ process, input = null }) => [process, input]);
+  if (pairs === count(({ process }) => process) || pairs === count(({ input = null }) => input)) return undefined;
   return {
-    problem: `line ${calls[0]?.place.line}: the processes share the values of their acquires, which may be the names of several locks: record such a name as :key, or say --no-keyed if the values are the owners of one lock`,
+    problem: `line ${calls[0]?.place.line}: the processes share the values of their acquires, which may be the names of several locks: record such a name as the key, or say --no-keyed if the values are the owners of one lock`,
     choices: [{ when: "the values are the owners of one lock", options: { keyed: false } }],
   };
 }
@@ -46,6 +45,10 @@ export function tokenIn(answer: JsonValue | undefined): number | null {
   const token = typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
   return typeof token === "number" && Number.isSafeInteger(token) && token >= 0 ? token : null;
 }
+
+/** A fencing token may be 409 too, but then other tokens are no status codes. */
+export const answersOnlyCodes = (all: readonly Stated[]): boolean =>
+  acquiresIn(all).every(({ answer = null }) => isErrorCode(answer) || /^(?:null|20[0-4])$/.test(`${tokenIn(answer)}`));
 
 /** Numbers that grants answer may be fencing tokens, which must rise, or ids, which need not. A constant is no token. */
 export function ambiguityOfTokens(all: readonly Stated[], how: Understanding): Ambiguity | undefined {

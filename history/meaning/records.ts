@@ -125,7 +125,7 @@ export function unjudgedIn(records: readonly object[], noun: "item" | "line", to
     // The events of a run come from Minos itself.
     if (type === "phase") return new Unjudged().result();
     if (typeof name !== "string" || outcome === "fail") continue;
-    const extras = extrasOf(record, ofRecords);
+    const extras = extrasOf(record, ofRecords).filter(([, value]) => value !== null || outcome === "ok");
     // The model of a lock judges or refuses the whole answer.
     const answer = name === "acquire" ? null : output;
     unjudged.take(name, extras, input as JsonValue, answer as JsonValue, `${noun} ${index + first}`);

@@ -11,8 +11,7 @@ import { flagOf, reasonIn } from "./reasons.js";
 /** An operation as its file states it. A value that the file lacks is undefined. */
 export interface Stated {
   readonly function: string;
-  /** Only in the files of Jepsen. */
-  readonly process?: number | null;
+  readonly process: number | null;
   /** The value of the call. Of a cas: `{expected, new}`. */
   readonly input: JsonValue | undefined;
   readonly outcome: Outcome;

@@ -6,10 +6,10 @@ import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
-import { fieldsIn, isBlank, saidBy, type Said } from "./answers.js";
+import { fieldsIn, idIn, isBlank, isErrorCode, saidBy, type Said } from "./answers.js";
 import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { acknowledging, isCounter, nothingIn, takesValue, writing } from "./functions.js";
-import { ambiguityOfNames, ambiguityOfTokens, ownersIn, tokenIn } from "./locks.js";
+import { ambiguityOfNames, ambiguityOfTokens, ownersIn, answersOnlyCodes, tokenIn } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
 import {
   isFalsy,
@@ -40,8 +40,9 @@ export function understand(all: readonly Stated[], how: Understanding, unjudged 
     const meaning = reader.meaningOf(stated);
     const { function: name, input = null, answer = null, called, answered, place } = stated;
     const isOwn = meaning === null || same(answer, meaning.input) || (writing.has(name) && meaning.output !== null);
-    if (meaning?.outcome !== "fail")
-      unjudged.take(name, [...called, ...answered], input, isOwn ? null : answer, `line ${place.line}`);
+    // A call may hold nil in place of its answer.
+    const extras = [...called.filter(([, value]) => value !== null), ...answered];
+    if (meaning?.outcome !== "fail") unjudged.take(name, extras, input, isOwn ? null : answer, `line ${place.line}`);
     return meaning;
   });
   reader.finish();
@@ -71,6 +72,7 @@ class Reader {
   /** An indeterminate write whose value is nil. */
   #unanswered: Stated | null = null;
   #observesTotals: boolean | null = null;
+  #hasOnlyCodes: boolean | null = null;
   #written: ReadonlySet<string> | null = null;
   #isOwner: ((input: JsonValue) => boolean) | null = null;
   /** By function: what its answers say, apart from nil and from those that repeat the call. */
@@ -104,19 +106,20 @@ class Reader {
         ? isBlank(answer) || answer === -1 || ["unknown", "refused"].includes(this.#reasonInAnswer(answer))
         : name === "lease-acquire"
           ? typeof answer === "number" && answer <= 0
-          : said === "unclear" && answer === null;
+          : said === "unclear" && (answer === null || (name !== "counter-add" && isErrorCode(answer)));
     if (mayBeNo)
       throw refusal(
         stated,
         `this ${name} ends with ok, but answers ${shown(answer)}, which may mean that it failed: record it as fail or info`,
       );
     // A user's model may know this function.
-    return { input, outcome, output: repeats ? null : answer };
+    return { input, outcome, output: name === "generate" ? idIn(answer) : repeats ? null : answer };
   }
 
   /** What the answer says, in the light of the other answers of its function. */
   #saidIn({ function: name, answer, place }: Stated): Said {
     if (answer === undefined) return "yes";
+    if (isErrorCode(answer) && (this.#hasOnlyCodes ??= answersOnlyCodes(this.all))) return "unclear";
     if (answer !== null && answer !== "") return saidBy(answer);
     let others = this.#said.get(name);
     if (others === undefined) {
@@ -179,7 +182,7 @@ class Reader {
     const text = this.#reasonInAnswer(answer);
     if (text === "unknown" || text === "refused")
       throw refusal(stated, `this read ends with ok, but answers ${shown(answer)}: record it as fail or info`);
-    if (name === "dequeue" && isBlank(answer) && !this.#isWritten(answer ?? null))
+    if (name === "dequeue" && (answer ?? null) !== null && isFalsy(answer ?? null) && !this.#isWritten(answer ?? null))
       throw refusal(stated, `this dequeue answers ${shown(answer)}: record nil if the queue was empty`);
     const isNil = (answer ?? null) === null || text === (name === "dequeue" ? "empty" : "absent");
     const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
@@ -217,7 +220,7 @@ class Reader {
   }
 
   #write(stated: Stated): Meaning {
-    const { function: name, outcome, answered } = stated;
+    const { function: name, outcome, answer = null, answered } = stated;
     if (name === "acquire" || name === "release") return this.#lock(stated);
     const input =
       takesValue.has(name) && (stated.input ?? null) === null ? this.#chosen(stated) : (stated.input ?? null);
@@ -227,7 +230,6 @@ class Reader {
       ) ?? [];
     if (condition !== undefined)
       throw refusal(stated, `no model knows the field "${condition}" of this ${name}: ${askAbout(condition)}`);
-    const { answer = null } = stated;
     const { writeAnswer } = this.how;
     const repeats = answer === null || same(answer, input);
     if (outcome === "info") {
@@ -348,8 +350,7 @@ class Reader {
 
   /** The answer as that of the model: the old value, the new total, or whether anything changed. */
   #result(stated: Stated, done: Meaning, answer: JsonValue): Meaning {
-    const { function: name } = stated;
-    const { input } = done;
+    const [{ function: name }, { input }] = [stated, done];
     const flag = typeof answer === "boolean" ? answer : null;
     if (name === "put") return { ...done, output: { previous: answer } };
     if (name === "add" || name === "remove") return { ...done, output: answer };

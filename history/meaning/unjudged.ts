@@ -5,19 +5,39 @@ import type { JsonValue } from "../operation.js";
 import { fieldsIn, saidBy } from "./answers.js";
 import { meaningsByName, plainName, roleOf, wordsOf, type Extra } from "./fields.js";
 import { acknowledging, takesValue, writing } from "./functions.js";
-import { flagOf, reasonOf } from "./reasons.js";
+import { flagOf, reasonOf, stringOf } from "./reasons.js";
 
-/** With these, a correct system may drop or reorder what a model expects. */
-const excusing = /^(?:ttl|expir[a-z]+|lease|priority)$/;
-const promising = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder|delay)$/;
+/** With these, a correct system may drop what was written. */
+const expiring = /^(?:ttl|expir[a-z]+|lease|lifetime|retention|evict[a-z]*|dry)$/;
+/** By function: with these, a correct system may reorder messages, share a lock or answer from the past. */
+const weakening: ReadonlyMap<string, RegExp> = new Map([
+  ["enqueue", /^(?:priority|prio|delay(?:ed)?|visib[a-z]+|deliver|schedul[a-z]+|dedup[a-z]*|group|capacity|maxlen)$/],
+  ["acquire", /^(?:mode|shared?|exclusive|read(?:only)?|permits?|capacity|reentrant|recursive|force|steal)$/],
+  ["get", /^(?:consistency|stale(?:ness)?|serializable|snapshot|cached?|limit)$/],
+]);
+/** As the value of such a field, these ask for what the models require. */
+const strict = /^:?(?:exclusive|write|linearizable|strong|strict)$/i;
+const promising = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder)$/;
 /** Jepsen's tests record these for people. */
 const ordinary = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog|endprocess)$/;
 const maxNamed = 8;
 
 const has = (name: string, kind: RegExp): boolean => wordsOf(name).some((word) => kind.test(word));
 
-/** Whether the name of a field suggests a promise, or an explanation of a violation, that no model knows. */
-const bearsOnMeaning = (name: string): boolean => has(name, excusing) || has(name, promising);
+/** Whether the name of a field suggests a promise, or an expiry, that no model knows. */
+const bearsOnMeaning = (name: string): boolean => has(name, expiring) || has(name, promising);
+
+/** Whether a field may explain a violation. `:lease 0`, `:nx false` and `:exclusive true` cannot. */
+function mayExplain([name, value]: Extra, called: string): boolean {
+  // A lock that is taken may answer with an empty grant.
+  if (called === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
+  if (value === null || flagOf(value) === /exclusive/i.test(name) || strict.test(stringOf(value) ?? "")) return false;
+  const [role, words] = [roleOf(name), weakening.get(called)];
+  if (words !== undefined && has(name, words)) return true;
+  if (!writing.has(called) && !acknowledging.has(called) && !/^(?:txn|transaction)$/.test(called)) return false;
+  const mayBeNo = role === "status" || (/^(?:result|response|reply)$/i.test(name) && saidBy(value) === "unclear");
+  return has(name, expiring) || role === "condition" || mayBeNo;
+}
 
 /** Whether a field beside the value may matter, because Minos does not know what it means. */
 export const isUnknownField = (name: string): boolean =>
@@ -41,14 +61,13 @@ export class Unjudged {
 
   /** Takes the other fields of an operation that may have happened, and its call's and answer's values. */
   take(name: string, extras: readonly Extra[], input: JsonValue, answer: JsonValue, place: string): void {
-    const isWrite = writing.has(name);
-    for (const extra of extras) this.#field(extra, false, isWrite, place);
-    if (!isWrite && !acknowledging.has(name) && name !== "lease-acquire") return;
+    for (const extra of extras) this.#field(extra, false, name, place);
+    if (!writing.has(name) && !acknowledging.has(name) && name !== "lease-acquire") return;
     // A model compares written values as a whole.
     if (!takesValue.has(name) && name !== "cas")
       for (const field of fieldsIn(input) ?? [])
-        if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#field(field, true, isWrite, place);
-    for (const field of fieldsIn(answer) ?? []) this.#field(field, true, isWrite, place);
+        if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#field(field, true, name, place);
+    for (const field of fieldsIn(answer) ?? []) this.#field(field, true, name, place);
   }
 
   /** Names something other than a field, once for each `subject`. */
@@ -56,19 +75,18 @@ export class Unjudged {
     if (!this.#notes.has(subject)) this.#notes.set(subject, describe());
   }
 
-  #field([name, value]: Extra, isInValue: boolean, isWrite: boolean, place: string): void {
-    const role = roleOf(name);
+  #field([name, value]: Extra, isInValue: boolean, called: string, place: string): void {
     // The readers use or refuse each status that they understand.
-    if (value === null || (role === "status" && reasonOf(value) !== "other")) return;
-    // `:lease 0` and `:nx false` ask for nothing.
-    const isInForce = isWrite && flagOf(value) !== false;
-    const mayBeNo = role === "status" || (/^(?:result|response|reply)$/i.test(name) && saidBy(value) === "unclear");
-    const use = `${isInValue} ${isInForce} ${mayBeNo} ${name}`;
+    if (roleOf(name) === "status" && reasonOf(value) !== "other") return;
+    // Only a word, a flag or nil changes what a field means.
+    const word = /^\D{0,20}$/.exec(stringOf(value) ?? "0")?.[0] ?? (value === null ? "" : flagOf(value));
+    const use = `${isInValue} ${called} ${name} ${word}`;
     if (this.#seen.has(use) || this.#told.has(plainName(name))) return;
     this.#seen.add(use);
-    if (!(isInValue ? bearsOnMeaning : isUnknownField)(name)) return;
+    const explains = mayExplain([name, value], called);
+    if (!explains && (value === null || !(isInValue ? bearsOnMeaning : isUnknownField)(name))) return;
     if (!this.#fields.has(name)) this.#fields.set(name, place);
-    if (!isInForce || !(has(name, excusing) || role === "condition" || mayBeNo)) return;
+    if (!explains) return;
     this.#ambiguity ??= {
       problem: `${place}: no model judges the field "${name}", and it may explain what looks like a violation: if it does not matter, remove it or say --field ${name}=ignored`,
       choices: [{ when: "it does not matter", options: { fields: { [name]: "ignored" } } }],

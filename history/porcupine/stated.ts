@@ -63,6 +63,7 @@ export class Statements {
     const input = takesValue.has(name) || name === "cas" || !isZero(asked.input) ? asked.input : null;
     return {
       function: name,
+      process: record.client,
       input: isRead(name) ? null : input,
       outcome,
       answer,

@@ -47,6 +47,7 @@ export class JepsenReader {
   readonly #warnings = new Map<string, { readonly offset: number; count: number }>();
   readonly #unjudged = new Unjudged();
   readonly #leftOut: LeftOut[] = [];
+  #ofRun: Pick<TransactionsRead, "isRunNotValid"> = {};
 
   constructor(
     private readonly source: Source,
@@ -76,8 +77,9 @@ export class JepsenReader {
         `line ${placeIn(this.source, offset).line}${count > 1 ? ` and ${count - 1} more` : ""}: ${sentence}`,
     );
     const unclosed = this.#closer === null || this.#closer === "" ? [] : [listNeverClosed];
-    const unjudged = this.#unjudged.result().warnings;
-    return { history, leftOut: this.#leftOut, warnings: [...placed, ...warnings, ...unclosed, ...unjudged] };
+    const unjudged = this.#unjudged.result();
+    const all = [...placed, ...warnings, ...unclosed, ...unjudged.warnings];
+    return { ...unjudged, ...this.#ofRun, history, leftOut: this.#leftOut, warnings: all };
   }
 
   #next(): void {
@@ -187,6 +189,7 @@ export class JepsenReader {
     const index = fields.get("index");
     event.index = index?.kind === "number" ? (index.value ?? -1) : -1;
     this.#count(event.index);
+    if (fields.has("minos/verdict")) this.#ofRun = { isRunNotValid: true };
     if (process === null) {
       if ((stepsOfEntry(entry) ?? []).length > 0)
         throw new MalformedHistory("the :process of a transaction must be an integer");

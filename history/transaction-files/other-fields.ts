@@ -95,7 +95,7 @@ export class OtherFields {
       name,
       role: roleOf(name),
       isTime: isOtherTime(name),
-      isUnnamed: isUnknownField(name),
+      isUnnamed: isUnknownField(name) || name === "minos/verdict",
       value: "",
       mattersIn: [],
     };

@@ -94,7 +94,8 @@ export const eachKey =
     });
     const [violations, unknown] = [results.flatMap((one) => one.violations), results.flatMap((one) => one.unknown)];
     const sentence = "In the end, the final reads of each key are right.";
-    return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), sentence };
+    const bound = results.every((one) => one.isBoundByTime) ? ({ isBoundByTime: true } as const) : {};
+    return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), sentence, ...bound };
   };
 
 /** The median of some durations, with the greatest beside it. Empty without any. */

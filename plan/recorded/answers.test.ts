@@ -1,31 +1,13 @@
 // An answer that is not plainly yes or no is refused, a field that bears on the meaning is judged or
 // named as not judged, and no harmless value accuses a correct system.
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { check, checkTransactions } from "../../checker/index.js";
-import { readHistory, type JsonValue, type ReadOptions } from "../../history/index.js";
+import { readHistory, type JsonValue } from "../../history/index.js";
 import { modelFunctions } from "../checkers.js";
 import { judgeDocument } from "./judge-document.js";
+import { edn, judged, saying } from "./testing/judged-steps.js";
 
-/** Each step is `function input -> answer, :more fields`, or a whole line. Each event takes 0.1 s. */
-const edn = (steps: readonly string[], unitsPerEvent = 1e8): string =>
-  steps
-    .flatMap((step, process) => {
-      const [, f, input, answer] = /^(\S+) (.*) -> (.*)$/.exec(step) ?? [];
-      const common = `:process ${process}, :f :${f}, :value`;
-      return f === undefined ? [step] : [`:type :invoke, ${common} ${input}`, `:type :ok, ${common} ${answer}`];
-    })
-    .map((fields, at) => `{:time ${at * unitsPerEvent}, ${fields}}\n`)
-    .join("");
-
-/** The verdict, and all that it says. A refused file is unknown. */
-function judged(steps: readonly string[] | string, asked: ReadOptions = {}) {
-  const document = readHistory(typeof steps === "string" ? steps : edn(steps), asked);
-  if (document instanceof Error) return { valid: "unknown", says: document.message, warnings: [] };
-  const { valid, summary, warnings } = judgeDocument(document, { asked, budget: {} }).verdict;
-  return { valid, says: [summary, ...warnings].join("\n"), warnings };
-}
-
-const saying = (valid: boolean | "unknown", text: string) => ({ valid, says: expect.stringContaining(text) });
 const mutex = { model: "mutex" };
 
 /** For each function, a history that is valid if the answer is no, and a violation if it is yes. */
@@ -36,7 +18,11 @@ const dependents: readonly (readonly [name: string, model: string, steps: (answe
   ["cas", "cas-register", (answer) => ["write 1 -> 1", "cas [1 2] -> true", `cas [1 3] -> ${answer}`]],
   ["append", "kv-append", (answer) => ['append "a" -> true', `append "b" -> ${answer}`, 'read nil -> "a"']],
   ["enqueue", "total-queue", (answer) => ["enqueue 1 -> true", `enqueue 2 -> ${answer}`, "drain nil -> [1]"]],
-  ["broadcast", "eventual-set", (answer) => ["broadcast 1 -> true", `broadcast 2 -> ${answer}`, "read nil -> [1]"]],
+  [
+    "broadcast",
+    "eventual-set",
+    (answer) => ["broadcast 1 -> true", `broadcast 2 -> ${answer}`, "read nil -> [1], :final? true"],
+  ],
 ];
 const yes = ["true", '"true"', '"OK"', ":ok", "{:ok true}"];
 const no = ["false", "{:granted false}", '"false"', '"no"', ":fail", '"refused"', "{:ok false}", '{"success" false}'];
@@ -57,6 +43,7 @@ const unclear = [
   "{:status 409}",
   '{:reason "held"}',
   "[7 false]",
+  "409",
   '{:type "error"}',
   "{:ok false, :error :timeout}",
 ];
@@ -76,7 +63,8 @@ test.for<readonly [string, string[]]>([
   ["unique-ids", ["generate nil -> ANSWER", "generate nil -> ANSWER"]],
   ["queue", ["enqueue 1 -> 1", "dequeue nil -> 1", "dequeue nil -> ANSWER"]],
 ])("%s accuses nobody of an answer that may mean no", ([model, steps]) => {
-  for (const answer of ["false", '""', ":fail", '"timed out"', '{:error "timeout"}']) {
+  for (const answer of ["false", '""', "-1", ":fail", '"timed out"', '{:error "timeout"}']) {
+    if (answer === "-1" && model === "native-set") continue;
     const filled = steps.map((step) => step.replace("ANSWER", answer));
     expect(judged(filled, { model }).valid, answer).toBe("unknown");
   }
@@ -123,6 +111,11 @@ describe("a lock", () => {
 
   test.for([
     ["acquire nil -> 21", "release 21 -> 21", true],
+    ["acquire nil -> 408", "acquire nil -> 407", false],
+    ["acquire nil -> nil, :token 4", "acquire nil -> nil, :token nil", "unknown"],
+    ["acquire nil -> nil, :mode :shared", "acquire nil -> nil", "unknown"],
+    ["acquire {:mode :shared} -> true", "acquire nil -> true", "unknown"],
+    ["acquire nil -> nil, :mode :exclusive", "acquire nil -> nil", false],
     ["acquire 5000 -> 21", "release 21 -> nil", true],
     ['acquire "a" -> "a"', "release nil -> nil", true],
     ['acquire {:owner "a", :wait 5} -> true', 'release {:owner "a"} -> true', true],
@@ -154,6 +147,12 @@ describe("a lock", () => {
     );
     expect(judged(steps, mutex)).toMatchObject(saying("unknown", "the names of several locks"));
     expect(judged(steps, { ...mutex, keyed: false }).valid).toBe(false);
+    const records = calls.map((call, at) => {
+      const [Op, Value] = call.replaceAll('"', "").split(" ");
+      return { ClientId: at % 2, Input: { Op, Value }, Call: 2 * at, Output: {}, Return: 2 * at + 1 };
+    });
+    expect(judged(JSON.stringify(records), mutex)).toMatchObject(saying("unknown", "the names of several locks"));
+    expect(judged(JSON.stringify(records), { ...mutex, keyed: false }).valid).toBe(false);
   });
 
   test("of Porcupine answers no with a zero, if other acquires fill in that field", () => {
@@ -249,6 +248,14 @@ describe("a field", () => {
     expect(warnings).toEqual(['these fields were not judged: "version" (item 0)']);
   });
 
+  test.for([
+    ["queue", "enqueue 1 -> 1, :delay 5", "dequeue nil -> nil"],
+    ["register", "write 1 -> 1", "read nil -> nil, :consistency :stale"],
+    ["rw-register", "txn [[:w 1 1]] -> [[:w 1 1]], :ttl 5", "txn [[:r 1 nil]] -> [[:r 1 nil]]"],
+  ] as const)("may explain a violation of %s: %s, %s", ([model, ...steps]) => {
+    expect(judged(steps, { model })).toMatchObject(saying("unknown", "may explain"));
+  });
+
   test("inside a value is named too", () => {
     expect(judged(['lease-acquire {:ttl_ms 5, :owner "a"} -> 1']).says).toContain('not judged: "owner" (line 2)');
   });
@@ -281,13 +288,15 @@ test.for([
   ["set-full", "add", "[5]", "[6]"],
 ] as const)("%s judges the %s of each key by itself", ([model, name, five, six]) => {
   const writes = [`${name} [0 5] -> [0 5]`, `${name} [1 6] -> [1 6]`];
-  const reads = (...answers: string[]) => answers.map((answer, key) => `read [${key} nil] -> [${key} ${answer}]`);
+  const reads = (...answers: string[]) =>
+    answers.map((answer, key) => `read [${key} nil] -> [${key} ${answer}], :final? true`);
   expect(judged([...writes, ...reads(five, six)], { model }).valid).toBe(true);
   expect(judged([...writes, ...reads(six, five)], { model }).valid).toBe(false);
 });
 
 test.for<readonly [string, JsonValue, string[]]>([
   ["eventual-counter", null, ["add 0 -> 0", "read nil -> 0"]],
+  ["bank", 5, ["transfer {:amount 0} -> true", "transfer {:from 0, :to 0, :amount 1} -> true", "read nil -> [5]"]],
   ["set-full", [1], ["add 1 -> 1", "read nil -> [1]"]],
   ["monotonic", null, ["add 1 -> 1", "read nil -> 0", "read nil -> 0"]],
 ])("%s is not valid if no write changes what the reads show", ([model, initial, steps]) => {
@@ -297,6 +306,33 @@ test.for<readonly [string, JsonValue, string[]]>([
 test("Maelstrom's reply acknowledges a broadcast, and a completion may mark a read as final", () => {
   const steps = ['broadcast 1 -> {:type "broadcast_ok"}', "read nil -> [], :final? true", "read nil -> [1]"];
   expect(judged(steps, { model: "eventual-set" })).toMatchObject(saying(false, "lacks the message 1"));
+});
+
+test("an id of false accuses nobody in Minos' own format either", () => {
+  const events = [0, 1].flatMap((process) => [
+    {
+      type: "invoke",
+      time: 2 * process,
+      process,
+      thread: process,
+      node: null,
+      function: "generate",
+      key: null,
+      input: null,
+    },
+    { type: "ok", time: 2 * process + 1, process, function: "generate", key: null, output: false },
+  ]);
+  const header = JSON.parse(
+    readFileSync("test/histories/maelstrom-mistakes/unique-ids.jsonl", "utf8").split("\n")[0] ?? "",
+  ) as object;
+  const text = [header, ...events].map((event) => `${JSON.stringify(event)}\n`).join("");
+  expect(judged(text)).toMatchObject(saying("unknown", "an id"));
+});
+
+test("the id in a whole reply counts, and not the reply", () => {
+  const ids = (field: string) => judged([1, 2].map((at) => `generate nil -> {:id 7, :${field} ${at}}`));
+  expect(ids("in_reply_to").valid).toBe(false);
+  expect(ids("node")).toMatchObject({ valid: true });
 });
 
 test("in a text file, a stale read before its process's last one does not count", () => {

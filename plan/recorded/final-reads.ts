@@ -1,63 +1,58 @@
 // A system that only converges must give the right answer at the end. The files of other tools have no
 // phases, so this finds their final reads.
 import {
+  composed,
+  resultsOf,
   grouped,
   isCalledIn,
   lastWriteNs,
-  show,
+  unhealedFault,
   unknownReason,
   type Checker,
-  type UnknownReason,
 } from "../../checker/index.js";
-import { canonical, operationsOf, type HistoryDocument, type Operation } from "../../history/index.js";
+import { canonical, operationsOf, type HistoryDocument } from "../../history/index.js";
 
-const unmarked = "no read is marked as final with :final? true, so only the last read had to be right";
+const unmarked = "no read is marked as final with :final? true, so only the last read of each process had to be right";
+const advice = "end all faults, wait, and then read each node; in history.edn, mark these reads with :final? true";
 
-/** The elements of a set come in any order. */
-const answerOf = ({ outcome, output }: Operation): string =>
-  `${outcome} ${canonical(Array.isArray(output) ? output.map(canonical).sort() : output)}`;
+/** Maelstrom lets the nodes converge for this long before its final reads. */
+const recoveryNs = 10e9;
 
-/** Without marks, each process's last read after the last write may have been final. They must all agree. */
-function disagreement(late: readonly Operation[], { placeOf }: HistoryDocument): UnknownReason[] {
-  const candidates = [...new Map(late.map((read) => [read.process, read])).values()];
-  const last = late.at(-1);
-  const other = last && candidates.find((read) => answerOf(read) !== answerOf(last));
-  if (last === undefined || other === undefined) return [];
-  const [one, two] = [other, last].map(
-    (read) => `line ${placeOf(read.callEvent).line} (${read.outcome === "ok" ? show(read.output) : "no answer"})`,
-  );
-  const sentence = `the reads on ${one} and ${two} follow the last write and disagree, and the file does not say which reads are final`;
-  const advice = "check a history.edn whose final reads have :final? true; a text file cannot mark them";
-  return [{ ...unknownReason("final-reads-missing", sentence), advice }];
-}
+/** Turns the violations that a delay explains into unknown. */
+const allowingDelay = (checker: Checker, why: string): Checker => ({
+  ...checker,
+  check(run) {
+    const parts = resultsOf(checker, run);
+    const reason = { ...unknownReason("final-reads-missing", `a last read lacks a write, but ${why}`), advice };
+    const asUnknown = { valid: "unknown", violations: [], unknown: [reason] } as const;
+    return composed(parts.map((one) => (one.valid === false && one.isBoundByTime ? { ...one, ...asUnknown } : one)));
+  },
+});
 
 /** Marks the final reads, and names a node for each operation. `nodes` are those that have one. */
-export function withFinalReads(document: HistoryDocument): {
-  readonly document: HistoryDocument;
-  readonly nodes?: readonly string[];
-  readonly others?: readonly Checker[];
-} {
+export function withFinalReads(document: HistoryDocument, checker: Checker) {
   const { events, operations } = document;
-  const marked = new Set(operations.filter((one) => one.function === "get" && isCalledIn(events, one, "final-read")));
-  const lateOfKeys = [...grouped(operations, ({ key }) => canonical(key)).values()].map((own) => {
+  const marked = operations.filter((one) => one.function === "get" && isCalledIn(events, one, "final-read"));
+  // Without marks, each process's last read after the last write may be final. Those after a wait certainly are.
+  const last = [...grouped(operations, ({ key }) => canonical(key)).values()].flatMap((own) => {
     const writtenNs = lastWriteNs(own);
-    return own.filter(({ function: name, callNs }) => name === "get" && callNs > writtenNs);
+    const late = own.filter(({ function: name, callNs }) => name === "get" && callNs > writtenNs);
+    return [...new Map(late.map((read) => [read.process, read])).values()];
   });
-  const final = marked.size > 0 ? [...marked] : lateOfKeys.flatMap((late) => late.slice(-1));
-  const unknown = marked.size > 0 ? [] : lateOfKeys.flatMap((late) => disagreement(late, document));
-  const others: Checker[] =
-    unknown.length === 0 ? [] : [{ name: "final-reads", check: () => ({ valid: "unknown", unknown }) }];
+  const quietNs = Math.max(lastWriteNs(operations), events.findLast((event) => event.type === "runner")?.time ?? 0);
+  const certain = marked.length > 0 ? marked : last.filter(({ callNs }) => callNs - quietNs >= recoveryNs);
+  const final = certain.length > 0 ? certain : last;
   const calls = new Set(final.map(({ callEvent }) => callEvent));
   const named = events.map((event, at) => {
     if (event.type !== "invoke") return event;
-    return {
-      ...event,
-      node: event.node ?? `process ${event.process}`,
-      phase: calls.has(at) ? "final-read" : "load",
-    } as const;
+    const phase = calls.has(at) ? "final-read" : "load";
+    return { ...event, node: event.node ?? `process ${event.process}`, phase } as const;
   });
-  const warnings = [...document.warnings, ...(marked.size === 0 && final.length > 0 ? [unmarked] : [])];
+  const warnings = [...document.warnings, ...(marked.length === 0 && final.length > 0 ? [unmarked] : [])];
   const nodes = [...new Set(final.map(({ node, process }) => node ?? `process ${process}`))];
   const whole = { ...document, events: named, operations: operationsOf(named), warnings };
-  return nodes.length === 0 ? { document: whole } : { document: whole, nodes, others };
+  if (nodes.length === 0) return { document: whole };
+  const early = `no read is marked as final, and the file does not show a wait of ${recoveryNs / 1e9} s before it`;
+  const why = unhealedFault(events) ?? (certain.length > 0 ? null : early);
+  return { document: whole, nodes, checker: why === null ? checker : allowingDelay(checker, why) };
 }

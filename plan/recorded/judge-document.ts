@@ -67,7 +67,7 @@ interface NotJudged {
 /** A file with two meanings gets a verdict only if both give the same. */
 export function judgeDocument(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
   const beganMs = performance.now();
-  const judged = withIgnored(judgeReading(given, settings), settings.asked);
+  const judged = withVerdictOfRun(withIgnored(judgeReading(given, settings), settings.asked), given);
   const { ambiguity } = given;
   if (ambiguity === undefined || (ambiguity.other === undefined && judged.verdict.valid !== false)) return judged;
   const other = ambiguity.other?.();
@@ -92,6 +92,13 @@ const isOutOfBudget = ({ verdict }: JudgedDocument) => verdict.valid !== false &
 function refusal(document: HistoryDocument, { why: sentence, advice }: NotJudged): JudgedDocument {
   const verdict = notJudged({ code: "not-applicable", sentence }, document);
   return { document, verdict, assumed: assumedOf(document, null), advice };
+}
+
+/** A run's history.edn lacks its phases, statuses and logs, so it cannot be more valid than the run. */
+export function withVerdictOfRun(judged: JudgedDocument, file: Pick<HistoryDocument, "isRunNotValid">): JudgedDocument {
+  if (file.isRunNotValid !== true || judged.verdict.valid !== true) return judged;
+  const sentence = `the run that wrote this file was not valid, for a reason that this format cannot hold: check its history.jsonl, or say --field minos/verdict=ignored to judge only the operations`;
+  return { ...judged, verdict: madeUnknown(judged.verdict, sentence) };
 }
 
 /** Minos cannot know whether an ignored function wrote. */
@@ -120,16 +127,15 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
     return { document, verdict: judgeBy(document, settings, chosen), assumed: assumedOf(document, chosen), advice: [] };
   // With the contradicted initial value, even a correct system would show a violation.
   const verdict = judgeBy(document, settings, { model, initial });
-  const options = { initial };
   const found = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
-  const flags = formatOptions(options);
+  const flags = formatOptions({ initial });
   const warnings = [`${found}: it was taken for the initial value, as by ${flags}`, ...verdict.warnings];
   const ambiguity = `${found}; if it was there from the start the history is valid: say ${flags}`;
   return {
     document,
     verdict: verdict.valid === true ? madeUnknown(verdict, ambiguity) : { ...verdict, warnings },
     assumed: assumedOf(document, { model, initial }),
-    advice: [{ when: "this was the initial value", options }],
+    advice: [{ when: "this was the initial value", options: { initial } }],
   };
 }
 
@@ -147,10 +153,10 @@ function asWorkload(document: HistoryDocument, settings: DocumentSettings): Judg
 
 function judgeBy(given: HistoryDocument, { asked, ...limits }: DocumentSettings, by: JudgedBy): Verdict {
   const lacksPhases = given.header === null && fileModelNamed(by.model)?.needsFinalReads === true;
-  const { document, ...readers } = lacksPhases ? withFinalReads(given) : { document: given };
-  const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
   const checker = by.checker ?? checkerOfModel(by.model);
   if (checker === null) throw new Error(`invariant: the chosen model ${by.model} has a checker`);
+  const { document, ...readers } = lacksPhases ? withFinalReads(given, checker) : { document: given };
+  const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
   return judge({
     mode: "history",
     events: document.events,

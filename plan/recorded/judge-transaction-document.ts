@@ -1,23 +1,25 @@
 // Judges another tool's history of transactions.
-import { transactionVerdict, type Verdict } from "../../checker/index.js";
+import { notJudged, transactionVerdict, type Verdict } from "../../checker/index.js";
 import {
   eventsOfTransactions,
   operationsOfTransactions,
   type TransactionDocument,
   type TransactionHistory,
 } from "../../history/index.js";
-import type { Advice, DocumentSettings, JudgedDocument } from "./judge-document.js";
+import { withVerdictOfRun, type Advice, type DocumentSettings, type JudgedDocument } from "./judge-document.js";
 
 /** In a longer history, the levels that the user did not ask for may take too much time. */
 const maxForOtherLevels = 100;
 
 export function judgeTransactionDocument(
-  { format, history, leftOut, warnings }: TransactionDocument,
+  { format, history, leftOut, warnings, ambiguity, ...file }: TransactionDocument,
   { asked: { isolation }, budget }: DocumentSettings,
 ): JudgedDocument {
   const question = isolation === undefined ? {} : { level: isolation, onlyLevel: history.count > maxForOtherLevels };
-  const verdict = transactionVerdict(history, { ...question, budget }, warnings);
-  return {
+  const found = transactionVerdict(history, { ...question, budget }, warnings);
+  const doubt = found.valid === false ? ambiguity?.problem : undefined;
+  const verdict = doubt === undefined ? found : notJudged({ code: "not-applicable", sentence: doubt }, { warnings });
+  const judged: JudgedDocument = {
     // Only a report needs these objects.
     document: {
       get events() {
@@ -39,6 +41,7 @@ export function judgeTransactionDocument(
     },
     advice: adviceOn(history, verdict),
   };
+  return withVerdictOfRun(judged, file);
 }
 
 function adviceOn(

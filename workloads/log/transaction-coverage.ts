@@ -1,6 +1,6 @@
 // Whether polls could have found the messages of transactions that they do not show. Jepsen ends a
 // test with final polls: after the last send, consumers go back to the beginning of all logs.
-import { endOf, grouped, nodeOf, sequencesOf, show, type Recorded, type UnknownReason } from "../../checker/index.js";
+import { endOf, grouped, nodeOf, show, unhealedFault, type Recorded, type UnknownReason } from "../../checker/index.js";
 import { plural, type Operation } from "../../history/index.js";
 import { patienceNs } from "./coverage.js";
 import { isPolled, type Log } from "./log.js";
@@ -54,7 +54,8 @@ interface Reader {
  */
 export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   const readers = readersOf(logs);
-  const fault = sequencesOf(run).others.findLast((event) => event.type === "runner");
+  const fault = run.events.findLast((event) => event.type === "runner");
+  const unhealed = unhealedFault(run.events);
   const sends = logs.transactions.filter((one) => sendsOf(one).length > 0);
   const quietNs = sends.reduce((last, one) => Math.max(last, one.returnNs ?? one.callNs), fault?.time ?? 0);
   // Only a few seconds of the wait may come before a consumer's start or its last message.
@@ -93,8 +94,9 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     if (reader?.empty == null) continue;
     const empty = `the final polls of ${nodeOf(reader.empty)} are empty before ${show(missing.value)} of key ${show(log.key)}`;
     const early = `the file does not show that they went on for ${neededOf(reader) / 1e9} s after the load and the faults`;
-    if (!reader.isAfterSeek || waitOf(reader) < neededOf(reader))
-      unknown.push({ code: "not-settled", sentence: `${empty}, but ${reader.isAfterSeek ? early : lacksSeeks}` });
+    const doubt = unhealed ?? early;
+    if (!reader.isAfterSeek || waitOf(reader) < neededOf(reader) || unhealed !== null)
+      unknown.push({ code: "not-settled", sentence: `${empty}, but ${reader.isAfterSeek ? doubt : lacksSeeks}` });
     else if (record !== undefined) logs.mistakes.unseen(log, record, reader.empty);
     else if (unplaced !== undefined) {
       const why = `the final polls of ${nodeOf(reader.empty)} have read to the end of the log (${endOf(reader.empty)})`;

@@ -169,7 +169,8 @@ test.each([
   ["the final polls read other keys", `${three}; 9 assign y | :seek-to-beginning? true; ${emptyFor(200)}`],
   ["the file lacks the answers of the final polls", `${three}; ${rewind}; 9 ok poll; wait 60; 9 ok poll`],
   ["a transaction may still be open", `1 info x7 y7; ${three}; ${rewind}; ${emptyFor(70)}`],
-  ["a log may still lack a leader", `${three}; :nemesis start; ${rewind}; ${emptyFor(70)}`],
+  ["a partition never heals", `${three}; :nemesis start-partition; ${rewind}; ${emptyFor(200)}`],
+  ["a log may still lack a leader", `${three}; :nemesis start; :nemesis stop; ${rewind}; ${emptyFor(70)}`],
 ])("%s: unknown", (_, rows) => {
   expect(judgeJepsen(edn(rows)).valid).toBe("unknown");
 });

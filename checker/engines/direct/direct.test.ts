@@ -64,7 +64,8 @@ test("a search with little hope goes on for as long as the caller has asked", as
   tickAtEachClockRead(10);
   const spentMs = async (budget: { timeMs?: number }) => {
     const { proved, keys } = await check(history, "counter", { budget });
-    expect(proved).toBeDefined();
+    // A time limit that the caller has set leaves the result unknown.
+    expect(proved === undefined).toBe(budget.timeMs !== undefined);
     return keys[0]?.durationMs;
   };
   expect(await spentMs({})).toBeLessThan(4_000);
