@@ -33,7 +33,7 @@ export function startOfPhase(events: readonly HistoryEvent[], phase: Phase | "en
   return null;
 }
 
-/** The usual names with which Jepsen's nemesis begins and ends a fault that cuts nodes off. */
+/** The common names with which Jepsen's nemesis begins and ends a fault that cuts nodes off. */
 const faultNames = [
   [/partition|isolate/, /stop|heal|end-|reconnect/],
   [/kill/, /start(?!-partition|-kill)|recover|revive|heal|stop-kill|^stop$/],

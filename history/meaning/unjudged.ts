@@ -93,7 +93,7 @@ export class Unjudged {
     };
   }
 
-  /** The warnings, and the doubt about a violation. */
+  /** The warnings, and the ambiguity that makes a violation unknown. */
   result(): { readonly warnings: readonly string[]; readonly ambiguity?: Ambiguity } {
     const named = [...this.#fields].map(([name, place]) => `"${name}" (${place})`);
     const more = named.length > maxNamed ? ` and ${named.length - maxNamed} more` : "";

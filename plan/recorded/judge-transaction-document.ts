@@ -17,8 +17,9 @@ export function judgeTransactionDocument(
 ): JudgedDocument {
   const question = isolation === undefined ? {} : { level: isolation, onlyLevel: history.count > maxForOtherLevels };
   const found = transactionVerdict(history, { ...question, budget }, warnings);
-  const doubt = found.valid === false ? ambiguity?.problem : undefined;
-  const verdict = doubt === undefined ? found : notJudged({ code: "not-applicable", sentence: doubt }, { warnings });
+  const problem = found.valid === false ? ambiguity?.problem : undefined;
+  const verdict =
+    problem === undefined ? found : notJudged({ code: "not-applicable", sentence: problem }, { warnings });
   const judged: JudgedDocument = {
     // Only a report needs these objects.
     document: {

@@ -59,7 +59,8 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   const sends = logs.transactions.filter((one) => sendsOf(one).length > 0);
   const quietNs = sends.reduce((last, one) => Math.max(last, one.returnNs ?? one.callNs), fault?.time ?? 0);
   // Only a few seconds of the wait may come before a consumer's start or its last message.
-  const waitOf = ({ empty, activeNs }: Reader) => (empty?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
+  const waitedNs = ({ empty, activeNs }: Reader) =>
+    (empty?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
   const latePolls = logs.transactions.filter(({ callNs }) => callNs > quietNs).flatMap(endsOfBatches);
   const late = grouped(latePolls, ({ key }) => logs.logOf(key));
   const undecided = grouped(logs.transactions.flatMap(undecidedIn(logs)), ({ key }) => logs.logOf(key));
@@ -79,7 +80,7 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     const mayBeOpen =
       (record === undefined || !isPolled(record)) &&
       (undecided.get(log) ?? []).some(({ offset }) => (offset ?? Infinity) > reached);
-    const neededOf = (reader: Reader): number => {
+    const neededNs = (reader: Reader): number => {
       if ((mayBeOpen && hasTransactions) || (fault !== undefined && reached < 0)) return longPatienceNs;
       // The first polls of a new consumer are often empty.
       return mayBeOpen || reader.reached.size === 0 ? patienceNs : 0;
@@ -90,13 +91,13 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     const [reader] = readers
       .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.has(String(log.key)))
       .filter((one) => (one.reached.get(log) ?? -1) === reached && (one.isAfterSeek || one.reached.size > 0))
-      .toSorted((one, other) => waitOf(other) - neededOf(other) - (waitOf(one) - neededOf(one)));
+      .toSorted((one, other) => waitedNs(other) - neededNs(other) - (waitedNs(one) - neededNs(one)));
     if (reader?.empty == null) continue;
     const empty = `the final polls of ${nodeOf(reader.empty)} are empty before ${show(missing.value)} of key ${show(log.key)}`;
-    const early = `the file does not show that they went on for ${neededOf(reader) / 1e9} s after the load and the faults`;
-    const doubt = unhealed ?? early;
-    if (!reader.isAfterSeek || waitOf(reader) < neededOf(reader) || unhealed !== null)
-      unknown.push({ code: "not-settled", sentence: `${empty}, but ${reader.isAfterSeek ? doubt : lacksSeeks}` });
+    const early = `the file does not show that they went on for ${neededNs(reader) / 1e9} s after the load and the faults`;
+    const whyEarly = unhealed ?? early;
+    if (!reader.isAfterSeek || waitedNs(reader) < neededNs(reader) || unhealed !== null)
+      unknown.push({ code: "not-settled", sentence: `${empty}, but ${reader.isAfterSeek ? whyEarly : lacksSeeks}` });
     else if (record !== undefined) logs.mistakes.unseen(log, record, reader.empty);
     else if (unplaced !== undefined) {
       const why = `the final polls of ${nodeOf(reader.empty)} have read to the end of the log (${endOf(reader.empty)})`;
