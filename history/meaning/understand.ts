@@ -209,13 +209,12 @@ class Reader {
   }
 
   #isWritten(value: JsonValue): boolean {
-    const { initial = null } = this.how;
     const written = ({ function: name, input, answer = null }: Stated): readonly JsonValue[] => {
       if (name === "cas") return [fieldOf(input, "new") ?? null, fieldOf(input, "expected") ?? null];
       if (name === "acquire") return [input ?? null];
       return takesValue.has(name) ? [input ?? (isChosen(answer) ? answer : null)] : [];
     };
-    this.#written ??= new Set([...[initial].flat(), ...this.all.flatMap(written)].map(canonical));
+    this.#written ??= new Set([...[this.how.initial ?? null].flat(), ...this.all.flatMap(written)].map(canonical));
     return this.#written.has(canonical(value));
   }
 
