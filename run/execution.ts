@@ -151,6 +151,7 @@ export class Execution {
       /** Faults that found no target; `faults` does not count them. */
       skippedFaults: this.#executor?.tally?.skipped ?? 0,
       checkers: [this.cluster.checker, this.cluster.versions?.checker, this.#executor?.checker],
+      untriedPoints: this.#executor?.checker?.untriedPoints?.() ?? [],
       /** The violation that a check saw while the run went on. */
       seenLive: this.#seenLive,
       cutShort: recording.brokenOff,

@@ -15,7 +15,7 @@ import { testedIn } from "./not-tested/list.js";
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
   const { plan, system } = test;
-  const { samples, snapshots } = run;
+  const { samples, snapshots, untriedPoints } = run;
   const events = history.others;
   const faults = effectiveFaults(events);
   const reach = reachOf(test);
@@ -30,6 +30,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     faults: answersOfDownNodes(history, reach) === null ? faults : [],
     samples,
     snapshots,
+    untriedPoints,
     mayMissNodes: !isVirtual && !showsWhomClientsReach(history, reach, servingIn(test).answering),
     isVirtual,
     isOpaque: test.subject?.hasStatus === false,

@@ -1,5 +1,6 @@
 // The interface of an executor, which carries a schedule out: its options, limits, events and final report.
 import type { Checker } from "../../checker/index.js";
+import type { PointsChecker } from "../faults/points/checker.js";
 import type { Cluster, GroupLayout, NodeName, Plan, Runtime, SystemTiming } from "../../cluster/index.js";
 import type { FaultEvent, HistoryEvent, Random } from "../../history/index.js";
 import type { ClientControl } from "../faults/client-control.js";
@@ -139,7 +140,7 @@ export interface Executor {
   /** If the schedule does not say how many faults there are: those that began, and those without a target. */
   readonly tally?: { readonly faults: number; readonly skipped: number } | undefined;
   /** Judges what only the executor knows of its faults. */
-  readonly checker?: Checker | undefined;
+  readonly checker?: (Checker & Partial<PointsChecker>) | undefined;
   /**
    * Executes the schedule and resolves when every fault is over. Times count from this call.
    * When `signal` aborts, pending faults are recorded as skipped, running confirmations finish, and

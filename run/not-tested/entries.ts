@@ -22,7 +22,7 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
   "missing-fsyncs": {
     topic: "missing fsyncs",
     sentence:
-      "A missing or misplaced fsync was not tested. A killed process leaves the page cache behind, so that takes a power cut.",
+      "A missing fsync was not tested. A killed process leaves the page cache behind, so that takes a power cut.",
     isLoss: true,
   },
   "paused-leaders": {
@@ -55,6 +55,12 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
 
 /** No fault of Minos gives a witness for these, so every run lists them. */
 export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
+  "late-fsyncs": {
+    topic: "late fsyncs",
+    after: "missing-fsyncs",
+    sentence:
+      "An fsync that comes just after the answer, or after a read has shown the value, may not have been tested. Only a power cut within that moment shows it.",
+  },
   "torn-writes": {
     topic: "torn writes",
     after: "missing-fsyncs",

@@ -16,6 +16,8 @@ export interface Evidence extends WitnessInput {
   readonly isolation?: string | undefined;
   /** What the logs show, if the run has counted that. */
   readonly snapshots?: SnapshotCounts | undefined;
+  /** The crash points that were observed, and got no fault. */
+  readonly untriedPoints?: readonly string[];
   /** No fault could show that the clients talk to something else. */
   readonly mayMissNodes?: boolean;
   /** The nodes are programs that Minos sees only from outside. The terminal then shows only what was asked for. */
@@ -49,10 +51,13 @@ export function testedIn(evidence: Evidence) {
   return { tested, notTested, unknown: whyNothingTested(evidence, witnesses) };
 }
 
+const maxNamed = 8;
+
 const testsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds.get(kind)?.tests ?? [];
 
 /** Looks for a witness of one entry in each service. There is none if the workload misses the entry's bugs. */
-function search(id: TestedByFault, { system, groups, faults }: Evidence, witnesses: Witnesses | null) {
+function search(id: TestedByFault, evidence: Evidence, witnesses: Witnesses | null) {
+  const { system, groups, faults, untriedPoints = [] } = evidence;
   const { topic, sentence } = entriesOfFaults[id];
   const found = new Map<string, Witness>();
   const misses = new Map<string, string>();
@@ -65,8 +70,12 @@ function search(id: TestedByFault, { system, groups, faults }: Evidence, witness
       else if (!misses.has(service)) misses.set(service, ` Fault ${fault.fault} does not count: ${finding.why}.`);
     }
   const all = new Set(groups.flatMap(({ members }) => members.map((node) => serviceOf(system, node))));
-  const services = found.size === 0 ? undefined : [...all].filter((service) => !found.has(service));
-  const scope = services === undefined ? "" : ` This holds for ${services.join(", ")}.`;
+  // A witness at one crash point says nothing of the others.
+  const points = id === "crash-points" && found.size > 0 ? untriedPoints : [];
+  const services = found.size === 0 || points.length > 0 ? undefined : [...all].filter((one) => !found.has(one));
+  const parts = services ?? points.map((point) => `"${point}"`);
+  const more = parts.length > maxNamed ? `, and ${parts.length - maxNamed} more` : "";
+  const scope = parts.length === 0 ? "" : ` This holds for ${parts.slice(0, maxNamed).join(", ")}${more}.`;
   const why = [...misses].find(([service]) => !found.has(service))?.[1] ?? "";
   const left = services?.length === 0 ? null : { id, topic, sentence: sentence + scope + why, services };
   return { found: [...found.values()], left };

@@ -105,6 +105,14 @@ test("a run without faults lists everything, and is not unknown", () => {
   expect([tested, why]).toEqual([[], null]);
 });
 
+test("a witness at one crash point leaves the entry for the points that got no fault", () => {
+  const steps = [put, fault("crash-point", ["n1"], { interceptors: { n1: { point: "write log" } } }), get];
+  expect(judged(steps).entry("crash-points")).toBeUndefined();
+  const { ids, entry } = judged(steps, { untriedPoints: ["rename snapshot"] });
+  expect(ids).toContain("crash-points");
+  expect(entry("crash-points")?.sentence).toMatch(/This holds for "rename snapshot"\.$/);
+});
+
 test("a witness names the fault, the node, the write and the read", () => {
   const { tested, entry } = judged([put, cut(), get]);
   expect(tested[1]).toEqual({

@@ -10,23 +10,23 @@ import { buildJarImage, jarClient, rightVariants, runJar, runJarInCompose, wrong
 
 /** For each wrong variant, the entry that must stay on the list of a run that misses it. */
 const entryOfMistake: Readonly<Record<string, string>> = {
-  "answer-before-sync": "missing-fsyncs",
-  "answer-before-write": "recovery-from-disk",
+  "answer-before-sync": "late-fsyncs",
+  "answer-before-write": "late-fsyncs",
   "ignores-sync-error": "failed-syncs",
   "ignores-write-error": "failed-writes",
   "mmap-no-msync": "missing-fsyncs",
   "no-checksum": "unnoticed-damage",
   "no-folder-sync": "unsynced-renames",
   "no-sync": "missing-fsyncs",
-  "read-before-sync": "missing-fsyncs",
-  "removes-log-first": "old-data",
+  "read-before-sync": "late-fsyncs",
+  "removes-log-first": "crash-points",
   "rename-without-sync": "unsynced-renames",
   "retries-sync": "failed-syncs",
   "snapshot-in-place": "old-data",
   "stale-temporary-file": "crash-points",
   "sync-on-timer": "missing-fsyncs",
   "torn-refused": "torn-writes",
-  "torn-refused-two-writes": "torn-writes",
+  "torn-refused-two-writes": "crash-points",
 };
 
 const deep = () => ["--nemesis", "deep", "--time-limit", "15s", "--seed", "1", ...lenientPlan()];

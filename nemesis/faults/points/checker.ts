@@ -10,9 +10,16 @@ function describePoints(points: readonly KnownPoint[], what: string): string {
   return `${injections} ${injections === 1 ? "fault was" : "faults were"} injected at ${injected} of ${points.length} observed ${what}`;
 }
 
+export interface PointsChecker extends Checker {
+  /** The points of files that a node was seen to reach, and at which no fault was injected. */
+  untriedPoints(): readonly string[];
+}
+
 /** For a run that targets crash points. Without a fault at one, the run is unknown. */
-export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selections">): Checker => ({
+export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selections">): PointsChecker => ({
   name: "crash-points",
+  untriedPoints: () =>
+    coverage.points.flatMap(({ point, injections }) => (injections === 0 && !isOfLog(point) ? point : [])),
   check(): Result {
     const points = coverage.points.toSorted((one, other) => other.injections - one.injections);
     const [files, lines] = [
@@ -29,12 +36,12 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selectio
         injections,
       ]),
     };
-    const inVain = [...coverage.selections].flatMap(([label, { hasHit }]) => (hasHit ? [] : label));
+    const unreached = [...coverage.selections].flatMap(([label, { hasHit }]) => (hasHit ? [] : label));
     const warnings =
-      inVain.length === 0
+      unreached.length === 0
         ? []
         : [
-            `no node reached the crash point that these faults waited for, so they became plain kills or power cuts: ${inVain.join("; ")}`,
+            `no node reached the crash point that these faults waited for, so they became plain kills or power cuts: ${unreached.join("; ")}`,
           ];
     const required = [...coverage.selections.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
     if (injectionsAt(required) > 0) return { valid: true, sentence, warnings, table };
