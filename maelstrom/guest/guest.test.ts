@@ -32,6 +32,11 @@ describe("time and chance", () => {
     expect(errors).toBe("true true\n");
   });
 
+  test("a line on standard error changes no later reading of the clock", async () => {
+    const code = "console.log(performance.now())";
+    expect((await run(`console.error("hello"); ${code}`)).output).toBe((await run(code)).output);
+  });
+
   test.each(["Date.now()", "performance.timeOrigin + performance.now()"])(
     "%s shows that a start takes 20 ms",
     async (now) => {

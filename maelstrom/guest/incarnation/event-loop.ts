@@ -138,7 +138,6 @@ export class EventLoop {
   /** Passes something to the world, when that has reached the guest's own time. */
   tell<Value>(listener: (value: Value) => void, value: Value): void {
     if (this.isOver) return;
-    this.enterKernel();
     if (this.#ownNs - this.clock.nowNs <= maxAheadNs) listener(value);
     else this.clock.at(this.#ownNs, () => void (this.#isKilled || listener(value)));
   }

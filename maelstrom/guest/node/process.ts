@@ -63,7 +63,11 @@ export class GuestProcess {
     private readonly options: GuestOptions,
   ) {
     const { program, disk, onOutput, onError } = options;
-    this.stdout = new Output(1, (text) => loop.tell(onOutput, text));
+    this.stdout = new Output(1, (text) => {
+      loop.enterKernel();
+      loop.tell(onOutput, text);
+    });
+    // Standard error takes no time, so that a case still replays exactly after a user has added a log line.
     this.stderr = new Output(2, (text) => loop.tell(onError, text));
     this.object = Object.assign(new Process(), {
       stdin: this.stdin,
