@@ -106,8 +106,9 @@ export function judge({
   const client = mode === "run" ? brokenClient(history) : null;
   const checkVacuity = (): Result => {
     const elsewhere = mode === "run" ? answersOfDownNodes(history, run) : null;
-    const { unknown: ineffective = [], warnings = [] } =
-      mode === "run" && !early && hasAnswer(history) ? functionsWithoutEffect(run) : {};
+    // Beside a violation, it does not matter what else was not tested.
+    const needsEffects = mode === "run" && !early && hasAnswer(history) && found.every(({ valid }) => valid !== false);
+    const { unknown: ineffective = [], warnings = [] } = needsEffects ? functionsWithoutEffect(run) : {};
     const reasons = [client ?? [], elsewhere ?? [], ineffective, unknownReasonsOf(run), unsettled ?? []].flat();
     return withWarnings(onlyUnknown(reasons), warnings);
   };

@@ -44,7 +44,8 @@ const faultNames = [
 export function unhealedFault(events: readonly HistoryEvent[]): string | null {
   const details = events.flatMap((event) => (event.type === "runner" ? [event.detail ?? null] : []));
   // Minos' own history.edn has the stages of a fault in its values.
-  const names = details.flatMap((one) => (canonical(one).includes(":stage") ? [] : String(fieldOf(one, "nemesis"))));
+  const foreign = details.filter((one) => !canonical(one).includes(":stage"));
+  const names = foreign.map((one) => fieldOf(one, "nemesis")).filter((name) => typeof name === "string");
   const pairs = names.every((name) => name === "start" || name === "stop") ? [[/start/, /stop/] as const] : faultNames;
   const after = (ends: RegExp) => names.slice(names.findLastIndex((name) => ends.test(name)) + 1);
   const [fault] = pairs.flatMap(([begins, ends]) => after(ends).filter((name) => begins.test(name)));

@@ -349,10 +349,8 @@ test("in a text file, a stale read before its process's last one does not count"
 test("a file with two meanings says so if the time ran out for one of them", () => {
   const document = readHistory(edn(["acquire nil -> 9", "release nil -> nil", "acquire nil -> 4"]), mutex);
   if (document instanceof Error) throw document;
-  const other = () => ({
-    ...document,
-    ...readHistory(edn(Array.from({ length: 40 }, (_, at) => `${at % 2 ? "release" : "acquire"} nil -> nil`)), mutex),
-  });
+  const other = () =>
+    readHistory(edn(Array.from({ length: 40 }, (_, at) => `${at % 2 ? "release" : "acquire"} nil -> nil`)), mutex);
   const given = { ...document, ambiguity: { problem: "it has two meanings", choices: [], other } };
   const { verdict } = judgeDocument(given, { asked: mutex, budget: { configurations: 10 } });
   expect(verdict.unknown[0]?.code).toBe("budget");

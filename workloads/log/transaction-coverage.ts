@@ -88,8 +88,9 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     // A consumer has not come to the end of the log if another is further, or if a later poll shows that there is more.
     const further = late.get(log)?.findLast(({ last }) => last > reached);
     const sinceNs = Math.max(further?.callNs ?? 0, record === undefined ? (unplaced?.doneNs ?? 0) : 0);
+    const name = typeof log.key === "string" ? log.key : JSON.stringify(log.key);
     const [reader] = readers
-      .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.has(String(log.key)))
+      .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.has(name))
       .filter((one) => (one.reached.get(log) ?? -1) === reached && (one.isAfterSeek || one.reached.size > 0))
       .toSorted((one, other) => waitedNs(other) - neededNs(other) - (waitedNs(one) - neededNs(one)));
     if (reader?.empty == null) continue;
