@@ -66,7 +66,8 @@ export function planNestedFault(
     amid === "kill"
       ? planProcessFault([victim], view, stop([victim], "kill"))
       : planCut(linksAround(victim, members), random.pick(["drop", "stall"]), view);
-  if (planned.type === "void") return planned;
+  // Right after a shrink has ended, the latest statuses may still list one member. The next ones have the others.
+  if (planned.type === "void") return { ...planned, transient: planned.transient || members.length < 2 };
   // A request takes milliseconds, and a new member's boot up to a second.
   const afterMs = comesFirst ? 0 : random.pick(isAtEnd ? [20, 100, 400, 1_000] : [5, 10, 30, 120]);
   return { type: "planned", action: planned.action, during: isAtEnd ? "end" : "begin", afterMs, forMs };

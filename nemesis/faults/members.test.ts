@@ -39,6 +39,12 @@ test.each([
   });
 });
 
+test("a change amid a partition waits while the statuses still list only the member that a shrink has left", () => {
+  const view = viewOf({ groups: [{ group: 0, members: [n2], spares: [n4] }] });
+  const planned = planMembers({ how: "add", amid: "partition" }, [n4], view, random);
+  expect(planned).toMatchObject({ type: "void", transient: true });
+});
+
 test("one node may leave while a spare joins", () => {
   expect(planMembers({ how: "replace" }, [n1], viewOf(under(n4, "add")), random)).toMatchObject({
     type: "planned",
