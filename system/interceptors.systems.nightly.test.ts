@@ -40,11 +40,13 @@ function testInterceptors(name: string, expectedPoint: RegExp, ...more: readonly
       expect(await partOf(cluster, "power").cut(node, { hangMs: 50, flush: true })).toBe("kept");
       await cluster.processes.start(node);
       await bench.untilReady([node]);
-      // Python installs its handlers without SA_RESTART, so Minos notes the calls that its signals interrupt.
       const isDefault = (event: (typeof bench.events)[number]) =>
         event.type === "started" ||
         (event.type === "exited" && event.expected) ||
-        (name === "patroni" && event.type === "notice" && event.cause === "call-interrupted");
+        // Python and Java have handlers without SA_RESTART, so Minos notes a call that a signal interrupts.
+        (event.type === "notice" && event.cause === "call-interrupted") ||
+        // Patroni restarts PostgreSQL by design.
+        (event.type === "server-replaced" && name === "patroni");
       expect(bench.events.filter((event) => !isDefault(event))).toEqual([]);
     }, 180_000),
   );
