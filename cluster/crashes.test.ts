@@ -51,7 +51,12 @@ test.for<[string, NodeEnd, Evidence, string]>([
   ["an uncaught exception under a policy", exit(1, exception), policy, "violation"],
   ["a logged exception and a code of its own under a policy", exit(3, exception), policy, "may-exit-by-design"],
   ["a code with mayExit", exit(3), { mayExit: true }, "expected"],
-  ["the end of a daemon with mayExit, whose code nobody sees", exit(0, { code: null }), { mayExit: true }, "expected"],
+  [
+    "the end of a daemon with mayExit, whose code Minos cannot see",
+    exit(0, { code: null }),
+    { mayExit: true },
+    "expected",
+  ],
   ["an uncaught exception with mayExit", exit(1, exception), { mayExit: true }, "expected"],
   ["a panic with mayExit", exit(2, panic), { mayExit: true }, "violation"],
   ["a fatal signal with mayExit", exit(134), { mayExit: true }, "violation"],

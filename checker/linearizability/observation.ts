@@ -1,5 +1,5 @@
 // "Valid" needs an observation. Writes alone always have a linearization, and so do writes that
-// follow all reads, or that nobody acknowledged. A history that could not have shown a lost write is unknown.
+// follow all reads, or that were never acknowledged. A history that could not have shown a lost write is unknown.
 import { hasOne, listed, those, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { KeySequence } from "../common/keys.js";
 import { unacknowledged } from "../common/model-traits.js";

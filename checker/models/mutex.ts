@@ -11,7 +11,7 @@ interface Lock {
   readonly token: number | null;
 }
 
-const nobody = canonical(null);
+const noOwner = canonical(null);
 
 function validate({ function: name, output, outcome }: Operation): string | null {
   if (name !== "acquire" && name !== "release") return `function "${name}" is not one of acquire, release`;
@@ -33,7 +33,7 @@ export const mutex = anyModel<Lock>({
   step({ owner, token }, { function: name, input, output, outcome }) {
     const caller = canonical(input);
     if (name === "release") {
-      const mayRelease = owner !== null && (owner === caller || owner === nobody || caller === nobody);
+      const mayRelease = owner !== null && (owner === caller || owner === noOwner || caller === noOwner);
       return mayRelease ? { state: { owner: null, token } } : "illegal";
     }
     const next = outcome === "ok" ? numberIn(output, "token") : null;

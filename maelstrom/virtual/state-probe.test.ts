@@ -48,7 +48,7 @@ test.each([
   ["a log that grows by being written anew", "", `fs.writeFileSync("a", read("a") + line)`],
   ["a log that is read to be put aside", `fs.writeFileSync("b", read("a"))`, append],
   ["a scratch file that is read back", "", `fs.writeFileSync("a", line); cache = read("a")`],
-  ["a count of the starts that nobody learns", `fs.writeFileSync("a", String(Number(read("a")) + 1))`, ""],
+  ["a count of the starts that is never sent", `fs.writeFileSync("a", String(Number(read("a")) + 1))`, ""],
   ["a note of the first start", `if (!read("a")) fs.writeFileSync("a", String(Math.random()))`, ""],
   ["a pid file that is read", `cache = read("a"); fs.writeFileSync("a", String(process.pid))`, ""],
   ["a lock", `if (read("a")) process.exit(1); fs.writeFileSync("a", String(process.pid), { flag: "wx" })`, ""],

@@ -47,7 +47,7 @@ export class StateProbe {
     const read = [...copy.filesRead].map((path) => relative(copy.home, path)).filter((path) => !path.startsWith(".."));
     if (read.length === 0) return undefined;
     const fresh = this.#start(this.disk.copy({ isEmpty: true }));
-    // A program may read its old log or its statistics, and nobody else learns of it.
+    // A program may read its old log or its statistics, without sending any of it.
     if (again.sent === fresh.sent) return undefined;
     // A pid, a lock and default settings are the same after every start. A count of the starts is not.
     const path = read.find((one) => differs(one, present, this.#afterInit) || differs(one, again.files, fresh.files));

@@ -62,7 +62,7 @@ test.for<readonly [string, string[]]>([
   ["native-set", ["set-add 1 -> 1", "set-add 2 -> ANSWER", "set-get nil -> [1]"]],
   ["unique-ids", ["generate nil -> ANSWER", "generate nil -> ANSWER"]],
   ["queue", ["enqueue 1 -> 1", "dequeue nil -> 1", "dequeue nil -> ANSWER"]],
-])("%s accuses nobody of an answer that may mean no", ([model, steps]) => {
+])("%s finds no violation in an answer that may mean no", ([model, steps]) => {
   for (const answer of ["false", '""', "-1", ":fail", '"timed out"', '{:error "timeout"}']) {
     if (answer === "-1" && model === "native-set") continue;
     const filled = steps.map((step) => step.replace("ANSWER", answer));
@@ -75,7 +75,7 @@ test.for([
   ["total-queue", "enqueue 1 -> 1", 'drain nil -> ["1"]'],
   ["set-full", "add 1 -> 1", 'read nil -> ["1"]'],
   ["eventual-set", "broadcast 1 -> 1", "read nil -> [[1 7]]"],
-] as const)("%s accuses nobody if all elements come back in another shape", ([model, ...steps]) => {
+] as const)("%s finds no violation if all elements come back in another shape", ([model, ...steps]) => {
   expect(judged(steps, { model })).toMatchObject(saying("unknown", "record each element as it was written"));
 });
 
@@ -308,7 +308,7 @@ test("Maelstrom's reply acknowledges a broadcast, and a completion may mark a re
   expect(judged(steps, { model: "eventual-set" })).toMatchObject(saying(false, "lacks the message 1"));
 });
 
-test("an id of false accuses nobody in Minos' own format either", () => {
+test("an id of false is no violation in Minos' own format either", () => {
   const events = [0, 1].flatMap((process) => [
     {
       type: "invoke",

@@ -127,7 +127,7 @@ export class Operations {
     return false;
   }
 
-  /** Nobody misses a message that has left its queue. */
+  /** A message that has left its queue can no longer be lost. */
   #isDelivered({ function: name, callNs, input }: Operation, untilNs: TimeNs): boolean {
     const isOwn = (one: Operation): boolean => one.function === "dequeue" && one.output === input;
     return name === "enqueue" && hasOne(this.#acknowledged(callNs, untilNs), isOwn);

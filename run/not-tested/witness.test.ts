@@ -303,7 +303,7 @@ describe("where services differ", () => {
       expect(judged([put, step, get, links], differing).entry("missing-fsyncs")?.services).toEqual(["volume", "idle"]);
   });
 
-  test.each(["kill", "pause"])("a %s of one that serves nothing and talks to nobody tests nothing", (kind) => {
+  test.each(["kill", "pause"])("a %s of one that serves nothing and talks to no other node tests nothing", (kind) => {
     expect(judged([put, fault(kind, ["idle"]), get, links], differing).why).toMatch(/idle answered no client/);
     expect(judged([put, fault(kind, ["volume"]), get, links], differing).tested).toMatchObject([{ service: "volume" }]);
   });

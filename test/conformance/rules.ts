@@ -82,7 +82,7 @@ const answersRule: Rule = {
     if (answersData) return "✓ for fields; its answers are data";
     for (const output of ["maybe", "error: no quorum", { status: "busy" }])
       subject.expect(`the answer ${JSON.stringify(output)}`, writes({ output }), ["unknown"], readers);
-    // Go writes false into each field that nobody has set, so it says nothing in Porcupine's files.
+    // Go writes false into each field that is not set, so it says nothing in Porcupine's files.
     subject.expect("the answer false", emptied(writes({ output: false })), notValid, ["jsonl", "edn", "jepsen-txt"]);
     return "✓";
   },

@@ -138,7 +138,7 @@ test.each([
   ],
   ["the final polls end early", `${three}; ${all}; ${rewind}; 9 ok x:0=1`, "do not reach 2 messages"],
   [
-    "nobody polls the rest of an indeterminate commit",
+    "no consumer polls the rest of an indeterminate commit",
     "0 ok x1@0; 1 info x2@2 y1@0; 2 ok x:0=1,2=2",
     "do not reach 1 message",
   ],
@@ -150,8 +150,8 @@ test.each([
 
 test.each([
   ["nothing is committed", "0 fail x1 y1; 1 ok empty"],
-  ["nobody polls the tail", `${three}; 1 ok x:0=1`],
-  ["nobody polls a send without an offset", "0 ok x1@0; 0 ok x2@nil; 1 ok x:0=1"],
+  ["no consumer polls the tail", `${three}; 1 ok x:0=1`],
+  ["no consumer polls a send without an offset", "0 ok x1@0; 0 ok x2@nil; 1 ok x:0=1"],
   ["a send without an offset may come last", "1 invoke x2; 0 ok x1@0; 0 ok x3@1; 1 ok! x2@nil; 2 ok x:0=1,1=3"],
   ["a new group may begin at the end", `${three}; 1 subscribe x; 1 ok x:2=3`],
   ["a new consumer may begin at the end", `${three}; 1 assign x; 2 assign x; 1 ok x:0=1; 2 ok x:2=3`],

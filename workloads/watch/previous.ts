@@ -38,7 +38,7 @@ function contradiction(
   last: Observation | null,
 ): Observation | null | undefined {
   const since = last?.revision ?? 0;
-  /** Whether a change of the entry may lie between `last` and the event, which nobody has seen. */
+  /** Whether a change of the entry that no client has seen may lie between `last` and the event. */
   const hasHole = (): boolean =>
     since + 1 < revision &&
     ![...changeLog.watchers.values()].some(

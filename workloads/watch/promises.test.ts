@@ -126,7 +126,7 @@ test("a valid verdict names the changes that no watcher has asked for", () => {
   expect([valid, warnings]).toEqual([true, [expect.stringContaining("no watcher received 2 of the acknowledged")]]);
 });
 
-test("a previous value that the client has not decoded accuses nobody", () => {
+test("a previous value that the client has not decoded is no violation", () => {
   const { summary } = verdictOfSteps([...puts, watch(), got(x, y, zAfter({ previous: [2, "7"] }))]);
   expect(summary).toMatch(/^Unknown.*turned a number into a text/);
 });
