@@ -2,7 +2,7 @@
 export { batch } from "./batch/batch.js";
 export { assertTerminates, needsGuard, withGuard, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
-export { classesOf, withLogTail, exitLabels, type RunSummary } from "./batch/run-summary.js";
+export { classesOf, labelOf, withLogTail, exitLabels, type Labelled, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export {
   campaignOf,

@@ -2,15 +2,15 @@
 // line a minute. Programs get a JSON object for each event.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { figuresLine, runsAsked, exitLabels, type Tally } from "../campaign/index.js";
+import { figuresLine, runsAsked, labelOf, type Labelled, type Tally } from "../campaign/index.js";
 import { maskedValue } from "../history/index.js";
-import { exitCodes, makeFolder, UsageError, type ExitCode } from "../run/index.js";
+import { exitCodes, makeFolder, UsageError } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 
 /** The label for a run's result. A violation stands out. */
-export const loudLabelOf = (code: ExitCode): string => (code === exitCodes.violation ? "VIOLATION" : exitLabels[code]);
+export const loudLabelOf = (run: Labelled): string => labelOf(run).replace("violation", "VIOLATION");
 
 const maxShown = 3;
 
@@ -47,7 +47,7 @@ export class BatchLive {
     const named = running.length === 0 ? "" : `running: ${running.slice(0, maxShown).join(", ")}${more}`;
     return [
       all === null ? `${tally.runs} runs` : `${tally.runs}/${all}`,
-      counts.map((code) => `${tally.counts[code]} ${loudLabelOf(code)}`).join(" "),
+      counts.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" "),
       left === Infinity ? "" : `about ${seconds(left)} left`,
       // The runs of a hunt end faster than anybody reads.
       tally.header.work.kind === "hunt" ? figuresLine(tally.figures()) : named,

@@ -7,7 +7,7 @@ import {
   describeSummary,
   summaryPage,
   timeIsUp,
-  exitLabels,
+  labelOf,
   type Summary,
   type SummaryRow,
 } from "../campaign/index.js";
@@ -19,8 +19,7 @@ import type { Terminal } from "./terminal.js";
 const shownOfHunt = 10;
 
 /** Whether a hunt names this run on the terminal. Its rough faults leave many runs unknown. */
-const isNotable = ({ exit_code: code, error }: Pick<SummaryRow, "exit_code" | "error">): boolean =>
-  code === exitCodes.violation || error !== undefined;
+const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
 /** If most runs are unknown, the first one says why. */
 function rowsOfHunt({ results, counts: { valid = 0, unknown = 0 } }: Summary): readonly SummaryRow[] {
@@ -37,7 +36,7 @@ export function printSummary(summary: Summary, directory: string | null, termina
   for (const row of summary.hunt === null ? results : rowsOfHunt(summary)) {
     const { exit_code: code, starved_before: starved } = row;
     if (code === null || (code === exitCodes.valid && starved === undefined)) continue;
-    terminal.out(`  ${exitLabels[code].padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
+    terminal.out(`  ${labelOf(row).padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
     for (const more of [row.report, row.again, row.error?.hint]) if (more != null) terminal.out(`    ${more}`);
     if (starved !== undefined)
       terminal.out(`    starved on ${starved.machine?.name ?? "?"}, repeated on ${row.machine?.name ?? "?"}`);

@@ -53,7 +53,7 @@ function line(title: string, run: RunSummary): string {
   const { ok = 0, info = 0 } = run.counts ?? {};
   const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
   const sizes = [`${ok} ok`, `${info} info`, ...(faults === undefined ? [] : [`${faults} faults`])].join(", ");
-  return `${loudLabelOf(run.exit_code).padEnd(9)} ${title}  ${sizes}, ${formatDuration(run.duration_ms)}  ${what}`.trim();
+  return `${loudLabelOf(run).padEnd(9)} ${title}  ${sizes}, ${formatDuration(run.duration_ms)}  ${what}`.trim();
 }
 
 /** Returns the summary's exit code. A worker returns whether its shard is done. */

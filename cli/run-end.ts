@@ -1,6 +1,6 @@
 // The closing lines of a run: verdict, load, what it has not tested, report, and how to repeat it. A valid run
 // takes about eight lines. Any other run first says what happened and what to do next.
-import { quoted } from "../run/index.js";
+import { describeKnown, quoted } from "../run/index.js";
 import {
   adviceOf,
   causeOf,
@@ -81,6 +81,7 @@ function violationLines(
     ...proof.map((line) => labelled("", line)),
     ...(isolation?.valid === false ? [labelled("required", isolation.level ?? ""), ...levelLines(isolation)] : []),
     ...documentedLines(verdict),
+    ...describeKnown(verdict.violations).flatMap((sentence) => folded("known", sentence)),
     ...folded("stats", statsText(verdict, faults)),
     labelled("inspect", inspectCommand),
     ...(shrink === undefined || isSimulated || !hadFaults ? [] : [labelled("shrink", shrink)]),

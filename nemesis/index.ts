@@ -19,6 +19,7 @@ export { programKinds } from "./generators/alternating.js";
 export * from "./schedule.js";
 export type { Pace } from "./executors/pace.js";
 export * from "./parse.js";
+export { sourceOfPattern } from "./faults/points/coverage.js";
 export { unseatsLeader } from "./faults/unseats-leader.js";
 export { fitsFewElections } from "./generators/timetable/slots.js";
 export * from "./executors/fault-host.js";

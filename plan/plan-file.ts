@@ -1,11 +1,11 @@
 // Plan files: YAML or JSON with any fields of a plan; a stored plan.json is one too. Unknown fields
 // are errors, because a misspelt one would silently take its default.
 import * as v from "valibot";
-import { parse } from "yaml";
 import { messageOf, type JsonValue } from "../history/index.js";
 import { parseFaults, type FaultKinds } from "../nemesis/index.js";
 import {
   optionNamed,
+  parseYaml,
   readText,
   runOptions,
   schemaOf,
@@ -62,14 +62,6 @@ export const readPlanFile = (path: string): PlanFile => planFileOf(readPlanField
 
 /** Throws UsageError naming the file and the field. */
 export const parsePlanFile = (text: string, path: string): PlanFile => planFileOf(parseYaml(text, path), path);
-
-function parseYaml(text: string, path: string): unknown {
-  try {
-    return parse(text);
-  } catch (error) {
-    throw new UsageError(`${path} is neither YAML nor JSON: ${messageOf(error)}`);
-  }
-}
 
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {

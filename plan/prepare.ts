@@ -95,6 +95,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     floors: request.file?.floors,
     onViolation: canary === undefined ? onViolation : onViolationOf(canary, onViolation),
     budget: { timeMs: given.checker_time_ms, memoryMb: given.checker_memory_mb },
+    knownBugs: given.known_bugs,
     labels: copiedOptions(given),
   };
   if (given.synced_copies !== "on") return test;

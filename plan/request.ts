@@ -53,8 +53,9 @@ export function assertKnownNames(options: OptionValues, place = "", faults: Plan
 export function needsOf(options: OptionValues) {
   const { on, system = "store", settings = "" } = options;
   const patch = patchFileOf({ system, settings });
+  const lists = options.known_bugs?.split(",").filter((one) => one !== "shipped") ?? [];
   return {
     docker: on === "docker",
-    files: [...sourceOf(options).needs, ...(patch === null ? [] : [`the patch ${patch}`])],
+    files: [...sourceOf(options).needs, ...(patch === null ? [] : [`the patch ${patch}`]), ...lists],
   };
 }

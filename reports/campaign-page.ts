@@ -1,4 +1,5 @@
 // The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
+import type { Violation } from "../checker/index.js";
 import { maskedValue } from "../history/index.js";
 import { htmlPage, stateStyles, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
@@ -17,7 +18,7 @@ export interface CampaignPageRun {
   readonly seed: number | null;
   /** The mutant; null: none. */
   readonly settings: string | null;
-  readonly violations: readonly { readonly fingerprint: string; readonly class: string; readonly sentence: string }[];
+  readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "sentence" | "known">[];
   /** The share of operations that were not answered; null without operations. */
   readonly unknownShare: number | null;
   /** Why, in a sentence; empty for a valid run. */

@@ -36,7 +36,7 @@ const marks = (runs: readonly CampaignPageRun[]): Html =>
 /** Groups violations by fingerprint. One fingerprint usually means one bug. */
 export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
   const seen = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
-  const groups = [...grouped(seen, ({ fingerprint }) => fingerprint)].map(([fingerprint, all]) => ({
+  const groups = [...grouped(seen, (one) => one.known?.title ?? one.fingerprint)].map(([fingerprint, all]) => ({
     fingerprint,
     name: all[0]?.class ?? "",
     sentence: all[0]?.sentence ?? "",

@@ -14,6 +14,7 @@ export {
 } from "./exit-code.js";
 export type { CommandHost, FileModel, HuntPlanOptions, SystemWithParts } from "./extension.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
+export { describeKnown, knownBugsIn, knownBugsOf, withKnownBugs } from "./known-bugs.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
 export {
   actAs,
@@ -79,6 +80,7 @@ export {
   jsonLines,
   makeFolder,
   makeResultsFolder,
+  parseYaml,
   readJson,
   readJsonLines,
   readText,

@@ -34,6 +34,7 @@ import {
 import { formOf, hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
+import { knownBugsOf } from "./known-bugs.js";
 import { afterFirstWrite } from "./not-tested/during-run.js";
 import { optionTable } from "./options/table.js";
 import { checkTest, type PreparedTest, type Test } from "./test.js";
@@ -92,7 +93,7 @@ export async function prepare(given: Test): Promise<PreparedTest> {
   const burst = needsBursts ? { burst: 3 } : {};
   const decided = { numbers, upgrade, options: { ...burst, ...options.own }, drawn, floors };
   const plan = planOf({ ...test, system, nemesis }, decided);
-  return { system, on, workload, plan };
+  return { system, on, workload, plan, bugs: knownBugsOf({ system, plan }, test.knownBugs) };
 }
 
 /** What is decided about a test before its plan is written. */

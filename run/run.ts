@@ -11,6 +11,7 @@ import { Execution } from "./execution.js";
 import { unknownName } from "./exit-code.js";
 import { untilInterrupted } from "./interrupt.js";
 import { judgeRun } from "./judge-run.js";
+import { withLoggedTimes } from "./known-bugs.js";
 import { maskLogs } from "./stored-runs/log-excerpts.js";
 import { watchMachine } from "./machine-load.js";
 import { prepare, withKindsLoaded } from "./prepare.js";
@@ -133,7 +134,8 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
     keepInside(inside, cluster.nodes, directory, executed);
   }
   const { bootMs, teardownMs, leftBehind, frozen } = executed;
-  const { verdict, coverage } = await around(() => judgeRun(input, folder, executed));
+  const bugs = await withLoggedTimes(input.bugs ?? [], directory, folder.environment.clock_zero_unix_ms ?? null);
+  const { verdict, coverage } = await around(() => judgeRun({ ...input, bugs }, folder, executed));
   const machine = loadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
   try {

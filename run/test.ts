@@ -7,6 +7,7 @@ import type { Workload } from "../workloads/index.js";
 import type { ReportSubject } from "../reports/index.js";
 import { UsageError } from "./exit-code.js";
 import { assertFields, assertSpelling } from "./fields.js";
+import type { KnownBug } from "./known-bugs.js";
 import type { CopiedOptions } from "./options/options.js";
 import { optionTable } from "./options/table.js";
 
@@ -42,6 +43,8 @@ export interface Test {
   readonly onViolation?: "end" | "continue" | "freeze";
   /** The checker's limits, beyond which the verdict is unknown. Default: `timeMs` 60,000 and `memoryMb` 2,048. */
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
+  /** The path of a list of known bugs, or `shipped`. They stay violations (docs/campaigns.md#known-bugs). */
+  readonly knownBugs?: string | undefined;
   /** Options that the plan keeps as they are, such as those that chose the system (docs/plans.md). */
   readonly labels?: CopiedOptions;
 }
@@ -69,6 +72,7 @@ export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
   readonly plan: Plan;
   /** What the report says about the system. A test in code has none. */
   readonly subject?: ReportSubject;
+  readonly bugs?: readonly KnownBug[];
 }
 
 function within(
@@ -123,6 +127,7 @@ const testSchema = fields({
   budget: v.optional(
     fields({ timeMs: within(optionTable.checker_time_ms, false), memoryMb: within(optionTable.checker_memory_mb) }),
   ),
+  knownBugs: v.optional(v.string()),
   labels: v.optional(v.looseObject({})),
 });
 

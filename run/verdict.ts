@@ -6,6 +6,7 @@ import { signaturesOf } from "../workloads/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
+import { withKnownBugs } from "./known-bugs.js";
 import { servingIn } from "./prepare.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import type { PreparedTest } from "./test.js";
@@ -78,7 +79,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     system.clientCommand === undefined
       ? withLibraryFlaws(verdict, system.libraryFlaws ?? [], history)
       : withClientCauses(verdict, history);
-  return withDocumentation(advised, system.documentedWeaknesses ?? [], faults);
+  return withKnownBugs(withDocumentation(advised, system.documentedWeaknesses ?? [], faults), test.bugs ?? [], events);
 }
 
 /** What tells whether the operations have reached the nodes, and have had an effect there. */

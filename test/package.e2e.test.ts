@@ -31,6 +31,7 @@ test("the package holds no tests, maps or pictures, and stays below 400 files an
       "action.yml",
       "cluster/real/interceptor/program/interceptor-x64",
       "system/kafka/install.sh",
+      "system/zookeeper/known-bugs.yaml",
       "system/kafka/scripts/start.sh",
       "cluster/scripts/disk-holder.pl",
       "docker/scripts/filter.pl",

@@ -90,5 +90,5 @@ test("the schema of a stored plan has every option that a plan file has, except 
   const { $defs } = schemaOf("campaign") as { $defs: { plan: { properties: object } } };
   const { properties } = schemaOf("plan") as { properties: object };
   const missing = Object.keys($defs.plan.properties).filter((name) => !(name in properties));
-  expect(missing).toEqual(["mutant", "checker_time_ms", "checker_memory_mb", "faults"]);
+  expect(missing).toEqual(["mutant", "known_bugs", "checker_time_ms", "checker_memory_mb", "faults"]);
 });

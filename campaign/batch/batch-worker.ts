@@ -13,8 +13,8 @@ import {
   storedTest,
   type JudgedSimulation,
 } from "../../plan/index.js";
-import { exitCodeOf, keepModuleErrors, run, type Plan } from "../../run/index.js";
-import { summaryOfError, type RunSummary } from "./run-summary.js";
+import { exitCodeOf, keepModuleErrors, knownBugsOf, run, withKnownBugs, type Plan } from "../../run/index.js";
+import { seenOf, summaryOfError, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";
 import type { ThreadRequest, ToThread } from "./threads.js";
 
@@ -34,12 +34,14 @@ async function runnerOf({ build, plan: { on } }: ThreadRequest) {
   const system = await loadBuild(build, on);
   if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => real(plan, system);
   const deterministic = await system.deterministic?.();
-  return async ({ plan, isHashed = false }: ThreadRequest): Promise<Made> => {
+  return async ({ plan, isHashed = false, knownBugs }: ThreadRequest): Promise<Made> => {
     const judged = await simulateAndJudge(plan, system, deterministic);
     // Other unknown runs are common in a hunt. This one says that the hunt cannot see all of the program.
     const lack = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
     if (lack !== undefined && judged.verdict.valid !== false) throw new SystemFailed(lack.sentence, inRealTime(plan));
-    return { ...figuresOf(judged), ...(isHashed ? detailsOf(judged) : {}) };
+    const bugs = judged.verdict.valid === false ? knownBugsOf({ system, plan }, knownBugs) : [];
+    const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history.others);
+    return { ...figuresOf({ ...judged, verdict }), ...(isHashed ? detailsOf(judged) : {}) };
   };
 }
 
@@ -79,13 +81,7 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     const { verdict, ...more } = await (await loading)(request);
     const left = leftByModule();
     if (left !== null) throw left;
-    const { valid, summary, counts } = verdict;
-    const violations = verdict.violations.map(({ class: name, checker, fingerprint, sentence }) => ({
-      class: name,
-      checker,
-      fingerprint,
-      sentence,
-    }));
+    const [{ valid, summary, counts }, violations] = [verdict, verdict.violations.map(seenOf)];
     const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };

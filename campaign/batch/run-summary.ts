@@ -1,5 +1,5 @@
 // What a batch knows about one run. A process and a thread give the same fields.
-import type { Cause, NotTested, UnknownReason, Validity } from "../../checker/index.js";
+import type { Cause, NotTested, UnknownReason, Validity, Violation } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { failureOf, moduleErrorOf, type Coverage, type ExitCode } from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
@@ -45,11 +45,11 @@ export interface RunSummary {
 
 export type Untested = Omit<NotTested, "sentence">;
 
-export interface SeenViolation {
-  readonly class: string;
-  readonly checker: string;
-  readonly fingerprint: string;
-  readonly sentence: string;
+export type SeenViolation = Pick<Violation, "class" | "checker" | "fingerprint" | "sentence" | "documented" | "known">;
+
+/** A violation without its proof. */
+export function seenOf({ class: name, checker, fingerprint, sentence, documented, known }: SeenViolation) {
+  return { class: name, checker, fingerprint, sentence, ...(documented && { documented }), ...(known && { known }) };
 }
 
 /** `operations` have any outcome, `completed` ones are `ok`. A skipped fault found no target. */
@@ -58,6 +58,14 @@ export type Sizes = Readonly<Record<(typeof sizeNames)[number], number>>;
 
 /** The label for each exit code of a run. */
 export const exitLabels = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
+
+export type Labelled = Pick<RunSummary, "violations"> & { readonly exit_code: ExitCode | null };
+
+/** A run is a `known bug` only if the user has accepted each of its violations as one. */
+export function labelOf({ exit_code: code, violations = [] }: Labelled) {
+  const isAccepted = violations.length > 0 && violations.every(({ known }) => known?.isAccepted === true);
+  return code === null ? "not run" : code === 1 && isAccepted ? "known bug" : exitLabels[code];
+}
 
 /** The classes of a run's violations, each once. */
 export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): readonly string[] => [

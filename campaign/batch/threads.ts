@@ -11,6 +11,7 @@ export interface ThreadRequest {
   readonly plan: Plan;
   /** The system that runs the plan. */
   readonly build: Build;
+  readonly knownBugs?: string | undefined;
   /** The summary of a simulated run gets the hash of its history. */
   readonly isHashed?: boolean;
 }

@@ -1,7 +1,7 @@
 // How a hunt makes its runs: each seed draws a plan, which a thread simulates.
 import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
-import { UsageError, type Plan, type SystemWithParts } from "../../run/index.js";
+import { knownBugsOf, UsageError, type Plan, type SystemWithParts } from "../../run/index.js";
 import { assertHasVerdict, needsGuard, type TryRun } from "../batch/guard.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
@@ -21,13 +21,13 @@ export const huntIn = (base: HuntBase): Hunt => ({
   planOf: (seed) => huntPlan(seed, base),
 });
 
-/** Loads the system and draws one plan, so that a wrong name is reported before any thread starts. */
+/** Loads the system and draws one plan, so that a wrong name or list is reported before any thread starts. */
 export async function huntOf({ load, first_seed: seed }: Pick<HuntWork, "load" | "first_seed">): Promise<Hunt> {
   const system = await loadBuild(load, "simulation");
   const own = system.parts?.huntPlan;
   const hunt: Hunt =
     own === undefined ? huntIn(await baseOf(load, system)) : { system, build: load, planOf: (one) => own(one, load) };
-  hunt.planOf(seed);
+  knownBugsOf({ system, plan: hunt.planOf(seed) }, load.knownBugs);
   return hunt;
 }
 
@@ -67,9 +67,9 @@ export const notRepeatable = (plan: Plan): SystemFailed =>
     inRealTime(plan),
   );
 
-export function huntRunner({ first_seed: firstSeed }: HuntWork, hunt: Hunt): Runner {
+export function huntRunner({ first_seed: firstSeed, load: { knownBugs } }: HuntWork, hunt: Hunt): Runner {
   return {
-    requestOf: (run) => ({ plan: hunt.planOf(firstSeed + run), build: hunt.build }),
+    requestOf: (run) => ({ plan: hunt.planOf(firstSeed + run), build: hunt.build, knownBugs }),
     // A seed gives the same run again.
     isFinal: () => true,
   };

@@ -63,6 +63,7 @@ export const loadSchema = v.object({
   workload: v.optional(text),
   isolation: v.optional(text),
   settings: v.optional(text),
+  knownBugs: v.optional(text),
   /** Takes the place of `system`. Only a program has the fields below. */
   program: v.optional(text),
   nodes: v.optional(number),

@@ -2,7 +2,7 @@
 // summary lists only some runs. The folder of each run still has everything.
 import { grouped, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
-import { exitLabels, type RunSummary } from "../batch/run-summary.js";
+import { exitLabels, labelOf, seenOf, type RunSummary } from "../batch/run-summary.js";
 import { isCanaryRun, type Header } from "./header.js";
 import type { SummaryRow } from "./summary.js";
 
@@ -21,12 +21,7 @@ export function keptOf(header: Header, run: number, result: RunSummary): RunSumm
   if (!isLarge(header) || isCanaryRun(header, run)) return result;
   return {
     ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
-    violations: (result.violations ?? []).map(({ class: name, checker, fingerprint, sentence }) => ({
-      class: name,
-      checker,
-      fingerprint,
-      sentence,
-    })),
+    violations: (result.violations ?? []).map(seenOf),
     // These measures show that a run was starved.
     strength: strengthOf(result).filter((measure) => runnerStrain([measure]) > 1),
   };
@@ -39,7 +34,7 @@ export function listedOfLarge(rows: readonly SummaryRow[]): readonly SummaryRow[
   return rows.filter(({ exit_code: code, violations = [] }) => {
     if (code === null || code === exitCodes.valid) return false;
     const unseen = violations.filter(({ fingerprint }) => count(fingerprint) === 1);
-    return count(code) <= maxListed || unseen.length > 0;
+    return count(labelOf({ exit_code: code, violations })) <= maxListed || unseen.length > 0;
   });
 }
 

@@ -60,7 +60,7 @@ export function assertSameBuild({ work }: Header, build: string | null): void {
 
 /** Whether a hunt has found what it looks for. */
 const hasFound = ({ header: { work }, tally }: BatchRecord): boolean =>
-  work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > 0;
+  work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > tally.accepted;
 
 /** The runs that a session has to make. A worker leaves its starved runs to the last step of its job. */
 export function* openRuns(record: BatchRecord): Generator<number> {

@@ -6,9 +6,10 @@ import { isMostlyBlind, type Summary } from "./summary.js";
 import type { Tally } from "./tally.js";
 
 /** `24 runs: 23 valid, 1 violation`. */
-export function describeSummary({ runs, counts, starved, not_run: notRun }: Summary): string {
-  const sum = Object.entries(counts).map(
-    ([name, count]) => `${count} ${name}${name === "unknown" && starved > 0 ? ` (${starved} starved)` : ""}`,
+export function describeSummary({ runs, counts, starved, accepted, not_run: notRun }: Summary): string {
+  const apart = accepted === 0 ? counts : { ...counts, violation: (counts.violation ?? 0) - accepted, known: accepted };
+  const sum = Object.entries(apart).flatMap(([name, count]) =>
+    count === 0 ? [] : `${count} ${name}${name === "unknown" && starved > 0 ? ` (${starved} starved)` : ""}`,
   );
   return `${plural(runs, "run")}: ${[...sum, ...(notRun > 0 ? [`${notRun} not run`] : [])].join(", ") || "none has ended"}`;
 }
@@ -59,14 +60,18 @@ const sizeTitles = [
 
 /** What the runs covered, and what their silence proves. With a damaged record, it proves nothing. */
 export function confidenceLines(summary: Summary): readonly string[] {
-  const { hunt, pairs, runs, damaged } = summary;
+  const { hunt, pairs, runs, damaged, accepted } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
   const clean = valid - (hunt?.void ?? 0);
-  const untested = violation > 0 ? "" : topicsOf(summary.not_tested);
+  const untested = violation > accepted ? "" : topicsOf(summary.not_tested);
+  const orKnown = accepted > 0 ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
+  const tooLittle = `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`;
   const covered = [
+    ...summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`),
     ...(untested === "" ? [] : [`untested ${untested}`]),
     ...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation),
     ...damageLines(summary),
+    ...(violation === accepted && (hunt !== null || accepted > 0) && isMostlyBlind(clean, runs) ? [tooLittle] : []),
   ];
   if (hunt?.per_run == null) return covered;
   const { per_run: perRun } = hunt;
@@ -79,9 +84,6 @@ export function confidenceLines(summary: Summary): readonly string[] {
     // The sizes say what silence is worth. Beside a violation they only hide it.
     ...(violation > 0 ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,
-    ...(violation === 0 && isMostlyBlind(clean, runs)
-      ? [`unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive, so this hunt proves too little`]
-      : []),
     ...hunt.warnings.map((warning) => `warning  ${warning}`),
   ];
 }

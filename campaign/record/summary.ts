@@ -1,7 +1,7 @@
 // The summary of a campaign or a hunt: of one session, of a folder, or of the folders of its shards.
 import { combineExitCodes, exitCodes, quoted, UsageError, violationBound, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
-import { exitLabels, type RunSummary } from "../batch/run-summary.js";
+import { exitLabels, labelOf, type RunSummary } from "../batch/run-summary.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "./canary-summary.js";
 import { sumCoverage } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
@@ -62,7 +62,7 @@ function missingShardsOf(tally: Tally): readonly number[] {
   const { header, shard } = tally;
   if (header.shards === null) return [];
   const { work, shards: of } = header;
-  const violations = tally.listed().filter((run) => tally.state(run).last?.exit_code === exitCodes.violation);
+  const violations = tally.listed().filter((run) => labelOf(rowOf(tally, run)) === "violation");
   const ended = new Set(work.kind === "hunt" && !work.keep_going ? violations.map(shardsOf(header)) : []);
   const lacksRun = (index: number): boolean => {
     for (const run of runsOf(header, { index, of })) {
@@ -87,12 +87,12 @@ function canaryOf(tally: Tally) {
 export const runsAsked = ({ header: { work }, shard }: Tally): number | null =>
   work.runs === null || shard === null ? work.runs : shardSize(work.runs, shard);
 
-/** Whether most runs of a hunt could not have shown a bug. `clean` counts those that are valid and not inconclusive. */
+/** Whether most runs could not have shown a bug. `clean` counts those that are valid and not inconclusive. */
 export const isMostlyBlind = (clean: number, runs: number): boolean => 2 * clean < runs;
 
 /** `stopped` says why the runs ended early. */
 export function summarise(tally: Tally, stopped: string | null) {
-  const { header, shard, counts, runs, without } = tally;
+  const { header, shard, counts, runs, without, accepted } = tally;
   const { work } = header;
   const isHunt = work.kind === "hunt";
   const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isCanaryRun(header, run));
@@ -104,12 +104,10 @@ export function summarise(tally: Tally, stopped: string | null) {
   const seen = Object.values(exitCodes).filter((code) => counts[code] > 0);
   // A hunt ends at whichever limit comes first, and its rough faults leave some runs unknown.
   // A campaign promises a verdict for each of its runs, and a shard promises all its seeds.
-  const isOpen = isHunt
-    ? without.verdict > 0 || isMostlyBlind(clean, runs)
-    : notRun > 0 || seen.includes(exitCodes.unknown);
+  const isOpen = isHunt ? without.verdict > 0 : notRun > 0 || seen.includes(exitCodes.unknown);
   const exitCode = combineExitCodes([
-    ...seen.filter((code) => code !== exitCodes.unknown),
-    isOpen || clean <= 0 || missing.length > 0 ? exitCodes.unknown : exitCodes.valid,
+    ...seen.filter((code) => code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted)),
+    isOpen || clean <= 0 || isMostlyBlind(clean, runs) || missing.length > 0 ? exitCodes.unknown : exitCodes.valid,
     // A damaged line may have held a violation, even if its run has another result by now.
     tally.damaged.length > 0 ? exitCodes.unknown : exitCodes.valid,
     canary === null ? exitCodes.valid : canaryExitCode(canary),
@@ -128,6 +126,9 @@ export function summarise(tally: Tally, stopped: string | null) {
     /** A sentence for each record that could not be read in full. */
     damaged: [...tally.damaged],
     counts: Object.fromEntries(seen.map((code) => [exitLabels[code], counts[code]])) as Counts,
+    /** The runs among the violations that have only accepted known bugs, and the runs of each known bug. */
+    accepted,
+    known_bugs: [...tally.knownBugs].map(([bug, count]) => ({ bug, runs: count })),
     /** Runs that are unknown because the machine was overloaded. */
     starved: rows.filter((row) => isStarved(row)).length,
     /** All runs. A hunt and a large campaign list only those that are not valid: up to 1,000 of each kind. */

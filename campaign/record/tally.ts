@@ -1,8 +1,9 @@
 // The state of each run of a campaign or a hunt, and their sums. A hunt may have millions of runs,
 // so it keeps only the sizes of a valid one, and the details of only some others.
-import { exitCodes, type ExitCode } from "../../run/index.js";
+import { getOrCreate } from "../../checker/index.js";
+import { exitCodes, knownBugsIn, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
-import { sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
+import { labelOf, sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
 import { shardsOf, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
@@ -29,13 +30,17 @@ export class Tally {
   readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
   /** Runs that failed themselves, and valid runs that were too small to show anything. */
   readonly without = { verdict: 0, substance: 0 };
+  /** How many of the runs with a violation have only known bugs that the user has accepted. */
+  accepted = 0;
+  /** How many runs show each known bug, by its title and link. */
+  readonly knownBugs = new Map<string, number>();
   readonly spent = { elapsedMs: 0, processorMs: 0 };
   /** A sentence for each record that could not be read in full. */
   readonly damaged: string[] = [];
   /** What no valid run has tested. Null before the first. */
   notTested: readonly Untested[] | null = null;
   readonly #states = new Map<number, RunState>();
-  readonly #listed = new Map<ExitCode, number[]>();
+  readonly #listed = new Map<string, number[]>();
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
   readonly #timesSeen = new Map<string, number>();
   readonly #warnings = new Map<string, number>();
@@ -71,8 +76,8 @@ export class Tally {
   ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
     const before = this.state(run);
     // Two workers can make the same run. No other result undoes or hides a violation.
-    const { violation } = exitCodes;
-    const stays = before.final && (before.last?.exit_code === violation || result.exit_code !== violation);
+    const badnessOf = (one: RunSummary) => ["known bug", "violation"].indexOf(labelOf(one));
+    const stays = before.final && badnessOf(before.last ?? result) >= badnessOf(result);
     const [last, other] = stays ? [before.last ?? result, result] : [result, before.last];
     const starvedBefore = before.starvedBefore ?? (isStarved(other) ? other : null);
     const state = { attempts: Math.max(1, before.attempts), openPid: null, last, final: stays || final };
@@ -80,10 +85,10 @@ export class Tally {
     if (isHunt && last.exit_code === exitCodes.valid) this.#states.set(run, bareValid);
     else this.#states.set(run, starvedBefore === null ? state : { ...state, starvedBefore });
     if (stays || !this.#isCounted(run)) return;
-    this.counts[last.exit_code] += 1;
+    this.#count(last, 1);
     if (before.last === null) this.#measure(last, states);
-    else this.counts[before.last.exit_code] -= 1;
-    if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last.exit_code);
+    else this.#count(before.last, -1);
+    if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last);
   }
 
   /** The runs of a hunt that are not valid and still have their details. */
@@ -126,6 +131,12 @@ export class Tally {
     return shard === null || this.#shardOf(run) === shard.index;
   }
 
+  #count(result: RunSummary, step: number): void {
+    this.counts[result.exit_code] += step;
+    if (labelOf(result) === "known bug") this.accepted += step;
+    for (const bug of knownBugsIn(result.violations)) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
+  }
+
   #measure({ exit_code: code, error, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
     if (error !== undefined) this.without.verdict += 1;
     if (sizes === undefined) return;
@@ -143,9 +154,8 @@ export class Tally {
     if (isSmall && code === exitCodes.valid) this.without.substance += 1;
   }
 
-  #list(run: number, code: ExitCode): void {
-    const runs = this.#listed.get(code) ?? [];
-    this.#listed.set(code, runs);
+  #list(run: number, result: RunSummary): void {
+    const [code, runs] = [result.exit_code, getOrCreate(this.#listed, labelOf(result), () => [])];
     if (runs.push(run) <= 2 * maxListed) return;
     for (const one of runs.sort(ascending).splice(maxListed))
       if (this.state(one).last?.exit_code === code) this.#states.set(one, bare(code));

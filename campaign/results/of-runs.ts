@@ -3,7 +3,7 @@ import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { topicsOf } from "../../checker/index.js";
 import { formatDuration } from "../../cluster/index.js";
 import { sourceOf } from "../../plan/index.js";
-import { exitLabels } from "../batch/run-summary.js";
+import { exitLabels, labelOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";
 import { describeMissingShards } from "../record/shards.js";
 import { confidenceLines, describeSummary } from "../record/summary-text.js";
@@ -15,7 +15,7 @@ type Ended = Pick<
   "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error" | "not_tested"
 >;
 
-function caseOf(name: string, file: string | null, run: Ended): Case {
+function caseOf(name: string, file: string | null, run: Ended, isKnown = false): Case {
   const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
   const notTested = code === exitCodes.valid ? topicsOf(run.not_tested ?? []) : "";
   const more = Object.entries({ "not tested": notTested, report, again }).flatMap(([name, text]) =>
@@ -23,6 +23,7 @@ function caseOf(name: string, file: string | null, run: Ended): Case {
   );
   const common = { group: "runs", name, file, tookMs: run.duration_ms ?? 0, more };
   if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
+  if (isKnown) return { ...common, state: "skipped", label: "known bug", why: summary };
   const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);
   const label = violation?.class ?? exitLabels[code];
   return { ...common, state, label, why: summary, fingerprint: violation?.fingerprint };
@@ -57,7 +58,7 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
   const rank = ({ exit_code: code }: SummaryRow): number => [1, 255, 254, 2, null, 0].indexOf(code);
   const runs = rows
     .toSorted((one, other) => rank(one) - rank(other))
-    .map((row) => caseOf(`run ${row.run} ${row.title}`, file, row));
+    .map((row) => caseOf(`run ${row.run} ${row.title}`, file, row, labelOf(row) === "known bug"));
   const head = `${exitLabels[exitCode].toUpperCase()}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
   const notes = [
     ...(stopped === null ? [] : [`stopped  ${stopped}`]),

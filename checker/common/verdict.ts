@@ -108,6 +108,8 @@ export interface Violation {
   readonly evidence?: "decided-log";
   /** What the system's own documentation says to allow this, and the address of that page. */
   readonly documented?: { readonly sentence: string; readonly source: string };
+  /** The listed bug that fits it. Only an accepted one lets a campaign or a hunt pass (docs/campaigns.md#known-bugs). */
+  readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** When it became certain, for the report to jump to. */
   readonly timeNs: number | null;
   /** class, checker, shape: equal for repeats of one bug. */

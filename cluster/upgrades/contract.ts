@@ -5,6 +5,8 @@ import type { Address, NodeName } from "../names.js";
 import type { System } from "../system.js";
 import { UsageError } from "../usage-error.js";
 
+export const isOlder = (one: string, other: string): boolean => one.localeCompare(other, "en", { numeric: true }) < 0;
+
 /** A later version of a system. The clients, ports and timing stay those of the first version. */
 export interface UpgradeStep extends Pick<System, "launch"> {
   /** As `runningVersion` names it. The plan keeps it, so `upgradeTo` must accept it too. */

@@ -117,6 +117,8 @@ function onServices(system: System, project: Project, settings: Settings): Syste
   const text = settingsText(Object.entries(settings));
   const made: System = {
     ...system,
+    // The images decide what runs, whichever release of the system this machine has.
+    version: "",
     buildHash: project.hash,
     ...(text === undefined ? {} : { settings: text }),
     servers,

@@ -39,7 +39,7 @@ export interface OptionRow {
    * How the value gets into the plan. Absent: it is copied as the user gave it, unless it is the default.
    * - `always`: `prepare` fills it in.
    * - `sometimes`: `prepare` decides whether the plan has it.
-   * - `elsewhere`: the plan holds it inside another field.
+   * - `elsewhere`: the plan holds it inside another field, or must not keep it.
    */
   readonly inPlan?: "always" | "sometimes" | "elsewhere";
   /**
@@ -190,6 +190,10 @@ export const optionTable = {
   on_violation: {
     type: choice(["end", "continue", "freeze"]), default: "end", group: "Checks and results", inPlan: "sometimes",
     help: "what to do at the first violation; freeze pauses all nodes, copies their data and says how to inspect them",
+  },
+  known_bugs: {
+    type: text("file", path, "the path of a file, or shipped"), group: "Checks and results", inPlan: "elsewhere",
+    help: "a list of known bugs, which then fail no campaign or hunt; `shipped` is the list that comes with Minos, and commas join several (docs/campaigns.md#known-bugs)",
   },
   checker_time_ms: {
     type: duration(100, hourMs), default: 60_000, group: "Checks and results", inPlan: "elsewhere",

@@ -97,11 +97,11 @@ async function* valuesIn<T>(path: string, schema: v.GenericSchema = eventSchema)
   }
 }
 
-async function* linesOf(
+export async function* linesOf(
   directory: RunDirectory,
   node: string,
   zeroMs: number,
-  query: LogQuery,
+  query: Pick<LogQuery, "fromNs" | "toNs" | "grep">,
 ): AsyncGenerator<LogLine> {
   const log = join(directory.path, "nodes", node, logFile);
   if (!existsSync(log)) return;

@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import * as v from "valibot";
+import { parse } from "yaml";
 import { isNodeName, type NodeName } from "../../cluster/index.js";
 import { draftOf, maskedValue, maxBytesOf, messageOf, readBounded, writeAtomically } from "../../history/index.js";
 import { UsageError } from "../exit-code.js";
@@ -128,6 +129,14 @@ export function readText(path: string, name = path): string {
     return readBounded(path, maxBytesOf.settings).toString();
   } catch (error) {
     throw new UsageError(`${name} cannot be read: ${messageOf(error)}`);
+  }
+}
+
+export function parseYaml(text: string, path: string, schema = "core"): unknown {
+  try {
+    return parse(text, { schema });
+  } catch (error) {
+    throw new UsageError(`${path} is neither YAML nor JSON: ${messageOf(error)}`);
   }
 }
 

@@ -1,5 +1,5 @@
 // The steps in which a project supports a rolling upgrade.
-import { UsageError } from "../../cluster/index.js";
+import { isOlder, UsageError } from "../../cluster/index.js";
 
 export interface UpgradePath {
   /** The lines of releases in their order, such as `3.5`. A step may not skip one. */
@@ -9,8 +9,6 @@ export interface UpgradePath {
   /** The address of the page that says so. */
   readonly source: string;
 }
-
-export const isOlder = (one: string, other: string): boolean => one.localeCompare(other, "en", { numeric: true }) < 0;
 
 /** `3.5` for `3.5.9`. */
 export const lineOf = (version: string): string => version.split(".").slice(0, 2).join(".");

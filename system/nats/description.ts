@@ -1,9 +1,8 @@
 // A cluster of NATS servers that all hold a replica of one stream.
-import { textOf, watchFunctions, withLimit, type NodeContext, type System } from "../../cluster/index.js";
+import { isOlder, textOf, watchFunctions, withLimit, type NodeContext, type System } from "../../cluster/index.js";
 import { clockOfGo, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
-import { isOlder } from "../common/upgrade-path.js";
 import { natsClient, operator, setUp, user } from "./client.js";
 import { membership } from "./membership.js";
 import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf } from "./monitoring.js";

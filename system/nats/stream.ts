@@ -2,8 +2,7 @@
 // Source of the direct gets: https://github.com/nats-io/nats-architecture-and-design/blob/main/adr/ADR-31.md
 import type { JetStreamClient } from "@nats-io/jetstream";
 import type { Msg, NatsConnection } from "@nats-io/transport-node";
-import { storedValue, type ClientRequest, type JsonValue } from "../../cluster/index.js";
-import { isOlder } from "../common/upgrade-path.js";
+import { isOlder, storedValue, type ClientRequest, type JsonValue } from "../../cluster/index.js";
 
 export const logFunctions: readonly string[] = ["send", "poll"];
 

@@ -49,10 +49,10 @@ function planLine(run: Run): readonly string[] {
   ];
 }
 
-function Documented({ sentence, source }: NonNullable<Violation["documented"]>) {
+function Sourced({ lead, sentence, source }: Readonly<Record<"lead" | "sentence" | "source", string>>) {
   return (
     <p class="meanwhile value-text">
-      <strong>The system documents this.</strong> {sentence}{" "}
+      <strong>{lead}</strong> {sentence}{" "}
       {source.startsWith("https://") ? (
         <a href={source} rel="noreferrer">
           Source
@@ -271,7 +271,10 @@ export function Top({ run, viewModel }: Viewed) {
             )}
           </h1>
           <p class="sentence value-text">{first === undefined ? meaningOf(verdict) : first.sentence}</p>
-          {first?.documented !== undefined && <Documented {...first.documented} />}
+          {first?.documented !== undefined && <Sourced lead="The system documents this." {...first.documented} />}
+          {[...new Map(verdict.violations.map(({ known }) => [known?.title, known])).values()].map(
+            (known) => known && <Sourced lead="Known bug:" sentence={known.title} source={known.link} />,
+          )}
           {first === undefined ? (
             <UnknownReasons run={run} />
           ) : (
