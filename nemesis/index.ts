@@ -3,7 +3,6 @@
 export * from "./check-schedule.js";
 export type { ClientControl, ClientCounts, ClientTrouble } from "./faults/client-control.js";
 export { compositions } from "./compositions.js";
-export { faultsDocument } from "./document.js";
 export * as fields from "./faults/fields.js";
 export * from "./faults/index.js";
 export type { TestedByFault } from "./faults/definition.js";

@@ -2,7 +2,6 @@
 // Generators are pure state machines. The run loop in campaign/ drives them.
 export type { WorkloadDefinition } from "./define-workload.js";
 export { defineWorkload } from "./define-workload.js";
-export { table, workloadsDocument } from "./document.js";
 export { nearest, precedes } from "./effects.js";
 export { finalReads, getsOf } from "./final-reads.js";
 export * from "./generator.js";

@@ -1,12 +1,12 @@
 // docs/faults.md, made from the definitions of faults.
-import { table } from "../workloads/index.js";
-import { compositions } from "./compositions.js";
-import { defaultExecutorLimits } from "./executors/contract.js";
-import { groupTargets } from "./faults/fields.js";
-import { builtInKinds } from "./faults/index.js";
-import { partitionShapes, shapeNamed } from "./faults/partition-shapes.js";
-import { modes } from "./faults/partitions.js";
-import { presets } from "./generators/index.js";
+import { compositions } from "../nemesis/compositions.js";
+import { defaultExecutorLimits } from "../nemesis/executors/contract.js";
+import { groupTargets } from "../nemesis/faults/fields.js";
+import { builtInKinds } from "../nemesis/faults/index.js";
+import { partitionShapes, shapeNamed } from "../nemesis/faults/partition-shapes.js";
+import { modes } from "../nemesis/faults/partitions.js";
+import { presets } from "../nemesis/generators/index.js";
+import { table } from "./table.js";
 
 const code = (text: string): string => `\`${text}\``;
 

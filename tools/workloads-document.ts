@@ -1,10 +1,7 @@
 // docs/workloads.md, made from the registry so that it cannot go stale.
-import { burstOption, shapeOptions } from "./load-shape.js";
-import type { Workload } from "./workload.js";
-
-export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
-}
+import { burstOption, shapeOptions } from "../workloads/load-shape.js";
+import type { Workload } from "../workloads/workload.js";
+import { table } from "./table.js";
 
 type Options = Workload["ownOptions"];
 
@@ -31,7 +28,7 @@ function section(workload: Workload, title = `## ${workload.name}`): string {
   return [title, description, facts.join("\n"), ...other].join("\n\n");
 }
 
-/** Measured with `npm run workloads:finds` of commit 13f768e4, on bugs of system/store/mutants/ and `testing/mutants.ts`. */
+/** Measured with `npm run workloads:finds` of commit 13f768e4, on bugs of system/store/mutants/ and `workloads/testing/mutants.ts`. */
 const finds: readonly (readonly [workload: string, bug: string, found: string, others: string])[] = [
   [
     "register",
