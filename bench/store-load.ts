@@ -1,14 +1,13 @@
 // A load on one node of the store. Its sessions share connections, as etcd's clients do.
 import type { Address } from "../cluster/index.js";
-import { loadClient, type SystemBuild } from "../system/index.js";
 import { load, type LoadOptions, type LoadResult } from "./load.js";
+import { PipelinedConnection } from "./testing/pipelined-connection.js";
 
 /** The number of connections that was fastest. */
 const connectionsFor = (outstanding: number): number => (outstanding <= 100 ? 1 : 4);
 
 /** Loads the store, which must have only one group. */
-export async function loadStore(build: SystemBuild, address: Address, options: LoadOptions): Promise<LoadResult> {
-  const { PipelinedConnection } = await loadClient(build);
+export async function loadStore(address: Address, options: LoadOptions): Promise<LoadResult> {
   const connections = await Promise.all(
     Array.from({ length: connectionsFor(options.outstanding) }, () => PipelinedConnection.open(address)),
   );

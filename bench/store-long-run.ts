@@ -21,7 +21,7 @@ export async function measureLongRun(
 ): Promise<readonly string[]> {
   const store = await DirectCluster.create(await storeSystem(build), 3, 3);
   const load = async (measureMs: number) =>
-    loadStore(build, store.address(await store.leader()), { ...puts, warmUpMs: 0, measureMs });
+    loadStore(store.address(await store.leader()), { ...puts, warmUpMs: 0, measureMs });
   try {
     await store.boot();
     const rows: string[] = [];

@@ -16,7 +16,7 @@ import { grouped } from "../checker/index.js";
 
 import type { NodeName } from "../cluster/index.js";
 import { createLocalCluster } from "../cluster/local/index.js";
-import { readBuild, shippedBuild, storeSystem, type SystemBuild } from "../system/index.js";
+import { readBuild, shippedBuild, storeSystem } from "../system/index.js";
 import { DirectCluster } from "./direct-cluster.js";
 import { EtcdCluster, etcdVersion } from "./etcd-cluster.js";
 import { loadEtcd } from "./etcd-load.js";
@@ -117,20 +117,20 @@ async function measureBeside(): Promise<readonly Row[]> {
   const rows: Row[] = [];
   const builds = new Map([["store", build]]);
   if (flags.before !== undefined) builds.set("store before", await readBuild(flags.before));
-  const stores: { readonly subject: string; readonly build: SystemBuild; readonly cluster: DirectCluster }[] = [];
+  const stores: { readonly subject: string; readonly cluster: DirectCluster }[] = [];
   const etcd = flags["no-etcd"] ? null : await EtcdCluster.boot();
   try {
     for (const [subject, one] of builds) {
       const cluster = await DirectCluster.create(await storeSystem(one), 3, 3);
-      stores.push({ subject, build: one, cluster });
+      stores.push({ subject, cluster });
       await cluster.boot();
-      await loadStore(one, cluster.address(await cluster.leader()), warmUp);
+      await loadStore(cluster.address(await cluster.leader()), warmUp);
     }
     if (etcd !== null) await loadEtcd(await etcd.leader(), warmUp);
     for (const cell of turns()) {
-      for (const { subject, build: one, cluster } of stores) {
+      for (const { subject, cluster } of stores) {
         const leader = await cluster.leader();
-        const run = () => loadStore(one, cluster.address(leader), cell);
+        const run = () => loadStore(cluster.address(leader), cell);
         rows.push(await measure(subject, cell, run, () => readStore(cluster, leader)));
       }
       if (etcd === null) continue;
@@ -148,10 +148,10 @@ async function measureBeside(): Promise<readonly Row[]> {
 async function measureThroughProxies(): Promise<readonly Row[]> {
   const rows: Row[] = [];
   await withStore(createLocalCluster, 3, async (store) => {
-    await loadStore(build, await leaderAddress(store), warmUp);
+    await loadStore(await leaderAddress(store), warmUp);
     for (const cell of turns()) {
       const address = await leaderAddress(store);
-      rows.push(await measure("store, through proxies", cell, () => loadStore(build, address, cell), null));
+      rows.push(await measure("store, through proxies", cell, () => loadStore(address, cell), null));
     }
   });
   return medians(rows);

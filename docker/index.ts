@@ -4,7 +4,6 @@
 // `prepare.sh` installs the engine and Toxiproxy on Debian. docs/backends.md shows the layout.
 export { abandonedRuns, cleanDocker } from "./clean.js";
 export { createDockerCluster } from "./cluster.js";
-export { buildMinosImage } from "./minos-image.js";
 export type { DockerClusterOptions } from "./options.js";
 export { probePackets } from "./packet-probe.js";
 export { probeDocker, type Finding } from "./probe.js";

@@ -25,9 +25,9 @@ import { isNightly } from "../test/testing/cases.js";
 import { minos, lenientFloors, temporaryFolder } from "../test/testing/minos.js";
 import { expectValid } from "../test/testing/verdicts.js";
 import { catalogue } from "./catalogue.js";
-import { asRegisters } from "./common/as-registers.js";
 import { entry as etcd } from "./etcd/index.js";
 import { faultSupportOf } from "./faults.js";
+import { asRegisters } from "./testing/as-registers.js";
 import { describeInstalled } from "./testing/installed.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };

@@ -1,6 +1,5 @@
 // The systems under test that ship with Minos, one folder each.
 export * from "./store/index.js";
-export * from "./common/as-registers.js";
 export * from "./common/entry.js";
 export { password } from "./common/password.js";
 export * from "./common/releases.js";

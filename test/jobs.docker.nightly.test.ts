@@ -16,9 +16,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { perform } from "../cli/testing/perform.js";
 import { findProgram } from "../cluster/index.js";
-import { buildMinosImage } from "../docker/index.js";
 import { describeUnless, describeWithDocker } from "../docker/testing/require-docker.js";
 import { outputOf, startSwarm, whatSwarmLacks, type Engine } from "../docker/testing/swarm.js";
+import { buildMinosImage } from "../tools/minos-image.js";
 import { expandedByKubernetes, manifestOf } from "./testing/manifest.js";
 import { minos, lenientFloors, temporaryFolder } from "./testing/minos.js";
 

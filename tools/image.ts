@@ -1,6 +1,6 @@
 // Builds the image of Minos from this built clone, without a registry: npm run image [-- TAG]
-import { buildMinosImage } from "../docker/index.js";
 import { packageInfo } from "../cluster/index.js";
+import { buildMinosImage } from "./minos-image.js";
 
 const [tag = "minos"] = process.argv.slice(2);
 await buildMinosImage(packageInfo().root, tag);

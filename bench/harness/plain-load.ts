@@ -21,10 +21,7 @@ export async function plainStore(isQuick: boolean): Promise<PlainLoad> {
   const cluster = await DirectCluster.create(await storeSystem(build), 3, 3);
   try {
     await cluster.boot();
-    return await warmedUp(
-      async (options) => loadStore(build, cluster.address(await cluster.leader()), options),
-      isQuick,
-    );
+    return await warmedUp(async (options) => loadStore(cluster.address(await cluster.leader()), options), isQuick);
   } finally {
     await cluster.teardown();
   }

@@ -6,8 +6,8 @@ import { invokeClient, type Client, type ClientReply, type ClientRequest, type N
 import { BenchCluster } from "../../cluster/testing/bench-cluster.js";
 import { until } from "../../cluster/testing/until.js";
 import { createLocalCluster } from "../../cluster/local/index.js";
-import { asRegisters } from "../common/as-registers.js";
 import type { CatalogueEntry } from "../common/entry.js";
+import { asRegisters } from "./as-registers.js";
 import { describeInstalled } from "./installed.js";
 
 /** A healthy cluster of the system's default size, with a connected client at each node. */

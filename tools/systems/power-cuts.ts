@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { asRegisters, withBug } from "../../system/index.js";
+import { withBug } from "../../system/index.js";
 import { systemNamed } from "../../plan/index.js";
 import {
   capabilitiesOf,
@@ -29,6 +29,7 @@ import {
   limitsOf,
   type Fault,
 } from "../../nemesis/index.js";
+import { asRegisters } from "../../system/testing/as-registers.js";
 import { WriteTracker } from "./write-tracker.js";
 
 export interface PowerCutOptions {

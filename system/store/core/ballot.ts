@@ -25,8 +25,3 @@ export function equalBallots(left: Ballot, right: Ballot): boolean {
 export function greaterBallot(left: Ballot, right: Ballot): Ballot {
   return compareBallots(left, right) >= 0 ? left : right;
 }
-
-/** `3.0.n2`. */
-export function formatBallot(ballot: Ballot): string {
-  return `${ballot.number}.${ballot.priority}.n${ballot.node}`;
-}

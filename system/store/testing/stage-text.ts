@@ -1,6 +1,6 @@
 // The text of the golden transcripts.
 import {
-  formatBallot,
+  type Ballot,
   type ClientRequest,
   type Command,
   type PeerMessage,
@@ -89,4 +89,9 @@ export function describeMessage(message: PeerMessage): string {
     default:
       return message.type;
   }
+}
+
+/** `3.0.n2`. */
+function formatBallot(ballot: Ballot): string {
+  return `${ballot.number}.${ballot.priority}.n${ballot.node}`;
 }

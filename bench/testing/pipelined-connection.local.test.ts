@@ -2,10 +2,10 @@
 // end answers every open request.
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ScriptedServer } from "../../../cluster/testing/client-conformance.js";
+import type { ScriptedServer } from "../../cluster/testing/client-conformance.js";
 import { PipelinedConnection } from "./pipelined-connection.js";
 import type { PipelinedAnswer, PipelinedSession } from "./pipelined-connection.js";
-import { startScriptedServer } from "./testing/scripted-server.js";
+import { startScriptedServer } from "../../system/store/client/testing/scripted-server.js";
 
 const cleanUps: (() => Promise<void> | void)[] = [];
 afterEach(async () => {

@@ -3,11 +3,17 @@
 import { once } from "node:events";
 import * as net from "node:net";
 
-import type { Address } from "../../../cluster/index.js";
-import type { ClientRequest, ClientResponse, GroupId, KvOperation, KvResult } from "../core/interface.js";
-import { ByteWriter } from "../runtime/bytes.js";
-import { decodeResponse, writeRequest } from "../runtime/client-codec.js";
-import { FrameReader } from "../runtime/frame.js";
+import type { Address } from "../../cluster/index.js";
+import type {
+  ClientRequest,
+  ClientResponse,
+  GroupId,
+  KvOperation,
+  KvResult,
+} from "../../system/store/core/interface.js";
+import { ByteWriter } from "../../system/store/runtime/bytes.js";
+import { decodeResponse, writeRequest } from "../../system/store/runtime/client-codec.js";
+import { FrameReader } from "../../system/store/runtime/frame.js";
 
 /** Sessions of one connection. */
 const maximumSessions = 100_000;

@@ -3,9 +3,9 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterError, findFaketime, findProgram } from "../cluster/index.js";
-import { packArchive, readTree, type ArchiveEntry } from "./archive.js";
-import { ask, connectEngine, readEngine } from "./engine.js";
-import { Images } from "./images.js";
+import { packArchive, readTree, type ArchiveEntry } from "../docker/archive.js";
+import { ask, connectEngine, readEngine } from "../docker/engine.js";
+import { Images } from "../docker/images.js";
 
 const dockerfile = "docker/minos/Dockerfile";
 /** What the Dockerfile runs, and the first line of `minos`. */
