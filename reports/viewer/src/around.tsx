@@ -2,7 +2,7 @@
 import { areTransactions, isOnKey, keysOf, outcomeFail, outcomeInfo, outcomeOk, outcomes } from "../../columns.js";
 import { duration, seconds } from "./format.js";
 import { badgeOf, describe, operationOf, type Run } from "./load.js";
-import { Table } from "./parts.js";
+import { PlainButton, Table } from "./parts.js";
 import type { Viewed, ViewModel } from "./view.js";
 
 /** Signs of the outcomes, so that they differ by more than colour. */
@@ -89,9 +89,7 @@ export function OperationsTable({
           name: "called",
           cssClass: "number",
           of: ({ row, callNs }) => (
-            <button type="button" class="plain" onClick={() => showOperation(viewModel, run, row)}>
-              {seconds(callNs, 4)}
-            </button>
+            <PlainButton onClick={() => showOperation(viewModel, run, row)}>{seconds(callNs, 4)}</PlainButton>
           ),
         },
         {

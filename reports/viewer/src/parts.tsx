@@ -1,5 +1,5 @@
 // Components that the page's sections share.
-import { h, type ComponentChildren, type RenderableProps } from "preact";
+import { h, type ComponentChildren, type ComponentProps, type RenderableProps } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
@@ -21,6 +21,13 @@ export function Section({ id, title, about, children }: Titled & { id: string; a
     </section>
   );
 }
+
+type ButtonProperties = ComponentProps<"button">;
+
+export const Button = (properties: ButtonProperties) => <button type="button" {...properties} />;
+
+/** A button that looks like the text around it. */
+export const PlainButton = (properties: ButtonProperties) => <Button class="plain" {...properties} />;
 
 export interface Column<Row> {
   readonly name: ComponentChildren;
@@ -84,9 +91,9 @@ export function Table<Row>(properties: TableProperties<Row>) {
                     {order === undefined ? (
                       name
                     ) : (
-                      <button type="button" class="plain" onClick={sort}>
+                      <PlainButton onClick={sort}>
                         {name} {isBy ? (by.descending ? "▾" : "▴") : ""}
-                      </button>
+                      </PlainButton>
                     )}
                   </th>
                 );
@@ -107,9 +114,7 @@ export function Table<Row>(properties: TableProperties<Row>) {
       </div>
       {shown.length < rows.length && (
         <p class="actions">
-          <button type="button" onClick={() => setAll(true)}>
-            Show all {plural(rows.length, first?.what ?? "row")}
-          </button>
+          <Button onClick={() => setAll(true)}>Show all {plural(rows.length, first?.what ?? "row")}</Button>
         </p>
       )}
     </>
@@ -139,9 +144,9 @@ function Line<Row>({ row, columns, cssClassOf, more }: TableProperties<Row> & { 
         {more !== undefined && (
           <td>
             {below !== null && (
-              <button type="button" class="plain" aria-expanded={open} onClick={() => setOpen(!open)}>
+              <PlainButton aria-expanded={open} onClick={() => setOpen(!open)}>
                 {more.name} {open ? "▴" : "▾"}
-              </button>
+              </PlainButton>
             )}
           </td>
         )}

@@ -6,7 +6,7 @@ import { faultsDuring, type Span } from "../faults.js";
 import { duration, plural } from "../format.js";
 import { hasStatus, type Run } from "../load.js";
 import { handleKey } from "../navigate.js";
-import { Alternative, Section, useWidth } from "../parts.js";
+import { Alternative, Button, PlainButton, Section, useWidth } from "../parts.js";
 import { keptInside } from "../view.js";
 import { messageAxis, sampled, captionHeight, type Stop } from "./axis.js";
 import { AsText, Legend } from "./beside.js";
@@ -159,9 +159,9 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
       <div class="toolbar">
         <div class="buttons">
           {buttons.map(([title, act]) => (
-            <button key={title} type="button" onClick={act}>
+            <Button key={title} onClick={act}>
               {title}
-            </button>
+            </Button>
           ))}
         </div>
         <fieldset class="topics">
@@ -224,9 +224,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
                 class={kind}
                 style={narrow ? {} : { top: `${headHeight + axis.y(timeNs) - 11 + (view.shift.get(number) ?? 0)}px` }}
               >
-                <button
-                  type="button"
-                  class="plain"
+                <PlainButton
                   onFocus={() => setActive(number)}
                   onBlur={() => setActive(null)}
                   onPointerEnter={() => setActive(number)}
@@ -236,7 +234,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
                 >
                   <span class="badge">{number}</span> {kind === "wrong" && <strong>Wrong: </strong>}
                   {text}
-                </button>
+                </PlainButton>
               </li>
             ))}
           </ol>
@@ -245,19 +243,11 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
       {(item !== null || cone !== null) && (
         <div class="buttons cone">
           {ways.map(([way, title, key]) => (
-            <button
-              key={way}
-              type="button"
-              aria-pressed={cone?.way === way}
-              disabled={item === null}
-              onClick={() => trace(way)}
-            >
+            <Button key={way} aria-pressed={cone?.way === way} disabled={item === null} onClick={() => trace(way)}>
               {title} ({key})
-            </button>
+            </Button>
           ))}
-          <button type="button" onClick={release}>
-            All events (Esc)
-          </button>
+          <Button onClick={release}>All events (Esc)</Button>
           {cone !== null && (
             <span class="muted">
               Only what could have {cone.way === "causes" ? "led to" : "followed from"} {cone.title}.

@@ -2,6 +2,7 @@
 import { useMemo, useState } from "preact/hooks";
 import { duration, plural, seconds } from "../format.js";
 import { isVirtual, type Run } from "../load.js";
+import { Button, PlainButton } from "../parts.js";
 import { logEntries } from "./log-entries.js";
 
 /** Lines shown at first, before and after the violation. */
@@ -35,9 +36,7 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
           </summary>
           {shown.length < timed.length && (
             <p>
-              <button type="button" onClick={() => setAll(true)}>
-                Show all {plural(timed.length, "line")}
-              </button>
+              <Button onClick={() => setAll(true)}>Show all {plural(timed.length, "line")}</Button>
             </p>
           )}
           <ol
@@ -46,9 +45,7 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
           >
             {shown.map(({ timeNs, who, text, cssClass }, at) => (
               <li key={first + at} class={cssClass === "cause" ? "at-cause" : cssClass}>
-                <button type="button" class="plain" onClick={() => onMoment(timeNs)}>
-                  {seconds(timeNs)}
-                </button>
+                <PlainButton onClick={() => onMoment(timeNs)}>{seconds(timeNs)}</PlainButton>
                 <span class="since">{causeNs === null || cssClass === "cause" ? "" : sinceText(timeNs - causeNs)}</span>
                 <span class="who">{who}</span>
                 <span class="value">{text}</span>

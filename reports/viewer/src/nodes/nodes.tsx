@@ -5,7 +5,7 @@ import { jumpToTimeline } from "../around.js";
 import { seconds } from "../format.js";
 import type { Run } from "../load.js";
 import { listen } from "../navigate.js";
-import { Section, Table } from "../parts.js";
+import { Button, PlainButton, Section, Table } from "../parts.js";
 import { TimeChart } from "../time-chart.js";
 import { timeScale, type Viewed } from "../view.js";
 import { drawNodes, rowHeight } from "./draw-nodes.js";
@@ -53,9 +53,9 @@ export function Nodes({ run, viewModel }: Viewed) {
         <>
           <div class="node-metrics" role="group" aria-label="What the strips show">
             {shown.map((name) => (
-              <button key={name} type="button" aria-pressed={name === metric} onClick={() => setMetric(name)}>
+              <Button key={name} aria-pressed={name === metric} onClick={() => setMetric(name)}>
                 {metricNames[name]}
-              </button>
+              </Button>
             ))}
           </div>
           <TimeChart
@@ -106,10 +106,8 @@ function Forks({ run, onMoment }: { readonly run: Run; readonly onMoment: (ns: n
     <ul class="forks">
       {forks.map(({ group, decided, nodes, hashes, timeNs }) => (
         <li key={`${group}${nodes.join()}`}>
-          <button type="button" class="plain" onClick={() => onMoment(timeNs)}>
-            {seconds(timeNs)}
-          </button>{" "}
-          Group {group}: {nodes[0]} and {nodes[1]} had both decided {decided} entries, and not the same ones (hashes{" "}
+          <PlainButton onClick={() => onMoment(timeNs)}>{seconds(timeNs)}</PlainButton> Group {group}: {nodes[0]} and{" "}
+          {nodes[1]} had both decided {decided} entries, and not the same ones (hashes{" "}
           <span class="value">{hashes[0]}</span> and <span class="value">{hashes[1]}</span>).
         </li>
       ))}
@@ -144,18 +142,17 @@ function Moment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProper
             onInput={(event) => onMoment(Number(event.currentTarget.value) * 1e6)}
           />
         </label>
-        <button type="button" onClick={() => onMoment(causeOf(run))}>
+        <Button onClick={() => onMoment(causeOf(run))}>
           {run.payload.verdict.violations.length > 0 ? "the violation" : "the end"}
-        </button>
-        <button
-          type="button"
+        </Button>
+        <Button
           onClick={() => {
             viewModel.show(momentNs - aroundNs, momentNs + aroundNs);
             jumpToTimeline();
           }}
         >
           in the timeline
-        </button>
+        </Button>
       </p>
       <Table
         kind="fit"

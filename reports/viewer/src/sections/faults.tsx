@@ -3,7 +3,7 @@ import type { FaultRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";
 import { jumpToTimeline } from "../around.js";
-import { Json, Section, Table, type Column } from "../parts.js";
+import { Json, PlainButton, Section, Table, type Column } from "../parts.js";
 import type { Viewed } from "../view.js";
 
 const faultSigns = { confirmed: "✓", "still on": "◐", unconfirmed: "?", skipped: "∅" } as const;
@@ -63,11 +63,7 @@ export function Faults({ run, viewModel }: Viewed) {
             {
               name: "fault",
               isHead: true,
-              of: (fault) => (
-                <button type="button" class="plain" onClick={() => show(fault)}>
-                  {fault.title}
-                </button>
-              ),
+              of: (fault) => <PlainButton onClick={() => show(fault)}>{fault.title}</PlainButton>,
             },
             { name: "target", cssClass: "value", of: ({ targets }) => targetText(targets) },
             {

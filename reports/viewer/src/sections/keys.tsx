@@ -6,7 +6,7 @@ import { byName } from "../../../order.js";
 import { jumpToTimeline } from "../around.js";
 import { count, elapsed, plural, seconds } from "../format.js";
 import { labelOf, type KeyRow, type Run } from "../load.js";
-import { Section, State, Table } from "../parts.js";
+import { Button, Section, State, Table } from "../parts.js";
 import type { Viewed } from "../view.js";
 
 const validityRank = ({ valid }: KeyRow): number => (valid === false ? 0 : valid === "unknown" ? 1 : 2);
@@ -24,12 +24,12 @@ function Linearization({ run, order }: { readonly run: Run; readonly order: Int3
     <div>
       <p class="muted">
         An order that explains every answer: {count(from + 1)} – {count(from + shown.length)} of {count(order.length)}.{" "}
-        <button type="button" disabled={page === 0} onClick={() => setPage(page - 1)}>
+        <Button disabled={page === 0} onClick={() => setPage(page - 1)}>
           earlier
-        </button>{" "}
-        <button type="button" disabled={from + shown.length >= order.length} onClick={() => setPage(page + 1)}>
+        </Button>{" "}
+        <Button disabled={from + shown.length >= order.length} onClick={() => setPage(page + 1)}>
           later
-        </button>
+        </Button>
       </p>
       <ol class="linearization" start={from + 1}>
         {shown.map((row) => (
@@ -57,9 +57,9 @@ export function Keys({ run, viewModel }: Viewed) {
       jumpToTimeline();
     };
     return (
-      <button type="button" class="plain value" disabled={index === -1} onClick={show}>
+      <Button class="plain value" disabled={index === -1} onClick={show}>
         {name.slice(0, 80)}
-      </button>
+      </Button>
     );
   };
   return (

@@ -6,7 +6,7 @@ import { phraseOf } from "../core.js";
 import { plural } from "../format.js";
 import { operationOf, whoOf, type Run } from "../load.js";
 import { orderRows, promisesOf, type OrderRow } from "../orders.js";
-import { State, Table } from "../parts.js";
+import { Button, PlainButton, State, Table } from "../parts.js";
 import type { Viewed } from "../view.js";
 
 const shownAtFirst = 8;
@@ -29,14 +29,14 @@ export function Orders({ run, viewModel, explanation, numbers }: Properties) {
         {partials.length > 1 && (
           <div class="segments" role="group" aria-label="Orders that were tried">
             {partials.map(({ notPlaced }, index) => (
-              <button key={index} type="button" aria-pressed={index === chosen} onClick={() => setChosen(index)}>
+              <Button key={index} aria-pressed={index === chosen} onClick={() => setChosen(index)}>
                 without{" "}
                 {notPlaced.map(({ operation }) => (
                   <span key={operation} class="badge">
                     {numbers.get(operation) ?? "?"}
                   </span>
                 ))}
-              </button>
+              </Button>
             ))}
           </div>
         )}
@@ -64,21 +64,21 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
     <>
       <div class="stepper">
         <div class="buttons">
-          <button type="button" disabled={step <= 1} onClick={() => setBack(back + 1)}>
+          <Button disabled={step <= 1} onClick={() => setBack(back + 1)}>
             ‹ Step back
-          </button>
-          <button type="button" disabled={back === 0} onClick={() => setBack(back - 1)}>
+          </Button>
+          <Button disabled={back === 0} onClick={() => setBack(back - 1)}>
             Step on ›
-          </button>
+          </Button>
         </div>
         <p aria-live="polite" class="value-text">
           {current !== undefined && <StepText run={run} row={current} />}
         </p>
       </div>
       {hidden > 0 && (
-        <button type="button" class="plain" disabled={!more} onClick={() => setMax(partial.order.length)}>
+        <PlainButton disabled={!more} onClick={() => setMax(partial.order.length)}>
           {plural(hidden, "step")} before these
-        </button>
+        </PlainButton>
       )}
       <Table
         kind="order"
@@ -96,9 +96,9 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
             of: ({ operation }) => (
               <>
                 {numbers.has(operation) && <span class="badge">{numbers.get(operation)}</span>}
-                <button type="button" class="plain" onClick={() => showOperation(viewModel, run, operation)}>
+                <PlainButton onClick={() => showOperation(viewModel, run, operation)}>
                   {phraseOf(run, operation)}
-                </button>
+                </PlainButton>
                 <span class="muted who"> {whoOf(operationOf(run, operation))}</span>
               </>
             ),

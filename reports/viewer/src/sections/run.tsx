@@ -2,7 +2,7 @@
 import { useMemo } from "preact/hooks";
 import { jumpToTimeline } from "../around.js";
 import { duration, seconds } from "../format.js";
-import { Json, Section, Table } from "../parts.js";
+import { Json, PlainButton, Section, Table } from "../parts.js";
 import type { Viewed } from "../view.js";
 
 export function Leaders({ run, viewModel }: Viewed) {
@@ -41,11 +41,7 @@ export function Leaders({ run, viewModel }: Viewed) {
             {
               name: "from",
               cssClass: "number",
-              of: ({ fromNs }) => (
-                <button type="button" class="plain" onClick={() => show(fromNs)}>
-                  {seconds(fromNs)}
-                </button>
-              ),
+              of: ({ fromNs }) => <PlainButton onClick={() => show(fromNs)}>{seconds(fromNs)}</PlainButton>,
             },
             { name: "for", cssClass: "number", of: ({ fromNs, toNs }) => duration(toNs - fromNs) },
             { name: "group", of: ({ group }) => group },

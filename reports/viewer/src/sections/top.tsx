@@ -18,6 +18,7 @@ import { coreOperations, coreSpan } from "../core.js";
 import { isVirtual, type Run } from "../load.js";
 import { setTheme, type Theme } from "../palette.js";
 import { jumpToTimeline } from "../around.js";
+import { Button, PlainButton } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import type { Viewed } from "../view.js";
 import { areTransactions } from "../../../columns.js";
@@ -67,8 +68,7 @@ function Sourced({ lead, sentence, source }: Readonly<Record<"lead" | "sentence"
 function Copy({ text }: { readonly text: string }) {
   const [copied, setCopied] = useState(false);
   return (
-    <button
-      type="button"
+    <Button
       class="copy"
       onClick={() => {
         void navigator.clipboard?.writeText(text).then(() => {
@@ -78,7 +78,7 @@ function Copy({ text }: { readonly text: string }) {
       }}
     >
       {copied ? "copied" : "copy"}
-    </button>
+    </Button>
   );
 }
 
@@ -161,8 +161,7 @@ function ThemeButton() {
   const [theme, set] = useState<Theme>("auto");
   const next: Record<Theme, Theme> = { auto: "dark", dark: "light", light: "auto" };
   return (
-    <button
-      type="button"
+    <Button
       class="theme"
       onClick={() => {
         setTheme(next[theme]);
@@ -170,7 +169,7 @@ function ThemeButton() {
       }}
     >
       {theme === "auto" ? "◐ auto" : theme === "dark" ? "● dark" : "○ light"}
-    </button>
+    </Button>
   );
 }
 
@@ -220,16 +219,14 @@ function Beside({ run, viewModel, violation }: Viewed & { readonly violation: Vi
         {acting.map((fault, index) => (
           <span key={fault.record.fault}>
             {index === 0 ? "Meanwhile: " : "; "}
-            <button
-              type="button"
-              class="plain"
+            <PlainButton
               onClick={() => {
                 viewModel.showAround(fault.fromNs, fault.toNs);
                 jumpToTimeline();
               }}
             >
               {fault.record.title} ({targetText(fault.record.targets)})
-            </button>{" "}
+            </PlainButton>{" "}
             since {seconds(fault.fromNs, 2)}
           </span>
         ))}
@@ -285,15 +282,14 @@ export function Top({ run, viewModel }: Viewed) {
               <a class="button" href="#why">
                 See why
               </a>
-              <button
-                type="button"
+              <Button
                 onClick={() => {
                   showViolation(run, viewModel);
                   jumpToTimeline();
                 }}
               >
                 Show it in the timeline
-              </button>
+              </Button>
             </p>
           )}
         </div>

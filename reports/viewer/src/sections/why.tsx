@@ -4,7 +4,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { SideBySide, Violation } from "../../../../checker/index.js";
 import { around, jumpToTimeline, OperationsTable } from "../around.js";
 import { plural, seconds } from "../format.js";
-import { elementOf, Section, useWidth } from "../parts.js";
+import { Button, elementOf, Section, useWidth } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import { sideBySideHeight, sideBySideShapes } from "../side-by-side.js";
 import type { View, Viewed } from "../view.js";
@@ -128,14 +128,10 @@ function One({ run, viewModel, violation, place }: Viewed & { readonly violation
       )}
       <p class="actions">
         {(violation.operations.length > 0 || violation.timeNs !== null) && (
-          <button type="button" onClick={() => show()}>
-            Show it in the timeline
-          </button>
+          <Button onClick={() => show()}>Show it in the timeline</Button>
         )}
         {core.length > 0 && (
-          <button type="button" onClick={() => show({ lanes: "process", key: keyIndex })}>
-            Show only this key there
-          </button>
+          <Button onClick={() => show({ lanes: "process", key: keyIndex })}>Show only this key there</Button>
         )}
         <span class="muted">fingerprint {violation.fingerprint}</span>
       </p>
@@ -153,9 +149,7 @@ export function Why({ run, viewModel }: Viewed) {
         <One key={place} run={run} viewModel={viewModel} violation={violation} place={place} />
       ))}
       {shown.length < violations.length && (
-        <button type="button" onClick={() => setAll(true)}>
-          Show {plural(violations.length - shown.length, "more violation")}
-        </button>
+        <Button onClick={() => setAll(true)}>Show {plural(violations.length - shown.length, "more violation")}</Button>
       )}
     </Section>
   );

@@ -4,6 +4,7 @@ import { areTransactions, outcomeInfo, outcomeOk, outcomes } from "../../../colu
 import { around, OperationsTable, outcomeSigns } from "../around.js";
 import { duration, plural, seconds } from "../format.js";
 import { coreIn, describe, labelOf, operationOf, whoOf, type Run } from "../load.js";
+import { Button } from "../parts.js";
 import { debounced, useView, type Viewed } from "../view.js";
 import type { Under } from "./controller.js";
 import { operationsInView } from "./rows.js";
@@ -77,13 +78,9 @@ export function Details({ run, viewModel, operation }: Viewed & { readonly opera
     <section class="details panel" aria-label="Selected operation">
       <header>
         <h3 class="value">{labelOf(run, operation).slice(0, 300)}</h3>
-        <button
-          type="button"
-          onClick={() => viewModel.set({ pinned: null })}
-          aria-label="Close the selected operation (Escape)"
-        >
+        <Button onClick={() => viewModel.set({ pinned: null })} aria-label="Close the selected operation (Escape)">
           ✕
-        </button>
+        </Button>
       </header>
       <div class="details-columns">
         <dl>

@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { messageOf } from "../../../../history/message-of.js";
 import { plural } from "../format.js";
+import { Button } from "../parts.js";
 import type { Viewed } from "../view.js";
 import { timeline } from "./controller.js";
 import { historyFile, type ExportKind } from "./history-file.js";
@@ -63,10 +64,7 @@ export function Export({ run, viewModel, found }: Properties) {
       <div class="panel">
         {choices.map(([title, make, about]) => (
           <p key={title}>
-            <button type="button" onClick={() => void guarded(make)}>
-              {title}
-            </button>{" "}
-            <span class="muted">{about}</span>
+            <Button onClick={() => void guarded(make)}>{title}</Button> <span class="muted">{about}</span>
           </p>
         ))}
         <p role="status">{status}</p>

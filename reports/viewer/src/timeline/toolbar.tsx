@@ -8,7 +8,7 @@ import type { MarkRecord } from "../../../payload.js";
 import { badgeOf, hasStatus, type Run } from "../load.js";
 import { functionColour } from "../palette.js";
 import { search } from "../search.js";
-import { Swatch } from "../parts.js";
+import { Button, Swatch } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import { laneKindsOf, useView, type Viewed, type ViewModel } from "../view.js";
 
@@ -73,12 +73,12 @@ function SearchBox({ run, viewModel, found }: Properties) {
           event.preventDefault();
         }}
       />
-      <button type="button" disabled={none} onClick={() => go(-1)} aria-label="Previous match">
+      <Button disabled={none} onClick={() => go(-1)} aria-label="Previous match">
         ‹
-      </button>
-      <button type="button" disabled={none} onClick={() => go(1)} aria-label="Next match">
+      </Button>
+      <Button disabled={none} onClick={() => go(1)} aria-label="Next match">
         ›
-      </button>
+      </Button>
       <output class="muted" for="search">
         {found !== null &&
           (place >= 0 ? `${count(place + 1)} of ${count(found.length)}` : `${count(found.length)} found`)}
@@ -136,14 +136,14 @@ export function Toolbar({ run, viewModel, found, children }: Properties & { read
       <SearchBox run={run} viewModel={viewModel} found={found} />
       <div class="buttons">
         {run.payload.verdict.violations.length > 0 && (
-          <button type="button" class="to-violation" onClick={() => showViolation(run, viewModel)}>
+          <Button class="to-violation" onClick={() => showViolation(run, viewModel)}>
             Go to the violation
-          </button>
+          </Button>
         )}
         {zooms.map(([sign, label, zoom]) => (
-          <button key={sign} type="button" onClick={() => zoom(viewModel)} aria-label={label}>
+          <Button key={sign} onClick={() => zoom(viewModel)} aria-label={label}>
             {sign}
-          </button>
+          </Button>
         ))}
       </div>
       {children}
