@@ -319,8 +319,9 @@ function warningsOf(history: History): string[] {
 function missedFaults({ faults }: PackedRun): string[] {
   const missed = dispensable(faults).map(({ fault, kind }) => `${fault} (${kind})`);
   if (missed.length === 0) return [];
+  const named = `${missed.slice(0, 5).join(", ")}${missed.length > 5 ? ", and others" : ""}`;
   return [
-    `${missed.length} of ${faults.length} faults found no target or showed no effect, and do not count: ${missed.join(", ")}`,
+    `${missed.length} of ${faults.length} faults found no target or showed no effect, and do not count: ${named}`,
   ];
 }
 

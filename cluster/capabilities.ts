@@ -10,6 +10,7 @@ const partFor = {
   kill: "processes",
   terminate: "processes",
   pause: "processes",
+  "pause-program": "nodePrograms",
   "cut-reset": "links",
   "cut-drop": "links",
   "cut-stall": "links",

@@ -60,6 +60,7 @@ export interface Cluster extends Partial<Parts> {
 
 /** The parts that a cluster may have. Some work only if `ClusterOptions.prepare` asked for them. */
 export interface Parts {
+  readonly nodePrograms: parts.Programs;
   readonly links: parts.Links;
   readonly packets: parts.Packets;
   readonly clocks: parts.Clocks;

@@ -32,6 +32,14 @@ export interface Processes {
   readonly isCheapToObserve?: boolean;
 }
 
+/** The programs of which a node consists, such as a database and its agent. */
+export interface Programs {
+  /** Without shells and other wrappers. A program is paused if one of its processes is. */
+  observe(node: NodeName): Promise<readonly { readonly name: string; readonly isPaused: boolean }[]>;
+  /** Stops or resumes all processes of the program. */
+  setPaused(node: NodeName, name: string, isPaused: boolean): Promise<void>;
+}
+
 /** The directed links between the nodes. */
 export interface Links {
   /**

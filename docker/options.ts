@@ -32,6 +32,7 @@ export function unsupportedReasonsOf(options: DockerClusterOptions): Unsupported
     ...(baseImage === null
       ? {}
       : { clock: "this machine's libfaketime fits only images that are made of this machine's own programs" }),
+    "pause-program": process.getuid?.() === 0 ? null : "only root can signal a single process in a container",
     "count-lost-bytes": kernelCountsOnly,
     "power-cut": noPowerCuts,
     "disk-slow": noSlowDisks,

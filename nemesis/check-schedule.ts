@@ -1,6 +1,7 @@
 // Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
 import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
+import { isStep } from "./faults/definition.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { groupsDisturbed } from "./faults/groups.js";
@@ -79,6 +80,10 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
     problems.push(
       `lasts ${fault.for_ms} ms, less than three operation timeouts (${shortest} ms), and is not marked as a glitch`,
     );
+  if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
+    problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
+  if (!isStep(fault) && (fault.when ?? fault.election_ms) !== undefined)
+    problems.push("only a step takes when and election_ms: give it start_ms");
   const endMs = endOf(fault, limits.kinds);
   if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);
   for (const name of needsOf(fault, limits.kinds)) {

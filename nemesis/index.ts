@@ -12,6 +12,7 @@ export { hasUpgrade } from "./faults/upgrade-node.js";
 export * from "./executors/confirming.js";
 export * from "./generators/index.js";
 export { drawSchedule, whyNoFaults, type HuntNemesis, type Nemesis } from "./generators/nemesis.js";
+export { exploredFamilies, familyNames } from "./generators/paced/explore.js";
 export { whyUnable } from "./generators/timetable/nemesis.js";
 export { outlineOfHunt, type HuntShape } from "./generators/hunt/nemesis.js";
 export { programKinds } from "./generators/alternating.js";

@@ -4,7 +4,7 @@ import { toJsonSchema } from "@valibot/to-json-schema";
 import { optionNamed, planSchema, runOptions, type OptionName, type RunOption } from "../run/index.js";
 import { floorNames } from "../checker/index.js";
 import { backendNames } from "../plan/index.js";
-import { builtInKinds, presetNames } from "../nemesis/index.js";
+import { builtInKinds, familyNames, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -15,7 +15,10 @@ const seed: Schema = { type: "integer", minimum: 0, maximum: 2 ** 32 - 1 };
 const workload: Schema = { enum: [...workloads.keys()] };
 
 const kinds = `(?:${[...builtInKinds.keys()].join("|")})`;
-const nemesis: Schema = { type: "string", pattern: `^(?:${presetNames.join("|")}|${kinds}(?:,${kinds})*)$` };
+const nemesis: Schema = {
+  type: "string",
+  pattern: `^(?:${presetNames.join("|")}|explore(?:,(?:${familyNames.join("|")}))+|${kinds}(?:,${kinds})*)$`,
+};
 
 function typeOf(option: RunOption): Schema {
   if (option.name === "workload") return workload;

@@ -33,6 +33,7 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "retry-storm": { every_ms: 2 },
   "disk-slow": { rate_kb_per_s: 64 },
   "member-add": { target: { by: "name", nodes: ["n3"] } },
+  "link-latency": { links: ["n1>n2"], latency_ms: 100 },
   "slow-close": { delay_ms: 1_000 },
 };
 const clusters = capabilitiesByCluster();
@@ -40,7 +41,7 @@ const clusters = capabilitiesByCluster();
 describe.each(faultTable())("$kind", ({ kind, cells }) => {
   test.each(["simulation", "local", "docker"] as const)("on %s is accepted or refused as the table says", (cluster) => {
     const entry = [...builtInKinds.values()].find((one) => one.kind === kind) ?? expect.fail(kind);
-    const target = kind === "partition" ? {} : { target: { by: "leader", group: 0 } };
+    const target = kind === "partition" || kind === "link-latency" ? {} : { target: { by: "leader", group: 0 } };
     const fault = { kind, at_ms: 0, for_ms: 1_500, ...target, ...parameters[entry.kind] };
     const problems = problemsOf(parseFaults([fault], builtInKinds), {
       system: systemWith({}),

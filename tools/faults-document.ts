@@ -106,6 +106,21 @@ ${compositions
 
 For several faults at once you need no composition: let their times overlap.
 
+## Sequences
+
+Many bugs need a second fault before the system has recovered from the first. In a [paced](deep.md#the-pace) list, a fault with
+\`start_ms\` is a *step*, and the steps of one \`series\` overlap. Minos requires service only after the last has ended.
+
+\`\`\`yaml
+faults:
+  - { kind: pause, target: { by: leader, group: 0 }, series: a, start_ms: 0, for_ms: 3000, at_ms: 0, paced: true }
+  - { kind: pause, target: { by: leader, group: 0 }, series: a, start_ms: 0, when: new-leader, for_ms: 2000, at_ms: 0, paced: true }
+\`\`\`
+
+- \`when\` is \`new-leader\`, or \`catch-up\`: the node of the step that ended last gets bytes from the leader again.
+- With \`election_ms\`, a step's times scale with the elections that the run has seen. The history keeps the scaled times.
+- Steps may leave each other no target or no traffic. Such a step does not count, and a third of all must show an effect.
+
 ## Rules for schedules
 
 - Presets target groups of three or more. \`standard\`, \`crashes\`, \`partitions\` and \`gentle\` also target one or two nodes that have no leader.

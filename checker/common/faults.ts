@@ -9,6 +9,8 @@ export interface FaultSpan {
   readonly targets: readonly string[];
   /** Faults of one series are one disturbance, which comes and goes. */
   readonly series: string | null;
+  /** It is a step of a sequence: it kept to its times, whether or not it met a target or traffic. */
+  readonly isStep?: true;
   readonly requested: TimeNs | null;
   readonly confirmedOn: TimeNs | null;
   readonly healRequested: TimeNs | null;
@@ -52,6 +54,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     kind: stages[0]?.kind ?? "unknown",
     targets: on?.targets ?? stages[0]?.targets ?? [],
     series: seriesOf(stages[0]),
+    ...(numberIn(stages[0]?.spec ?? null, "start_ms") === null ? {} : { isStep: true }),
     requested: time("requested"),
     confirmedOn: time("confirmed-on"),
     healRequested: time("heal-requested"),
@@ -99,8 +102,16 @@ const provenAfter = 10;
  * The few faults of a long run that found no target or showed no effect, and that it can do without.
  * Among hundreds there is nearly always one, and the others show more than any short run.
  * A fault that may still be on is never among them, and neither is a kind that has stopped working.
+ * Steps often leave each other no target or no traffic, so it is enough that a third of them have shown an effect.
  */
-export function dispensable(faults: readonly FaultSpan[]): readonly FaultSpan[] {
+export function dispensable(all: readonly FaultSpan[]): readonly FaultSpan[] {
+  const steps = all.filter(({ isStep }) => isStep);
+  const unseen = steps.filter(({ confirmedOn }) => confirmedOn === null);
+  const over = unseen.filter(({ requested, confirmedOff }) => requested === null || confirmedOff !== null);
+  return [...(3 * unseen.length <= 2 * steps.length ? over : []), ...fewMisses(all.filter(({ isStep }) => !isStep))];
+}
+
+function fewMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const worked = grouped(
     faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null),
     ({ kind }) => kind,

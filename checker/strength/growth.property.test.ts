@@ -107,3 +107,13 @@ test.each<[string, Partial<FaultSpan>, readonly number[], readonly number[]]>([
   }));
   expect(dispensable(faults as unknown as readonly FaultSpan[]).map(({ fault }) => fault)).toEqual(expected);
 });
+
+test.each<[string, Partial<FaultSpan>, number, number]>([
+  ["may leave two in three without an effect", { confirmedOn: null }, 6, 6],
+  ["must not leave more without one", { confirmedOn: null }, 7, 0],
+  ["must each be seen to end", { confirmedOn: null, confirmedOff: null }, 1, 0],
+])("the steps of sequences %s", (_, change, changed, expected) => {
+  const worked = { kind: "pause", targets: ["n1"], isStep: true, requested: 1, confirmedOn: 2, confirmedOff: 3 };
+  const steps = Array.from({ length: 9 }, (__, fault) => ({ fault, ...worked, ...(fault < changed && change) }));
+  expect(dispensable(steps as unknown as readonly FaultSpan[])).toHaveLength(expected);
+});

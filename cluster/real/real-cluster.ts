@@ -19,6 +19,7 @@ import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { withLimit } from "../common/limit.js";
 import type { LinkProxies, Recreated } from "./link-proxies.js";
 import type { LogFollower } from "./log-follower.js";
+import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
 import type { LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
@@ -51,6 +52,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly versions: RealVersions;
   readonly exits = new ExpectedExits();
   readonly interceptors = new RealInterceptors(this.exits, (event) => this.emit(event));
+  readonly nodePrograms = programsOf((node) => this.member(node).pids("search"), this.interceptors);
   protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();

@@ -33,6 +33,7 @@ import { describeSettings } from "./settings.js";
 import type { World } from "./world.js";
 
 const unsupported: UnsupportedReasons = {
+  "pause-program": "a simulated node is one program; use pause",
   "shape-slicing": "a simulated connection carries whole messages, never pieces of them",
   "shape-limit-data": "a simulated connection counts no bytes; use a partition by reset to end it",
   "shape-reset": "a simulated connection ends in one way only; use a partition by reset",

@@ -1,11 +1,14 @@
-// Restarts nodes that stay down after the final heal. Some systems need their last leader to serve.
+// What follows the final heal: nodes that stay down are started again, and the cluster must be seen whole.
 import type { Cluster, NodeName } from "../../cluster/index.js";
 import type { Polling } from "../faults/confirm.js";
+import type { Confirmation } from "../faults/confirmation.js";
+import type { NodeControl } from "../faults/node-control.js";
+import type { RefusedNode } from "./contract.js";
 
 /** The wait doubles each round, so that a node that cannot start does not flood its log. */
 const firstWaitMs = 500;
 
-/** Starts each of the nodes that is down, again and again, until the signal aborts. */
+/** Starts each of the nodes that is down, again and again, until the signal aborts. Some systems need their last leader to serve. */
 export async function bringBack(
   cluster: Cluster,
   nodes: readonly NodeName[],
@@ -23,4 +26,54 @@ export async function bringBack(
       }),
     );
   }
+}
+
+/** Finds the nodes with damaged disks that exit or never get ready after their restart. */
+export async function refusedNodes(
+  control: NodeControl,
+  all: readonly NodeName[],
+  { nowMs, pollMs }: Polling,
+  settleMs: number,
+): Promise<readonly RefusedNode[]> {
+  const giveUpMs = nowMs() + settleMs;
+  const refused: RefusedNode[] = [];
+  const open = new Set(control.damaged.keys());
+  while (open.size > 0) {
+    const nodes = [...open];
+    const sample = await control.observer.poll({ processes: nodes, ready: nodes });
+    const late = nowMs() >= giveUpMs;
+    for (const node of nodes) {
+      const seen = sample.processes.get(node);
+      const after = `after ${control.damaged.get(node) ?? "damage"} of its disk`;
+      if (sample.ready.get(node)) open.delete(node);
+      else if (seen?.state === "exited" && ((seen.exitCode ?? 0) !== 0 || control.corrupt.includes(node))) {
+        open.delete(node);
+        refused.push({
+          node,
+          reason: `it refused to start ${after}, with ${seen.exitSignal ?? `exit code ${seen.exitCode}`}`,
+        });
+      } else if (late) {
+        open.delete(node);
+        if (seen?.state === "running")
+          refused.push({ node, reason: `${after} it runs and was not ready for ${settleMs} ms` });
+      }
+    }
+    if (open.size > 0) await control.wait(pollMs);
+  }
+  return refused.toSorted((one, other) => all.indexOf(one.node) - all.indexOf(other.node));
+}
+
+/** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
+export function confirmWhole(nodes: readonly NodeName[], links: Confirmation): Confirmation {
+  return {
+    probes: () => ({ ...links.probes(), processes: nodes, ready: nodes }),
+    see: (sample) => {
+      const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
+      const { confirmed, evidence } = links.see(sample);
+      return {
+        confirmed: down.length === 0 && confirmed,
+        evidence: { not_running_or_not_ready: down, ...(confirmed ? {} : { links: evidence }) },
+      };
+    },
+  };
 }

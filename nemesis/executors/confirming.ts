@@ -1,10 +1,10 @@
 // Executes a schedule on a cluster and confirms each step. The schedule decides when a fault
 // starts, `planner.ts` resolves its targets, and each action's confirmations judge the evidence.
 import { setMaxListeners } from "node:events";
-import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
+import { linkName, type Cluster, type DirectedLink } from "../../cluster/index.js";
 import { fieldOf, type FaultStage, type JsonValue } from "../../history/index.js";
-import { bringBack } from "./bring-back.js";
-import type { FaultAction, Baseline } from "../faults/actions.js";
+import { bringBack, confirmWhole, refusedNodes } from "./bring-back.js";
+import { linksOf, probesBefore, type FaultAction, type Baseline } from "../faults/actions.js";
 import { Planner } from "./planner.js";
 import { confirm, type Polling } from "../faults/confirm.js";
 import { withClaims, type PlannedFault } from "../faults/planning.js";
@@ -16,14 +16,15 @@ import {
   type Executor,
   type ExecutorLimits,
   type ExecutorOptions,
-  type RefusedNode,
 } from "./contract.js";
 import { NodeControl } from "../faults/node-control.js";
 import { delayWithTimer } from "./delay.js";
 import type { Fault } from "../faults/index.js";
 import { groupsDisturbed } from "../faults/groups.js";
-import { bounded, type Probes, type Observer, type Sample } from "../faults/observe.js";
+import { bounded, type Observer, type Sample } from "../faults/observe.js";
 import { keepPace } from "./pace.js";
+import { Sequences, type Step } from "./sequence.js";
+import { isStep } from "../faults/definition.js";
 import { pointsChecker } from "../faults/points/checker.js";
 import { keepTimetable, type TimetableOptions } from "./timetable.js";
 import { confirmFlowing, type Observation, type Confirmation } from "../faults/confirmation.js";
@@ -103,7 +104,8 @@ class ConfirmingExecutor implements Executor {
       if (stopped.aborted) return;
       pending.delete(index);
       this.#control.points.allServe();
-      const open = await this.#begin(spec, index, signal);
+      const open = await this.#request(spec, index, signal);
+      if (open !== null) await this.#begin(open);
       if (open?.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
       if (open !== null) await this.#heal(open, signal);
     };
@@ -120,7 +122,23 @@ class ConfirmingExecutor implements Executor {
       sleepUntil,
       carryOut: (spec, index) => carryOut(spec, index).catch((error: unknown) => this.#fail(error)),
     };
-    await (pace === undefined ? keepTimetable(faults, options) : keepPace(faults, options, pace, stopped));
+    if (pace === undefined) await keepTimetable(faults, options);
+    else {
+      const sequences = new Sequences({
+        ...this.#polling,
+        control: this.#control,
+        stopped,
+        timeLimitMs: pace.timeLimitMs,
+        groupsOf: options.groupsOf,
+        leaderOf: this.#options.leaderOf,
+        request: (spec, index, isFirst) => {
+          pending.delete(index);
+          if (isFirst) this.#control.points.allServe();
+          return this.#requestStep(spec, index, isFirst, signal);
+        },
+      });
+      await keepPace(faults, options, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
+    }
     signal.removeEventListener("abort", stop);
     if (this.#failure !== null) {
       await Promise.all([...this.#open.values()].map((open) => this.#healOpen(open, signal)));
@@ -154,26 +172,48 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** Starts a due fault and waits for its confirmation. Null: it found no target. */
-  async #begin(spec: Fault, index: number, signal: AbortSignal): Promise<OpenFault | null> {
-    const planned = await this.#resolve(spec, index, signal);
+  /** Only the first step waits for its target. Bytes can show a step on links only while it lasts. */
+  async #requestStep(spec: Fault, index: number, isFirst: boolean, signal: AbortSignal): Promise<Step | null> {
+    const open = await this.#request(spec, index, signal, isFirst);
+    if (open === null) return null;
+    const { action } = open;
+    return {
+      action,
+      begin: (over) => {
+        if (action.isRequest === true)
+          over.addEventListener("abort", () => void action.end(this.#cluster, this.#control));
+        return this.#begin(open, "nodes" in action ? undefined : over);
+      },
+      end: () => this.#end(open, signal),
+    };
+  }
+
+  /** Gives a due fault its targets, and records that. Null: it found none. */
+  async #request(spec: Fault, index: number, signal: AbortSignal, mayWait = true): Promise<OpenFault | null> {
+    const planned = await this.#resolve(spec, index, signal, mayWait ? this.#limits.resolveMs : 0);
     if (planned.type === "void") {
       this.#record({ fault: index, spec, targets: [] }, "void", planned.evidence ?? { reason: planned.reason });
       return null;
     }
     const { action, targets } = planned;
-    const before = await this.#sampleBaseline(action, signal);
-    await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
+    const before = await this.#sampleBaseline(action, mayWait ? (action.probesBeforeTimes ?? 1) : 1, signal);
+    if (mayWait) await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
     this.#record(open, "requested", null);
+    return open;
+  }
+
+  /** Starts a fault, and waits for its confirmation or for `over`. */
+  async #begin(open: OpenFault, over = new AbortController().signal): Promise<void> {
+    const { spec, action, before } = open;
     const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
     if (action.chosen !== undefined) open.spec = { ...spec, ...action.chosen() };
     const watched = await this.#confirm(
-      this.#confirmLinks(action, false, action.confirmOn(this.#seen(before))),
-      new AbortController().signal,
-      action.beginsSlowly === true ? this.#limits.stopMs : 0,
+      this.#confirmLinks(open, false, action.confirmOn(this.#seen(before))),
+      over,
+      action.beginsSlowly === true ? this.#limits.stopMs : isStep(spec) ? spec.for_ms : 0,
     );
     const isUndone = action.callMustSucceed === true && problem !== null;
     const seen = isUndone ? { ...watched, confirmed: false } : watched;
@@ -181,16 +221,17 @@ class ConfirmingExecutor implements Executor {
     if (seen.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
     this.#record(open, seen.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, seen.evidence));
-    return open;
   }
 
   /** Plans a fault, and waits a bounded time for a missing target. */
-  async #resolve(spec: Fault, index: number, signal: AbortSignal): Promise<PlannedFault> {
-    const giveUpMs = this.#nowMs() + this.#limits.resolveMs;
+  async #resolve(spec: Fault, index: number, signal: AbortSignal, waitMs: number): Promise<PlannedFault> {
+    const giveUpMs = this.#nowMs() + waitMs;
     for (;;) {
       // Nothing may wait between reading the claims and adding one.
       const view = withClaims(await this.#view(), [...this.#claims.values()]);
-      const planned = this.#planner.plan(spec, `fault ${index}`, view);
+      const planned = isStep(spec)
+        ? this.#planner.planStep(spec, `fault ${index}`, view, [...this.#claims.values()])
+        : this.#planner.plan(spec, `fault ${index}`, view);
       if (planned.type === "planned") this.#claims.set(index, planned.action);
       if (planned.type === "planned" || !planned.transient || this.#nowMs() >= giveUpMs) return planned;
       if (signal.aborted) return { ...planned, reason: `load ended; ${planned.reason}` };
@@ -211,7 +252,7 @@ class ConfirmingExecutor implements Executor {
     const groups = this.#options.groups();
     const damaged = [...this.#control.damaged.keys()];
     const sample = await this.#observer.poll({ processes: nodes, ready: damaged });
-    const links = [...this.#open.values()].flatMap(({ action }) => linksOf(action));
+    const links = [...this.#claims.values()].flatMap(linksOf);
     return {
       nodes,
       groups,
@@ -223,9 +264,9 @@ class ConfirmingExecutor implements Executor {
     };
   }
 
-  async #sampleBaseline(action: FaultAction, signal: AbortSignal): Promise<readonly Sample[]> {
+  async #sampleBaseline(action: FaultAction, times: number, signal: AbortSignal): Promise<readonly Sample[]> {
     const samples = [await this.#observer.poll(probesBefore(action))];
-    while (samples.length < (action.probesBeforeTimes ?? 1)) {
+    while (samples.length < times) {
       await this.#delay(this.#limits.pollMs, signal);
       samples.push(await this.#observer.poll(probesBefore(action)));
     }
@@ -253,9 +294,10 @@ class ConfirmingExecutor implements Executor {
     return confirm(confirmation, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
   }
 
-  #confirmLinks(action: FaultAction, healed: boolean, confirmation: Confirmation): Confirmation {
+  #confirmLinks({ action, spec }: OpenFault, healed: boolean, confirmation: Confirmation): Confirmation {
     if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return confirmation;
-    return confirmUsed(action.links, confirmation, { unusedMs: this.#limits.unusedMs, healed });
+    const { unusedMs, observationMs } = this.#limits;
+    return confirmUsed(action.links, confirmation, { unusedMs: isStep(spec) ? observationMs : unusedMs, healed });
   }
 
   /** Heals a fault and waits for its confirmation. */
@@ -271,11 +313,22 @@ class ConfirmingExecutor implements Executor {
   }
 
   async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {
+    return (await this.#end(open, signal))();
+  }
+
+  /** Ends a fault. The returned function waits for the confirmation, and gives the problem if none comes. */
+  async #end(open: OpenFault, signal: AbortSignal): Promise<() => Promise<string | null>> {
     const beforeHeal = await this.#observer.poll(probesBefore(open.action));
     open.stage = "heal-requested";
     this.#record(open, "heal-requested", null);
     const { action } = open;
     const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
+    if (isStep(open.spec)) this.#claims.delete(open.fault);
+    return () => this.#confirmEnd(open, beforeHeal, problem, signal);
+  }
+
+  async #confirmEnd(open: OpenFault, beforeHeal: Sample, problem: string | null, signal: AbortSignal) {
+    const { action } = open;
     const off = action.confirmOff(this.#seen(open.before), beforeHeal);
     const confirmation: Confirmation = {
       probes: () => off.probes(),
@@ -283,7 +336,7 @@ class ConfirmingExecutor implements Executor {
     };
     const seen = await this.#confirm(
       // After a heal that failed, a silent link may well be a cut one.
-      problem === null ? this.#confirmLinks(action, true, confirmation) : confirmation,
+      problem === null ? this.#confirmLinks(open, true, confirmation) : confirmation,
       signal,
       action.startsNodes === true ? this.#limits.bootMs : 0,
     );
@@ -325,7 +378,8 @@ class ConfirmingExecutor implements Executor {
     await back;
     if (!seen.confirmed) note(`the cluster is not whole: ${JSON.stringify(seen.evidence)}`);
     if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
-    const [refused, stillOn] = [await this.#refused(), this.#stillOn];
+    const refused = await refusedNodes(this.#control, nodes, this.#polling, this.#limits.settleMs);
+    const stillOn = this.#stillOn;
     const linksHealed = problem === null && fieldOf(seen.evidence, "links") === undefined;
     return {
       healed: problems.length === 0,
@@ -336,64 +390,10 @@ class ConfirmingExecutor implements Executor {
       ...(stillOn.length === 0 ? {} : { stillOn }),
     };
   }
-
-  /** Finds the nodes with damaged disks that exit or never get ready after their restart. */
-  async #refused(): Promise<readonly RefusedNode[]> {
-    const giveUpMs = this.#nowMs() + this.#limits.settleMs;
-    const refused: RefusedNode[] = [];
-    const open = new Set(this.#control.damaged.keys());
-    while (open.size > 0) {
-      const nodes = [...open];
-      const sample = await this.#observer.poll({ processes: nodes, ready: nodes });
-      const late = this.#nowMs() >= giveUpMs;
-      for (const node of nodes) {
-        const seen = sample.processes.get(node);
-        const after = `after ${this.#control.damaged.get(node) ?? "damage"} of its disk`;
-        if (sample.ready.get(node)) open.delete(node);
-        else if (seen?.state === "exited" && ((seen.exitCode ?? 0) !== 0 || this.#control.corrupt.includes(node))) {
-          open.delete(node);
-          refused.push({
-            node,
-            reason: `it refused to start ${after}, with ${seen.exitSignal ?? `exit code ${seen.exitCode}`}`,
-          });
-        } else if (late) {
-          open.delete(node);
-          if (seen?.state === "running")
-            refused.push({ node, reason: `${after} it runs and was not ready for ${this.#limits.settleMs} ms` });
-        }
-      }
-      if (open.size > 0) await this.#delay(this.#limits.pollMs, new AbortController().signal);
-    }
-    const { nodes } = this.#cluster;
-    return refused.toSorted((one, other) => nodes.indexOf(one.node) - nodes.indexOf(other.node));
-  }
 }
-
-/** What to observe before an action begins, for comparison. */
-const probesBefore = (action: FaultAction): Probes =>
-  action.probesBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
 
 const withProblem = (problem: string | null, seen: JsonValue): JsonValue =>
   problem === null ? seen : { error: problem, seen };
-
-function linksOf(action: FaultAction): readonly DirectedLink[] {
-  return "links" in action ? action.links : [];
-}
-
-/** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
-function confirmWhole(nodes: readonly NodeName[], links: Confirmation): Confirmation {
-  return {
-    probes: () => ({ ...links.probes(), processes: nodes, ready: nodes }),
-    see: (sample) => {
-      const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
-      const { confirmed, evidence } = links.see(sample);
-      return {
-        confirmed: down.length === 0 && confirmed,
-        evidence: { not_running_or_not_ready: down, ...(confirmed ? {} : { links: evidence }) },
-      };
-    },
-  };
-}
 
 export function createExecutor(options: ExecutorOptions): Executor {
   return new ConfirmingExecutor(options);

@@ -1,5 +1,6 @@
 // A paced schedule has no fixed times: each fault begins as soon as the system has served again.
 import type { Fault } from "../faults/index.js";
+import { stepsAt, type Sequences } from "./sequence.js";
 import type { TimetableOptions } from "./timetable.js";
 
 /** What a run tells a paced schedule. */
@@ -17,16 +18,21 @@ const warmUpMs = 3_000;
 export async function keepPace(
   faults: readonly Fault[],
   { nowMs, sleepUntil, carryOut }: Pick<TimetableOptions, "nowMs" | "sleepUntil" | "carryOut">,
+  sequences: Pick<Sequences, "carryOut">,
   pace: Pace,
   signal: AbortSignal,
 ): Promise<void> {
   const lastRequired = faults.findLastIndex(({ droppable }) => droppable !== true);
   await sleepUntil(warmUpMs);
   if (!(await pace.untilServed(signal))) return;
+  let next = 0;
   for (const [index, fault] of faults.entries()) {
+    if (index < next) continue;
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
     if (index > lastRequired && nowMs() >= pace.timeLimitMs) return;
-    await carryOut(fault, index);
+    const steps = stepsAt(faults, index);
+    next = index + steps.length;
+    await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index));
     if (!(await pace.untilServed(signal))) return;
   }
 }

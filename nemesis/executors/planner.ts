@@ -1,5 +1,7 @@
 // Turns a fault into an action on concrete targets, given the cluster's current state. Pure.
 import type { Random } from "../../history/index.js";
+import type { FaultAction } from "../faults/actions.js";
+import { isStep } from "../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";
 import type { Planned, PlannedFault } from "../faults/planning.js";
 import { castRoles, groupOfRoles, played, type Cast } from "../faults/roles.js";
@@ -38,12 +40,21 @@ export class Planner {
     const cast = this.#castOf(fault, view);
     if ("type" in cast) return cast;
     const { series = null } = fault;
-    const first = series === null ? undefined : this.#first.get(series);
+    const first = series === null || isStep(fault) ? undefined : this.#first.get(series);
     const named = played(fault, cast);
     const targeted = first === undefined ? named : withTargetsOf(named, first);
     const planned = definitionOf(fault, this.#kinds).plan(targeted, view, this.#random.fork(label));
     if (planned.type === "planned" && series !== null) this.#first.set(series, planned);
     return planned;
+  }
+
+  /** Like `plan`. A step leaves alone the nodes that the other steps hold, since each would undo what the other did. */
+  planStep(step: Fault, label: string, view: ClusterView, others: readonly FaultAction[]): PlannedFault {
+    const held = (action: FaultAction) => ("nodes" in action && action.isRequest !== true ? action.nodes : []);
+    const planned = this.plan(step, label, { ...view, isOfStep: true });
+    const taken =
+      planned.type === "planned" && held(planned.action).find((node) => others.flatMap(held).includes(node));
+    return taken ? { type: "void", reason: `${taken}: another step is on there`, transient: true } : planned;
   }
 
   /** Assigns roles when the first fault that names a role begins. */

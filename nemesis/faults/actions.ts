@@ -43,6 +43,8 @@ export interface Action {
   readonly harmsDisks?: true;
   /** Its nodes join or leave a group. */
   readonly changes?: Changing;
+  /** It is a request that leaves nothing to undo. `end` only gives up on the answer. */
+  readonly isRequest?: true;
   /** It is confirmed only if the call succeeded. */
   readonly callMustSucceed?: true;
   /** The final heal cannot undo it. So the system need not recover unless it is seen to end. */
@@ -54,3 +56,9 @@ export interface Action {
 /** An action with the nodes or the links that it targets. */
 export type FaultAction = Action &
   ({ readonly nodes: readonly NodeName[] } | { readonly links: readonly DirectedLink[] });
+
+/** What to observe before an action begins, for comparison. */
+export const probesBefore = (action: FaultAction): Probes =>
+  action.probesBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
+
+export const linksOf = (action: FaultAction): readonly DirectedLink[] => ("links" in action ? action.links : []);

@@ -62,6 +62,7 @@ function operate(action: string, nodes: readonly NodeName[]): Action {
       ),
     end: async () => over.abort(),
     hasSteps: true,
+    isRequest: true,
     confirmOn: () => ({
       probes: () => ({}),
       see: () => ({ confirmed: done.size === nodes.length, evidence: Object.fromEntries(done), isFinal: true }),

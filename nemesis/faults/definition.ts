@@ -8,7 +8,7 @@ import type { PlannedFault } from "./planning.js";
 import { resolveTarget } from "./targets.js";
 import type { ClusterView } from "./view.js";
 import type { PartitionShape } from "./partition-shapes.js";
-import { flag, name, number, object, optional, target, type Frozen, type Target } from "./fields.js";
+import { flag, name, number, object, oneOf, optional, target, type Frozen, type Target } from "./fields.js";
 
 /** Every fault has these. Times are milliseconds since load began. */
 export const timed = {
@@ -31,8 +31,23 @@ export const timed = {
       ),
     ),
   ),
+  start_ms: optional(
+    number(0),
+    "Makes this paced fault a step. The steps of one series overlap: each begins this long after the first, and `for_ms` counts from then.",
+  ),
+  when: optional(
+    oneOf(["new-leader", "catch-up"]),
+    "The step also waits for a new leader, or until a node that is back begins to catch up; at most for twice its `for_ms`.",
+  ),
+  election_ms: optional(
+    number(1),
+    "The step's times suit an election of this length, and scale with those that are seen.",
+  ),
 };
 export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, undefined>>>;
+
+/** Whether a fault is a step of a sequence (nemesis/executors/sequence.ts). */
+export const isStep = (fault: Timed): boolean => fault.start_ms !== undefined;
 
 /** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";

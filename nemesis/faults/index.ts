@@ -11,7 +11,7 @@ import { lateAnswerFaults } from "./late-answers.js";
 import { killAfterFaults } from "./kill-after.js";
 import { leftBehindFaults } from "./left-behind.js";
 import { killAgainFaults } from "./kill-again.js";
-import { latencyFaults } from "./latency.js";
+import { latencyFaults, linkLatency } from "./latency.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
 import { adminActionFaults } from "./admin-action.js";
@@ -23,6 +23,7 @@ import { resourceFaults } from "./resources.js";
 import { shortConnectionFaults } from "./short-connections.js";
 import { simulatedDiskFaults } from "./simulated-disks.js";
 import { slowCloseFaults } from "./slow-close.js";
+import { standstillFaults } from "./standstill.js";
 import { upgradeNode } from "./upgrade-node.js";
 
 const definitions = [
@@ -49,6 +50,8 @@ const definitions = [
   ...memberFaults,
   ...adminActionFaults,
   upgradeNode,
+  linkLatency,
+  ...standstillFaults,
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;

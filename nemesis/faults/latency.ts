@@ -3,18 +3,21 @@ import * as v from "valibot";
 import { linkName, partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
-import { linksAround, planOnLinks } from "./planning.js";
+import { linksAround, planLinkFault, planOnLinks } from "./planning.js";
+import { customLinks } from "./partition-shapes.js";
+import { directedLinks } from "./partitions.js";
 import {
   notYet,
   once,
   observationOfAll,
   observationOfLinks,
+  confirmFlowing,
   confirmLinks,
   type ObservedLink,
   type Confirmation,
 } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
-import { whole } from "./fields.js";
+import { defineKind, oneNode, timed, type FaultDefinition } from "./definition.js";
+import { object, whole, type Frozen } from "./fields.js";
 import { hasCarried, lastOver, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
 import { confirmChurning, confirmSettled } from "./short-connections.js";
 
@@ -57,6 +60,25 @@ export const latencyFaults = [
     },
   ),
 ] as const;
+
+const ofLinks = object({ kind: v.literal("link-latency"), ...timed, links: directedLinks, latency_ms: whole(1) });
+
+export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof ofLinks>>> = {
+  kind: "link-latency",
+  schema: ofLinks,
+  description: "Delays every byte on the listed `links`, in their direction only.",
+  confirmedOn: "as `latency`",
+  confirmedOff: "each link delivers bytes again",
+  layer: "links",
+  needs: ["shape-latency"],
+  title: ({ latency_ms }) => `latency ${latency_ms} ms`,
+  plan(fault, view) {
+    const links = customLinks(fault.links);
+    const action = delaying({ links, shape: { latencyMs: fault.latency_ms, jitterMs: 0 } });
+    // Such a delay may be longer than an election, and a proof that it is over would take as long.
+    return planLinkFault(links, view, { ...action, confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal) });
+  },
+};
 
 export const delaying = (delay: Delay): Action => ({
   ...shaping(delay.links, delay.shape),

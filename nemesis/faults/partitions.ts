@@ -28,6 +28,11 @@ const directedLink = v.pipe(
   v.check((link) => new Set(link.split(">")).size === 2, noLink),
 );
 
+export const directedLinks = v.pipe(
+  names('directed links as in ["n1>n2"]', directedLink),
+  v.description("Directed links: n1>n2 is what n1 sends to n2."),
+);
+
 const common = { kind: v.literal("partition"), ...timed };
 const shaped = object({
   ...common,
@@ -40,10 +45,7 @@ const custom = object({
   ...common,
   shape: v.literal("custom"),
   mode: oneOf(cutModes),
-  links: v.pipe(
-    names('directed links as in ["n1>n2"]', directedLink),
-    v.description("Directed links: n1>n2 is what n1 sends to n2."),
-  ),
+  links: directedLinks,
 });
 const schema = v.variant("shape", [shaped, custom], `expected one of ${partitionShapes.join(", ")}, custom`);
 
@@ -84,8 +86,10 @@ const partition: FaultDefinition<Partition> = {
 };
 export const partitionFaults = [partition] as const;
 
-export const planCut = (links: readonly DirectedLink[], mode: CutMode, view: ClusterView): PlannedFault =>
-  planLinkFault(links, view, {
+export function planCut(wanted: readonly DirectedLink[], mode: CutMode, view: ClusterView): PlannedFault {
+  // An earlier step may have cut some of these links already.
+  const links = view.isOfStep === true ? wanted.filter((link) => !view.busyLinks.has(linkName(link))) : wanted;
+  return planLinkFault(links, view, {
     begin: (cluster) => partOf(cluster, "links").cut(links, mode),
     end: (cluster) => partOf(cluster, "links").heal(links),
     // A refused connection shows a cut by reset on any link.
@@ -94,6 +98,7 @@ export const planCut = (links: readonly DirectedLink[], mode: CutMode, view: Clu
       mode === "reset" ? confirmReset(links, last) : confirmSilenced(links, last, observationMs),
     confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal),
   });
+}
 
 /** Names the sides of a cut in both directions, and else its links. */
 function cutOf(targets: readonly string[]): string {

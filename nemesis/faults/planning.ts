@@ -55,7 +55,7 @@ export function planLinkFault(links: readonly DirectedLink[], view: ClusterView,
   if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };
   const ends = new Set(links.flatMap((link) => [link.from, link.to]));
   const down = [...ends].filter((node) => view.processes.get(node) !== "running");
-  if (down.length > 0)
+  if (down.length > 0 && view.isOfStep !== true)
     return { type: "void", reason: `${down.join(", ")}: not running, so the links are idle`, transient: true };
   const targets = links.map(linkName);
   const busy = targets.filter((name) => view.busyLinks.has(name));

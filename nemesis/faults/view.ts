@@ -20,6 +20,8 @@ export interface ClusterView {
   readonly lost?: ReadonlySet<NodeName>;
   /** Nodes that a fault adds, removes or replaces, until that is undone. */
   readonly changing?: ReadonlyMap<NodeName, Changing>;
+  /** The fault is a step, so it may meet others on its links and their ends. */
+  readonly isOfStep?: boolean;
 }
 
 export interface Changing {

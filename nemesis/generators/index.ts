@@ -7,13 +7,14 @@ import { hunt } from "./hunt/nemesis.js";
 import { parseListed, type Nemesis } from "./nemesis.js";
 import { damage } from "./paced/damage.js";
 import { deep } from "./paced/deep.js";
+import { explore } from "./paced/explore.js";
 import { members } from "./paced/members.js";
 import { upgrade } from "./paced/upgrade.js";
 import { rough } from "./rough/rounds.js";
 import { ofKinds, timetablePresets } from "./timetable/nemesis.js";
 
 /** The nemeses that `--nemesis` knows by name, gentlest first. */
-export const presets: readonly Nemesis[] = [...timetablePresets, members, upgrade, deep, damage];
+export const presets: readonly Nemesis[] = [...timetablePresets, members, upgrade, deep, explore(), damage];
 export const presetNames = presets.map(({ name }) => name);
 
 /**
@@ -39,6 +40,7 @@ export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDef
 export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis {
   const names = asked.map((one) => (typeof one === "string" ? one : one.kind));
   const name = names.join(",");
+  if (names[0] === "explore") return explore(...names.slice(1));
   const preset = presets.find((one) => asked.includes(one.name));
   if (names.length === 0 || (preset !== undefined && names.length > 1))
     throw new Error(`faults(${name}): expected one preset, such as "none", or kinds of faults`);

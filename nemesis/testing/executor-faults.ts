@@ -40,6 +40,7 @@ export const faults: readonly (readonly [string, Fault])[] = [
   ["limited data", { kind: "limit-data", target: { by: "leader", group: 0 }, limit_bytes: 200, ...timed }],
   ["a reset", { kind: "reset", target: { by: "leader", group: 0 }, after_ms: 150, ...timed }],
   ["slow close", { kind: "slow-close", target: { by: "leader", group: 0 }, delay_ms: 1_000, ...timed }],
+  ["latency on one link", { kind: "link-latency", links: ["role-1-of-0>role-2-of-0"], latency_ms: 200, ...timed }],
   ["latency", { kind: "latency", target: { by: "leader", group: 0 }, latency_ms: 200, jitter_ms: 20, ...timed }],
 ];
 

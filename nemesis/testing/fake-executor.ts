@@ -5,6 +5,7 @@ import { builtInKinds, type Fault } from "../faults/index.js";
 import type { ClientControl } from "../faults/client-control.js";
 import { limitsOf, type FaultRecord } from "../executors/contract.js";
 import { createExecutor } from "../executors/confirming.js";
+import type { Pace } from "../executors/pace.js";
 import { createFakeCluster, type Defects } from "./fake-cluster.js";
 import { createVirtualTime } from "./virtual-time.js";
 
@@ -23,13 +24,14 @@ export interface Setup {
   readonly leaderOf?: (group: number, nowMs: number) => NodeName | null;
   readonly failRecordAt?: number;
   readonly timing?: SystemTiming;
+  readonly pace?: Pace;
   /** Operations under way, and called so far. */
   readonly load?: (nowMs: number) => readonly [underWay: number, called: number];
 }
 
 export function setUp(
   faults: readonly Fault[],
-  { defects, leaderOf, failRecordAt, timing, load, clients }: Setup = {},
+  { defects, leaderOf, failRecordAt, timing, load, clients, pace }: Setup = {},
 ) {
   const time = createVirtualTime();
   const cluster = createFakeCluster(nodes, time.nowMs, defects);
@@ -38,6 +40,7 @@ export function setUp(
     kinds: builtInKinds,
     cluster,
     faults,
+    pace,
     random: createRandom(1, "nemesis"),
     groups: () => groups,
     leaderOf: (group) => (leaderOf ?? ((wanted) => (wanted === 0 ? n1 : n4)))(group, time.nowMs()),

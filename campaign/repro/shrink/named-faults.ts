@@ -17,6 +17,7 @@ export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nod
     const times = { at_ms: startNs / 1e6, for_ms: Math.max(1, forNs / 1e6), glitch: true };
     const { series: _series, ...spec } = fault;
     if ("shape" in spec) return { kind: spec.kind, ...times, shape: "custom", mode: spec.mode, links: targets };
+    if ("links" in spec) return { ...spec, ...times, links: targets };
     // A fault on the links of a node takes all that leave it.
     const isHit = (node: NodeName): boolean =>
       targets.includes(node) ||
@@ -58,5 +59,5 @@ export function simplerThan(fault: Fault, nodes: readonly NodeName[]): readonly 
     return fault.target.nodes.flatMap((dropped) =>
       renamed(fault, (node) => nodes.find((one) => one === node && one !== dropped)),
     );
-  return "links" in fault && fault.mode !== "drop" ? [{ ...fault, mode: "drop" }] : [];
+  return "links" in fault && "mode" in fault && fault.mode !== "drop" ? [{ ...fault, mode: "drop" }] : [];
 }

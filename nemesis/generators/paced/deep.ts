@@ -32,29 +32,37 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const interceptors = limits.capabilities["crash-points"];
   if (!interceptors.able) throw new Error(`--nemesis deep needs crash points: ${interceptors.reason}`);
   const count = countToOutlast("deep", limits, minMeanMs);
-  const isAble = (name: CapabilityName): boolean =>
-    limits.capabilities[name].able && (name !== "power-cut" || limits.system.claimsDurability === true);
   if (limits.system.needsSurvivor === true && limits.groups.some(({ members }) => members.length < 3))
     throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
-  const isAllowed = (one: Fault): boolean =>
-    one.for_ms <= limits.timeLimitMs &&
-    !(limits.system.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
   const faults: Fault[] = [];
   for (let number = 0; faults.length < count; number += 1) {
     const [turn, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
     const group = limits.groups[turn];
     if (group === undefined) break;
     const round = new Round(limits, group, lap, random.fork(`round ${number}`)).draw();
-    const able = round.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
-    faults.push(
-      ...(limits.system.electsLeaders === false ? able.flatMap((one) => withoutLeader([one], group, random)) : able),
-    );
+    faults.push(...fitToSystem(round, limits, group, random));
   }
   return faults.slice(0, count);
 }
 
+/** The faults that the cluster can inject and the system must survive, with targets that the system has. */
+export function fitToSystem(
+  faults: readonly Fault[],
+  limits: ScheduleLimits,
+  group: GroupLayout,
+  random: Random,
+): readonly Fault[] {
+  const isAble = (name: CapabilityName): boolean =>
+    limits.capabilities[name].able && (name !== "power-cut" || limits.system.claimsDurability === true);
+  const isAllowed = (one: Fault): boolean =>
+    one.for_ms <= limits.timeLimitMs &&
+    !(limits.system.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
+  const able = faults.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
+  return limits.system.electsLeaders === false ? able.flatMap((one) => withoutLeader([one], group, random)) : able;
+}
+
 /** Each kind of injection once, against one group. */
-class Round {
+export class Round {
   readonly #leader: Target;
   readonly #follower: Target;
   /** The group serves on without one member. */
@@ -82,6 +90,19 @@ class Round {
       ...this.#inTurn(),
     ];
     return [...this.#atWatchers(), ...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
+  }
+
+  /** This and the next two are the parts of a round that `explore` draws apart. */
+  whileServing(): readonly Fault[] {
+    return [...this.#atPoints(), this.#lostAnswers()];
+  }
+
+  inAdminActions(): readonly Fault[] {
+    return [...this.#atWatchers(), ...this.#adminActions()];
+  }
+
+  inRecovery(): readonly Fault[] {
+    return [this.#atPoint("hang", { starting: true }), ...this.#inCatchUp(), this.#killAll(), ...this.#inTurn()];
   }
 
   /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */

@@ -89,7 +89,7 @@ describe("a drawn schedule", () => {
       const bySeries = new Map<string, number>();
       for (const fault of draw(seed, { nemesis: "brutal" })) {
         if (fault.series !== undefined) bySeries.set(fault.series, (bySeries.get(fault.series) ?? 0) + 1);
-        const what = fault.kind === "partition" ? fault.shape : fault.target.by;
+        const what = fault.kind === "partition" ? fault.shape : "target" in fault && fault.target.by;
         seen.add(`${fault.series === undefined ? "" : "series of "}${fault.kind} ${what}`);
       }
       repeats.push(...bySeries.values());

@@ -1,0 +1,95 @@
+// Tests how the executor carries out overlapping steps, in virtual time.
+import { expect, test } from "vitest";
+import type { NodeName } from "../../cluster/index.js";
+import type { Fault } from "../faults/index.js";
+import { n1, n2, never, setUp, type Setup } from "../testing/fake-executor.js";
+
+const step = (start_ms: number, for_ms: number, series = "a") => ({ at_ms: 0, paced: true, series, start_ms, for_ms });
+const named = (node: string) => ({ by: "name", nodes: [node] }) as const;
+const leader = { by: "leader", group: 0 } as const;
+const cut = (...links: string[]) => ({ kind: "partition", shape: "custom", mode: "stall", links }) as const;
+/** The load runs for this long before the first paced fault. */
+const warmUpMs = 3_000;
+
+async function perform(faults: readonly Fault[], setup: Setup = {}) {
+  const servedAtMs: number[] = [];
+  const untilServed = async (): Promise<boolean> => servedAtMs.push(made.time.nowMs()) > 0;
+  const made = setUp(faults, { ...setup, pace: { timeLimitMs: 60_000, untilServed } });
+  await made.time.drive(made.nemesis.run(never));
+  const eventOf = (fault: number, stage: string) =>
+    made.records.find((one) => one.fault === fault && one.stage === stage);
+  const msOf = (fault: number, stage: string): number => (eventOf(fault, stage)?.atMs ?? NaN) - warmUpMs;
+  return { ...made, servedAtMs, eventOf, msOf };
+}
+
+test("steps overlap at their times, and service is required only after the last", async () => {
+  const { msOf, servedAtMs, cluster } = await perform([
+    { ...cut("n1>n2"), ...step(0, 1_000) },
+    { kind: "link-latency", links: ["n3>n1"], latency_ms: 300, ...step(100, 2_000) },
+    { kind: "pause", target: named("n2"), ...step(500, 700) },
+  ]);
+  expect([0, 1, 2].map((fault) => msOf(fault, "requested"))).toEqual([0, 100, 500]);
+  expect([0, 1, 2].map((fault) => msOf(fault, "heal-requested"))).toEqual([1_000, 2_100, 1_200]);
+  for (const fault of [0, 1, 2]) expect(msOf(fault, "confirmed-on")).toBeLessThan(msOf(fault, "heal-requested"));
+  for (const fault of [0, 1, 2]) expect(msOf(fault, "confirmed-off")).toBeGreaterThanOrEqual(2_100);
+  expect(servedAtMs).toHaveLength(2);
+  expect(cluster.whole()).toBe(true);
+});
+
+test("a step that does nothing is not confirmed, and still ends on time", async () => {
+  const { eventOf, msOf } = await perform([{ ...cut("n1>n2"), ...step(0, 800) }], { defects: { ignores: ["cut"] } });
+  expect(eventOf(0, "confirmed-on")).toBeUndefined();
+  expect(msOf(0, "heal-requested")).toBe(800);
+});
+
+test("a step takes only the links and nodes that no other step holds", async () => {
+  const { eventOf } = await perform([
+    { ...cut("n1>n2"), ...step(0, 1_000) },
+    { ...cut("n1>n2", "n1>n3"), ...step(100, 500) },
+    { kind: "pause", target: named("n3"), ...step(200, 500) },
+    { kind: "kill", target: named("n3"), ...step(200, 500) },
+    { ...cut("n1>n2"), ...step(1_100, 500) },
+  ]);
+  expect(eventOf(1, "requested")?.targets).toEqual(["n1>n3"]);
+  expect(eventOf(3, "void")).toBeDefined();
+  expect(eventOf(4, "confirmed-on")?.targets).toEqual(["n1>n2"]);
+});
+
+const electedAt =
+  (atMs: number) =>
+  (_: number, nowMs: number): NodeName =>
+    nowMs < warmUpMs + atMs ? n1 : n2;
+
+test("a step waits for a new leader and targets it, and later steps keep their distance", async () => {
+  const { eventOf, msOf } = await perform(
+    [
+      { kind: "pause", target: leader, ...step(0, 3_000) },
+      { kind: "pause", target: leader, ...step(100, 1_000), when: "new-leader" },
+      { ...cut("n3>n1"), ...step(400, 500) },
+    ],
+    { leaderOf: electedAt(1_200) },
+  );
+  expect(eventOf(1, "requested")?.targets).toEqual([n2]);
+  expect([msOf(1, "requested"), msOf(2, "requested")]).toEqual([1_200, 1_500]);
+});
+
+test("a step waits until a node that is back gets bytes from the leader", async () => {
+  const { msOf } = await perform([
+    { ...cut("n1>n3"), ...step(0, 1_000) },
+    { kind: "pause", target: leader, ...step(100, 1_000), when: "catch-up" },
+  ]);
+  expect(msOf(1, "requested")).toBeGreaterThan(1_000);
+  expect(msOf(1, "requested")).toBeLessThan(1_100);
+});
+
+test("times scale with the elections that were seen, and the history keeps the scaled ones", async () => {
+  const { eventOf } = await perform(
+    [
+      { kind: "pause", target: leader, ...step(0, 3_000), election_ms: 1_000 },
+      { kind: "link-latency", links: ["n1>n2"], latency_ms: 300, ...step(0, 1_000, "b"), election_ms: 1_000 },
+    ],
+    { leaderOf: electedAt(2_000) },
+  );
+  expect(eventOf(1, "requested")?.spec).toMatchObject({ latency_ms: 600, for_ms: 2_000 });
+  expect(eventOf(1, "requested")?.spec).not.toHaveProperty("election_ms");
+});

@@ -1,0 +1,122 @@
+// A sequence is a series of paced faults that overlap. These are its steps. Each keeps to its time, whatever the system
+// does, and only after the last one does the run wait for service.
+import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
+import type { FaultAction } from "../faults/actions.js";
+import type { Fault } from "../faults/index.js";
+import type { NodeControl } from "../faults/node-control.js";
+import { deliveredSince } from "../faults/confirmation.js";
+import { isStep } from "../faults/definition.js";
+
+/** A step that has been requested. */
+export interface Step {
+  readonly action: FaultAction;
+  /** Begins it, and looks for its effect. `over` aborts when it is due to end. */
+  begin(over: AbortSignal): Promise<void>;
+  /** Ends it. The returned function confirms that, which needs the other steps to have ended too. */
+  end(): Promise<() => Promise<unknown>>;
+}
+
+export interface SequenceOptions {
+  readonly control: NodeControl;
+  readonly nowMs: () => number;
+  readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
+  /** Ends all waits. */
+  readonly stopped: AbortSignal;
+  readonly groupsOf: (fault: Fault) => ReadonlySet<number> | "all";
+  readonly leaderOf: (group: number) => NodeName | null;
+  /** Null: the step found no target. */
+  readonly request: (spec: Fault, index: number, isFirst: boolean) => Promise<Step | null>;
+  readonly timeLimitMs: number;
+}
+
+/** The steps of the sequence that begins at `index`; none if that fault is no step. */
+export function stepsAt(faults: readonly Fault[], index: number): readonly Fault[] {
+  const end = faults.findIndex((one, at) => at >= index && (!isStep(one) || one.series !== faults[index]?.series));
+  return faults.slice(index, end < 0 ? undefined : end);
+}
+
+/** One odd election must not make all later sequences endless or void. */
+const scales = { min: 0.25, max: 4 } as const;
+/** A step waits for its event for at most so many of its own lengths. */
+const maxWaits = 2;
+
+export class Sequences {
+  /** How long it took to replace a leader that had fallen silent. */
+  readonly #electionsMs: number[] = [];
+
+  constructor(private readonly options: SequenceOptions) {}
+
+  /** Resolves when all steps have ended. `index` is the number of the first. */
+  async carryOut(steps: readonly Fault[], index: number): Promise<void> {
+    const { nowMs, delay, stopped, request, leaderOf, control } = this.options;
+    const [first, underWay] = [steps[0], [] as Promise<() => Promise<unknown>>[]];
+    if (first === undefined) return;
+    const groups = this.options.groupsOf(first);
+    const [group = 0] = groups === "all" ? [] : groups;
+    const leader = (): NodeName | null => leaderOf(group);
+    const ended: FaultAction[] = [];
+    let [originMs, lastLeader] = [nowMs(), leader()];
+    for (const [at, spec] of steps.map((one) => this.#scaled(one)).entries()) {
+      const dueMs = (): number => originMs + (spec.start_ms ?? 0);
+      if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
+      const hasCome =
+        spec.when === "catch-up" ? this.#catchUp(ended, leader) : () => (leader() ?? lastLeader) !== lastLeader;
+      if (spec.when !== undefined) await control.untilSeen(() => stopped.aborted || hasCome(), maxWaits * spec.for_ms);
+      if (stopped.aborted) break;
+      lastLeader = leader() ?? lastLeader;
+      const step = await request(spec, index + at, at === 0);
+      // The later steps keep their distance from one that had to wait.
+      if (spec.when !== undefined || at === 0) originMs += nowMs() - dueMs();
+      if (step === null) continue;
+      const over = new AbortController();
+      const lasted = delay(spec.for_ms, stopped).then(() => over.abort());
+      if (silences(spec, step.action, leader())) void this.#timeElection(spec, leader, over.signal);
+      const begun = Promise.all([step.begin(over.signal), lasted]);
+      underWay.push(begun.then(() => step.end()).finally(() => ended.push(step.action)));
+    }
+    await Promise.all((await Promise.all(underWay)).map((confirmEnd) => confirmEnd()));
+  }
+
+  /** The step with its times for the median of the elections so far. The history keeps these, so a repeat has them too. */
+  #scaled({ election_ms: plannedMs, ...spec }: Fault): Fault {
+    const seenMs = this.#electionsMs.toSorted((one, other) => one - other)[Math.floor(this.#electionsMs.length / 2)];
+    if (plannedMs === undefined || seenMs === undefined) return spec;
+    const scale = Math.min(scales.max, Math.max(scales.min, seenMs / plannedMs));
+    const times = Object.entries(spec).filter(([name]) => ["start_ms", "for_ms", "latency_ms"].includes(name));
+    const scaled = times.map(([name, ms]) => [name, Math.min(this.options.timeLimitMs, Math.ceil(scale * Number(ms)))]);
+    return { ...spec, ...Object.fromEntries(scaled) };
+  }
+
+  async #timeElection(spec: Fault, leader: () => NodeName | null, over: AbortSignal): Promise<void> {
+    const { nowMs, control } = this.options;
+    const [old, sinceMs] = [leader(), nowMs()];
+    const isReplaced = (): boolean => (leader() ?? old) !== old;
+    await control.untilSeen(() => over.aborted || isReplaced(), spec.for_ms);
+    // If a long silence brought no election, they take at least that long.
+    if (isReplaced() || this.#electionsMs.every((ms) => 2 * ms < spec.for_ms))
+      this.#electionsMs.push(nowMs() - sinceMs);
+  }
+
+  /** Returns whether the node of the latest step that has ended gets bytes again, from the leader if there is one. */
+  #catchUp(ended: readonly FaultAction[], leader: () => NodeName | null): () => Promise<boolean> {
+    const { observer } = this.options.control;
+    let before: ReturnType<typeof observer.poll> | undefined;
+    return async () => {
+      const action = ended.at(-1);
+      if (action === undefined) return false;
+      const [was, is] = [await (before ??= observer.poll({ links: true })), await observer.poll({ links: true })];
+      const isBack = (link: DirectedLink): boolean =>
+        "links" in action ? action.links.map(linkName).includes(linkName(link)) : action.nodes.includes(link.to);
+      return [...is.links].some(
+        ([name, { link }]) =>
+          isBack(link) && link.from === (leader() ?? link.from) && deliveredSince(was, is, name) > 0,
+      );
+    };
+  }
+}
+
+/** Whether the others hear nothing from the leader for a while, and so must wait for their time-outs. */
+function silences(spec: Fault, action: FaultAction, leader: NodeName | null): boolean {
+  if ("nodes" in action) return spec.kind === "pause" && action.nodes.some((node) => node === leader);
+  return "mode" in spec && spec.mode !== "reset" && action.links.filter(({ from }) => from === leader).length > 1;
+}

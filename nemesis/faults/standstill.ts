@@ -1,0 +1,102 @@
+// Faults in which a part of a node stands still while the rest of it runs on. The node never notices that it was away.
+import { allOrFirstError, partOf, type NodeName, type Point } from "../../cluster/index.js";
+import type { JsonValue } from "../../history/index.js";
+import type { Action } from "./actions.js";
+import type { Confirmation } from "./confirmation.js";
+import { point } from "./crash-point.js";
+import { defineKind, oneNode } from "./definition.js";
+import { optional, whole } from "./fields.js";
+import { planOnNodes } from "./planning.js";
+
+/** A node under load comes to its busy calls within this time. */
+const callMs = 700;
+const stopMs = 2_000;
+
+export const standstillFaults = [
+  defineKind(
+    "pause-program",
+    { program: optional(whole(0), "Which one, in the order of their names; the count wraps around. Default: 0.") },
+    {
+      description:
+        "Pauses one program of the target with SIGSTOP, such as an agent but not its database. Shells do not count.",
+      confirmedOn: "a process of that program is stopped",
+      confirmedOff: "none of its processes is stopped",
+      layer: "processes",
+      needs: ["pause-program"],
+      onlyByName: true,
+      plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
+      draw: ({ target, members, random }) => ({
+        target: target(oneNode.slice(0, members.length)),
+        program: random.integer(0, 5),
+      }),
+    },
+  ),
+  defineKind(
+    "slow-call",
+    { point: optional(point, "Default: `sync *`.") },
+    {
+      description: "Holds the target's calls at a [crash point](deep.md#crash-points), and then lets them succeed.",
+      confirmedOn: "the interceptor has reported a held call",
+      confirmedOff: "the interceptor has let it go on",
+      title: (spec) => `slow-call: ${spec.point ?? "sync *"}`,
+      layer: "processes",
+      needs: ["crash-points"],
+      onlyByName: true,
+      plan: planOnNodes((nodes, spec) => holdCalls(nodes, spec.point ?? "sync *")),
+      draw: ({ target, members }) => ({ target: target(oneNode.slice(0, members.length)) }),
+    },
+  ),
+] as const;
+
+/** The calls of these actions wait for their effect, so they have the evidence. */
+const seenBy = (nodes: readonly NodeName[], seen: ReadonlyMap<NodeName, JsonValue>) => (): Confirmation => ({
+  probes: () => ({}),
+  see: () => ({ confirmed: seen.size === nodes.length, evidence: Object.fromEntries(seen), isFinal: true }),
+});
+
+function pauseProgram(nodes: readonly NodeName[], place: number): Action {
+  const [chosen, paused, resumed] = [new Map<NodeName, string>(), new Map(), new Map()];
+  const set =
+    (isPaused: boolean): Action["begin"] =>
+    (cluster, control) =>
+      allOrFirstError(
+        nodes.map(async (node) => {
+          const programs = partOf(cluster, "nodePrograms");
+          const names = (await programs.observe(node)).map(({ name }) => name).toSorted();
+          const program = chosen.get(node) ?? names[place % names.length] ?? "";
+          chosen.set(node, program);
+          await programs.setPaused(node, program, isPaused);
+          const isSet = async (): Promise<boolean> =>
+            (await programs.observe(node)).some((one) => one.name === program && one.isPaused) === isPaused;
+          if (await control.untilSeen(isSet, stopMs)) (isPaused ? paused : resumed).set(node, { program });
+        }),
+      );
+  return {
+    begin: set(true),
+    end: set(false),
+    outlastsFinalHeal: () => true,
+    confirmOn: seenBy(nodes, paused),
+    confirmOff: seenBy(nodes, resumed),
+  };
+}
+
+function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
+  const [held, released] = [new Map<NodeName, JsonValue>(), new Map<NodeName, JsonValue>()];
+  return {
+    async begin(cluster, control) {
+      const interceptors = partOf(cluster, "interceptors");
+      const stopListening = interceptors.listen(({ type, node, point: at }) => {
+        if (type === "reached" && nodes.includes(node)) held.set(node, { point: at });
+      });
+      await allOrFirstError(nodes.map((node) => interceptors.arm(node, { point: pattern, skip: 0, act: "hold" })))
+        .then(() => control.untilSeen(() => held.size === nodes.length, callMs))
+        .finally(stopListening);
+    },
+    async end(cluster) {
+      await allOrFirstError(nodes.map((node) => partOf(cluster, "interceptors").release(node)));
+      for (const node of nodes) released.set(node, "released");
+    },
+    confirmOn: seenBy(nodes, held),
+    confirmOff: seenBy(nodes, released),
+  };
+}

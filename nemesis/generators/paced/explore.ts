@@ -1,0 +1,85 @@
+// The preset `explore`: the faults of one run of a hunt in real nodes. A run takes only some families of faults, since
+// a constant mix lets one kind repair what another has broken (Groce et al., "Swarm Testing", 2012).
+import type { GroupLayout } from "../../../cluster/index.js";
+import { createRandom, type Random } from "../../../history/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { isStep } from "../../faults/definition.js";
+import type { Fault } from "../../faults/index.js";
+import { withoutLeader } from "../../faults/leaderless.js";
+import { maxFaults } from "../../parse.js";
+import type { Nemesis } from "../nemesis.js";
+import { droppableAfter, floorsBeyondPace } from "./common.js";
+import { fitToSystem, Round } from "./deep.js";
+import { Sequence } from "./sequences.js";
+
+type Draw = (limits: ScheduleLimits, group: GroupLayout, number: number, random: Random) => readonly Fault[];
+
+const ofDeep =
+  (part: "whileServing" | "inAdminActions" | "inRecovery"): Draw =>
+  (limits, group, number, random) =>
+    limits.system.needsSurvivor === true && group.members.length < 3
+      ? []
+      : fitToSystem(new Round(limits, group, number, random)[part](), limits, group, random);
+
+const ofSteps =
+  (part: "absence" | "churn" | "change"): Draw =>
+  (limits, group, number, random) => {
+    // Two members serve only together, so neither can be away while the other goes on.
+    if (group.members.length < 3 || (part === "change" && !limits.capabilities["change-members"].able)) return [];
+    const steps = new Sequence(limits, group, `${part} ${number} of ${group.group}`, random)[part]();
+    return limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps;
+  };
+
+const families = [
+  { name: "absence", weight: 4, draw: ofSteps("absence") },
+  { name: "churn", weight: 4, draw: ofSteps("churn") },
+  { name: "member-changes", weight: 1, draw: ofSteps("change") },
+  { name: "crash-points", weight: 1, draw: ofDeep("whileServing") },
+  { name: "admin-actions", weight: 1.5, draw: ofDeep("inAdminActions") },
+  { name: "recovery", weight: 1.5, draw: ofDeep("inRecovery") },
+] as const;
+export const familyNames: readonly string[] = families.map(({ name }) => name);
+
+/** The families of faults that a test can take. A weight says how often one is worth a run. */
+export const exploredFamilies = (limits: ScheduleLimits): readonly { name: string; weight: number }[] =>
+  families.filter(({ draw }) => limits.groups.some((group) => draw(limits, group, 0, createRandom(0)).length > 0));
+
+/** No system gets through a fault, or through a sequence, faster than this. So the list outlasts the time limit. */
+const minMs = 400;
+/** The time limit does not drop the first faults, so that a slow system gets some too. */
+const requiredFaults = 3;
+
+/** Without `names`, the seed draws one or two families. */
+export const explore = (...names: readonly string[]): Nemesis => ({
+  name: ["explore", ...names].join(","),
+  description: `The faults of one run of a [hunt](hunt.md). The seed draws some of the families ${familyNames.map((name) => `\`${name}\``).join(", ")}; \`explore,churn\` names them.`,
+  timeLimitMs: 60_000,
+  drawsThresholds: true,
+  floorsBeyond: floorsBeyondPace,
+  draw(seed, limits) {
+    const [random, able] = [createRandom(seed, "nemesis"), exploredFamilies(limits)];
+    const unable = names.find((name) => !able.some((one) => one.name === name));
+    if (unable !== undefined || able.length === 0)
+      throw new Error(
+        `--nemesis explore: this test cannot take ${unable ?? "any fault"}; it can take ${able.map(({ name }) => name).join(", ") || "more with three nodes"}`,
+      );
+    const drawn = () => random.pickWeighted(able.map(({ name, weight }) => [name, weight] as const));
+    const chosen = names.length > 0 ? names : [drawn(), drawn()];
+    const faults: Fault[] = [];
+    for (let [round, leftMs] = [0, limits.timeLimitMs]; leftMs > 0 && faults.length < maxFaults / 2; round += 1)
+      for (const { name, draw } of families.toReversed().filter((one) => chosen.includes(one.name))) {
+        const group = limits.groups[round % limits.groups.length];
+        const lap = Math.floor(round / limits.groups.length);
+        const more = group === undefined ? [] : draw(limits, group, lap, random.fork(`${name} ${round}`));
+        faults.push(...more);
+        leftMs -= minMs * Math.max(1, more.filter((one) => !isStep(one)).length);
+      }
+    return {
+      timing: "paced",
+      faults: droppableAfter(
+        requiredFaults,
+        faults.map(({ droppable: _, ...one }) => one),
+      ),
+    };
+  },
+});

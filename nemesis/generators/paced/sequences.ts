@@ -1,0 +1,168 @@
+// Draws sequences of small steps that overlap, on nodes that mostly stay alive. All lengths are in elections, and the
+// executor scales them to those that it sees. No draw knows a system or a bug.
+import { needsLeader, type GroupLayout } from "../../../cluster/index.js";
+import type { Random } from "../../../history/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import type { BuiltInFault, Fault } from "../../faults/index.js";
+import { roleName } from "../../faults/roles.js";
+import { logUniform } from "../hunt/random-faults.js";
+import { canDo, pacedFor } from "./common.js";
+
+/** A step without its times. */
+type Move<F = BuiltInFault> = F extends unknown ? Omit<F, "at_ms" | "for_ms"> : never;
+
+const cuts = ["reset", "stall", "drop"] as const;
+/** The ways for a node to stand still or to stop, with their weights. A restart is slow, and `deep` has many. */
+const halts = [
+  ["pause", 6],
+  ["pause-program", 2],
+  ["slow-call", 2],
+  ["terminate", 1],
+] as const;
+const ways = [["reset", 8], ["stall", 2], ["drop", 2], ["one-way", 1], ["kill", 1], ...halts] as const;
+type Way = (typeof ways)[number][0];
+
+/** A shorter step ends before it can be confirmed. */
+const minStepMs = 200;
+
+/** Draws one sequence against one group. */
+export class Sequence {
+  readonly #steps: Fault[] = [];
+  /** The leader at the start of the sequence comes first. */
+  readonly #roles: readonly string[];
+
+  constructor(
+    private readonly limits: ScheduleLimits,
+    private readonly layout: GroupLayout,
+    private readonly series: string,
+    private readonly random: Random,
+  ) {
+    this.#roles = layout.members.map((_, at) => roleName({ group: layout.group, place: at + 1 }));
+  }
+
+  /**
+   * One node is away, mostly until it is replaced. What it sends, what it gets and its process each fail in a way of
+   * their own, at a time of their own. So the node may lose touch before it stands still, and wake up in its own past.
+   */
+  absence(): readonly Fault[] {
+    const { random } = this;
+    const [node = "", ...peers] = random.chance(0.85) ? this.#roles : this.#roles.toReversed();
+    const haltsAt = this.#between(0.3, 0.8);
+    const backAt = haltsAt + (random.chance(0.9) ? this.#between(1.2, 2) : logUniform(random, 0.2, 1.2));
+    const sent = peers.map((peer) => `${node}>${peer}`);
+    const out = random.pickWeighted([
+      ["held", 4],
+      ["late", 2],
+      ["cut", 2],
+      ["intact", 1],
+    ] as const);
+    if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
+    if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
+    if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cuts)));
+    const [isLate, deafAt, spread] = [random.chance(0.6), this.#between(0.02, 0.15), this.#between(0.05, 0.4)];
+    const mode = random.pick([...cuts, "stall", null] as const);
+    for (const [place, peer] of random.shuffle(peers).entries()) {
+      const [links, silence] = [[`${peer}>${node}`], backAt - deafAt + (place - 0.5) * spread];
+      if (isLate) this.#add(deafAt, silence + haltsAt, { kind: "link-latency", links, latency_ms: this.#ms(silence) });
+      else if (mode !== null) this.#add(deafAt, silence, this.#cut(links, mode));
+    }
+    if (this.#steps.length === 0 || random.chance(0.85))
+      this.#add(haltsAt, backAt - haltsAt, this.#away(random.pickWeighted<Way>(this.#able(halts)), node));
+    return this.#inOrder();
+  }
+
+  /** Nodes leave and return while the last recovery still runs. Admin actions come in between. */
+  churn(): readonly Fault[] {
+    const { random, limits } = this;
+    const able = this.#able(ways);
+    // Few ways at a time go deeper than a constant mix (Groce et al., "Swarm Testing", 2012).
+    const chosen = Array.from({ length: random.integer(1, 2) }, () => random.pickWeighted<Way>(able));
+    const minority = Math.max(1, Math.floor((this.#roles.length - 1) / 2));
+    const isFragile = limits.system.needsSurvivor === true;
+    // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
+    const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles;
+    const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
+    const [pace, leaderShare] = [random.pick([0.3, 0.5, 1]), isFragile ? 0 : random.pick([0.3, 0.5])];
+    let away: (readonly [node: string | null, until: number])[] = [];
+    for (let [at, end] = [0, 2 + 3 * pace]; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
+      const backAt = Math.min(...away.map(([, until]) => until));
+      const wasFull = away.filter(([, until]) => until > at).length >= maxAway;
+      if (wasFull) at = Math.min(...away.flatMap(([, until]) => (until > at ? until : [])));
+      away = away.filter(([, until]) => until > at);
+      const isLeader = at > 0 && !away.some(([node]) => node === null) && random.chance(leaderShare);
+      const free = victims.filter((role) => !away.some(([node]) => node === role));
+      const [node, way] = [isLeader ? null : random.pick(free), random.pick(chosen)];
+      // Only closed connections end a leadership at once.
+      const lasts = isLeader && way !== "reset" ? this.#between(1.1, 2) : pace * logUniform(random, 0.3, 2);
+      const when = backAt <= at && random.chance(0.4) ? this.#event() : {};
+      this.#add(at, lasts, { ...this.#away(way, node), ...when });
+      away.push([node, at + lasts]);
+      if (random.chance(0.3)) this.#addAdminAction(at + this.#between(0, 0.2));
+    }
+    return this.#inOrder();
+  }
+
+  /** A member leaves and joins again, while another one is away. */
+  change(): readonly Fault[] {
+    const { random } = this;
+    const [leaving = "", other = ""] = random.shuffle(this.#roles);
+    const kind = random.pick(["member-remove", "member-replace"] as const);
+    const way = random.pickWeighted<Way>(this.#able(ways));
+    const at = this.#between(0, 0.6);
+    this.#add(at, this.#between(0.3, 1), { kind, target: { by: "name", nodes: [leaving] } });
+    if (this.limits.system.needsSurvivor !== true)
+      this.#add(at * this.#between(0, 2), this.#between(0.5, 2), this.#away(way, other));
+    return this.#inOrder();
+  }
+
+  #event(): Pick<Fault, "when"> {
+    return { when: this.limits.system.electsLeaders !== false && this.random.chance(0.4) ? "new-leader" : "catch-up" };
+  }
+
+  #addAdminAction(at: number): void {
+    const { adminActions = [], system } = this.limits;
+    // A system that needs survivors may take a node down for such an action.
+    if (adminActions.length === 0 || system.needsSurvivor === true) return;
+    const { name, on } = this.random.pick(adminActions);
+    const target = { by: needsLeader[on] ? "leader" : "follower", group: this.layout.group } as const;
+    this.#add(at, 0.5, { kind: "operation", name, target });
+  }
+
+  /** The step that takes a role away. Null stands for whoever leads then. */
+  #away(way: Way, role: string | null): Move {
+    const [{ group }, { random }] = [this.layout, this];
+    const target = role === null ? ({ by: "leader", group } as const) : ({ by: "name", nodes: [role] } as const);
+    if (way === "pause-program") return { kind: way, target, program: random.integer(0, 5) };
+    if (way === "slow-call") return { kind: way, target, point: random.pick(["sync *", "sync *", "write *"]) };
+    if (way === "pause" || way === "kill" || way === "terminate") return { kind: way, target };
+    const mode = way === "one-way" ? random.pick(cuts) : way;
+    if (role === null) return { kind: "partition", shape: "isolate-leader", mode, group, scope: "group" };
+    const peers = this.#roles.filter((peer) => peer !== role);
+    const both = [peers.map((peer) => `${role}>${peer}`), peers.map((peer) => `${peer}>${role}`)];
+    return this.#cut(way === "one-way" ? random.pick(both) : both.flat(), mode);
+  }
+
+  #able<W extends readonly [Way, number]>(all: readonly W[]): readonly W[] {
+    return all.filter(([way]) => canDo({ ...this.#away(way, null), ...pacedFor(1) }, this.limits));
+  }
+
+  readonly #cut = (links: readonly string[], mode: (typeof cuts)[number]): Move => ({
+    kind: "partition",
+    shape: "custom",
+    mode,
+    links,
+  });
+  readonly #between = (low: number, high: number): number => low + (high - low) * this.random.unit();
+  readonly #ms = (elections: number): number =>
+    Math.min(this.limits.timeLimitMs, Math.ceil(elections * this.limits.electionTimeoutMs));
+
+  #add(at: number, lasts: number, move: Move): void {
+    const times = { ...pacedFor(Math.max(minStepMs, this.#ms(lasts))), start_ms: this.#ms(at) };
+    const step = { ...move, ...times, series: this.series, election_ms: this.limits.electionTimeoutMs };
+    if (canDo(step, this.limits)) this.#steps.push(step);
+  }
+
+  #inOrder(): readonly Fault[] {
+    return this.#steps.toSorted((one, other) => (one.start_ms ?? 0) - (other.start_ms ?? 0));
+  }
+}
