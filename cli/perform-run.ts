@@ -18,6 +18,7 @@ import {
   type Run,
   type RunDirectory,
   type RunObserver,
+  type RunOptions,
 } from "../run/index.js";
 import { allowingCode, leftoverNotes, rerunLine, sourceOf, storedTest, type PreparedRun } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
@@ -57,9 +58,11 @@ export function announce(plan: Plan, terminal: Terminal): void {
   );
 }
 
+type RunToPerform = PreparedRun & Pick<RunOptions, "freezeForMs" | "memory"> & { readonly rerun?: string };
+
 /** One run with its progress; Ctrl-C ends it cleanly. */
 export async function performRun(
-  prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
+  prepared: RunToPerform,
   resultsFolder: string,
   terminal: Terminal,
 ): Promise<Run & { readonly interrupted: boolean }> {
@@ -67,10 +70,10 @@ export async function performRun(
   const notice = "healing, stopping and judging what there is (once more to leave at once)";
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
-    const { plan, provenance, freezeForMs = null } = prepared;
+    const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
-    const options = { results: resultsFolder, signal, observer, freezeForMs, provenance, rerun };
+    const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun };
     const result = await runWith(endedBySignals, prepared, options);
     return { ...result, interrupted: signal.aborted };
   });
@@ -91,7 +94,7 @@ export function runReplay(
 
 /** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */
 export async function runAndPrint(
-  prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
+  prepared: RunToPerform,
   options: { readonly results: string; readonly explain?: boolean },
   terminal: Terminal,
 ): Promise<ExitCode> {

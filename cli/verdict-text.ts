@@ -106,6 +106,8 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     not_tested: verdict.notTested ?? [],
     tested: verdict.tested ?? [],
     coverage: result.coverage,
+    sizes: result.sizes,
+    states: result.states,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
     ...(canary === null ? {} : { canary }),
     ...(copies === null ? {} : { synced_copies: copies }),

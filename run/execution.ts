@@ -40,7 +40,7 @@ import type { PreparedTest } from "./test.js";
 import { watchSnapshots } from "./thresholds/snapshots.js";
 import { watchPrefix } from "./watch-prefix.js";
 
-export interface ExecutionInput extends PreparedTest {
+export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   readonly signal: AbortSignal;
   readonly observer: RunObserver;
   readonly freezeForMs?: number | null;
@@ -372,6 +372,7 @@ export class Execution {
       subscribe: (listener) => recorder.subscribe(listener),
       askStatuses: () => this.cluster.nodes.forEach((node) => this.#watch.refresh(node)),
       pace,
+      pointMemory: this.input.pointMemory,
       clients: loop.clients,
       // A schedule without such requirements keeps to its times: a script may count on them.
       ...(inFlight === undefined && minCalled === 0 ? {} : { load }),

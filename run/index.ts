@@ -93,6 +93,7 @@ export {
   type RunDirectory,
 } from "./stored-runs/results-folder.js";
 export type { Load, PreparedTest, Test } from "./test.js";
+export { sizeNames, sizesOf, type Sizes } from "./states.js";
 export { afterFirstWrite } from "./not-tested/during-run.js";
 export { verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";

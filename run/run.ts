@@ -2,7 +2,7 @@
 import type { Verdict } from "../checker/index.js";
 import { nodesOn, steadyUnixMs, type BootReport, type Plan } from "../cluster/index.js";
 import { FileSink, messageOf, plural, type Recorder } from "../history/index.js";
-import { kindsWith, needsOf } from "../nemesis/index.js";
+import { kindsWith, needsOf, PointMemory } from "../nemesis/index.js";
 import { PackedHistory, type MachineLoad } from "../reports/index.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 import type { Coverage } from "./coverage.js";
@@ -20,6 +20,7 @@ import { explainBootFailure, assertClocksHarmless } from "./real/boot-failure.js
 import { limitInlining } from "./real/compiler.js";
 import type { FrozenReport } from "./real/freeze.js";
 import { keepInside, speedOf } from "./simulated/keep-inside.js";
+import { readMemory, remember, sizesOf, statesOfLogs, type Sizes } from "./states.js";
 import { isPrepared, type PreparedTest, type Test } from "./test.js";
 import { trimData } from "./trim-data.js";
 import { signaturesOf } from "../workloads/index.js";
@@ -34,6 +35,8 @@ export interface RunOptions {
   readonly observer?: RunObserver;
   /** On a violation, freeze all nodes for this long after copying their data. Default: end the run. */
   readonly freezeForMs?: number | null;
+  /** A file in which the runs of one system keep their states. Faults then prefer crash points that none has tried. */
+  readonly memory?: string | null;
   /** Where each value of the plan came from, for environment.json. */
   readonly provenance?: Provenance;
   /** The command that the report shows to repeat the run. Default: the call with this seed. */
@@ -60,6 +63,10 @@ export interface Run {
   readonly leftBehind: readonly string[];
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
+  /** The crash points and kinds of log lines that a real run has reached. */
+  readonly states: readonly string[];
+  /** How many operations and faults it had, and how long it took by the nodes' clock. */
+  readonly sizes: Sizes;
   /** How busy the machine was meanwhile. */
   readonly machine: MachineLoad;
   /** Set if a violation froze the cluster. */
@@ -91,6 +98,7 @@ export async function runWith(around: AroundJudging, test: Test | PreparedTest, 
     signal: options.signal,
     observer: options.observer ?? silentObserver,
     freezeForMs: options.freezeForMs ?? null,
+    memory: options.memory ?? null,
     provenance: options.provenance ?? {},
     // No command can repeat a test whose parts exist only in the caller's code.
     rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),
@@ -103,7 +111,7 @@ export async function runWith(around: AroundJudging, test: Test | PreparedTest, 
 }
 
 async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
-  const { plan, system, on, observer } = input;
+  const { plan, system, on, observer, memory } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;
   observer.note(`run ${folder.id} in ${directory.path}`);
@@ -121,9 +129,11 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
     functions: input.workload.functions,
     signatures: signaturesOf(input.workload),
   };
+  const pointMemory = new PointMemory(memory === null ? undefined : readMemory(memory));
   const cluster = await on.create(clusterOptions);
   const cpuBefore = process.cpuUsage();
-  const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
+  const execution = new Execution({ ...input, pointMemory }, cluster, folder);
+  const executed = await execution.perform().catch(async (error: unknown) => {
     maskLogs(directory);
     if (!folder.hasBooted) await assertClocksHarmless(on, clusterOptions, input.signal, error);
     throw explainBootFailure(directory.path, error);
@@ -138,11 +148,14 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
   const { verdict, coverage } = await around(() => judgeRun({ ...input, bugs }, folder, executed));
   const machine = loadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
+  const states = [...pointMemory.states];
   try {
+    if (inside === undefined) states.push(...(await statesOfLogs(directory)));
     writeJson(directory.machineFile, machine, { durable: false });
+    if (memory !== null) remember(memory, [...states, ...pointMemory.misses]);
   } catch (error) {
     // A full disk must not cost the verdict.
-    observer.note(`the machine's load was not stored: ${messageOf(error)}`);
+    observer.note(`the machine's load or the run's states were not stored: ${messageOf(error)}`);
   }
   return {
     verdict,
@@ -153,6 +166,8 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
     teardownMs,
     leftBehind,
     coverage,
+    states,
+    sizes: sizesOf(verdict, executed),
     machine,
     frozen,
   };

@@ -7,7 +7,9 @@ import { documentOf, minos, startMinos, temporaryFolder, type Ended } from "./te
 /** A document without its times and paths. */
 const timeless = (ended: Ended): unknown =>
   JSON.parse(ended.out, (name, value: unknown) =>
-    ["elapsed_ms", "processor_ms", "duration_ms", "directory", "replay"].includes(name) ? undefined : value,
+    ["elapsed_ms", "processor_ms", "duration_ms", "states_over_time", "directory", "replay"].includes(name)
+      ? undefined
+      : value,
   );
 
 test("four workers find exactly what one finds with the same seeds, although one is killed", async () => {

@@ -13,7 +13,7 @@ import {
   storedTest,
   type JudgedSimulation,
 } from "../../plan/index.js";
-import { exitCodeOf, keepModuleErrors, knownBugsOf, run, withKnownBugs, type Plan } from "../../run/index.js";
+import { exitCodeOf, keepModuleErrors, knownBugsOf, run, sizesOf, withKnownBugs, type Plan } from "../../run/index.js";
 import { seenOf, summaryOfError, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";
 import type { ThreadRequest, ToThread } from "./threads.js";
@@ -51,11 +51,9 @@ function detailsOf({ run: { events } }: JudgedSimulation): Partial<Made> {
 }
 
 function figuresOf({ plan, run: made, verdict }: JudgedSimulation): Made {
-  const { operations, ok: completed } = verdict.counts;
-  const { faults, skippedFaults, simulatedMs } = made;
   return {
     verdict,
-    sizes: { operations, completed, faults, skipped_faults: skippedFaults, simulated_ms: simulatedMs },
+    sizes: sizesOf(verdict, made),
     states: sourceOf(plan).hasStatus === false ? [] : statesOf(made),
     invariants: [...new Set(made.violations.map(({ invariant }) => invariant))],
   };

@@ -1,7 +1,7 @@
 // What a batch knows about one run. A process and a thread give the same fields.
 import type { Cause, NotTested, UnknownReason, Validity, Violation } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
-import { failureOf, moduleErrorOf, type Coverage, type ExitCode } from "../../run/index.js";
+import { failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
@@ -28,11 +28,10 @@ export interface RunSummary {
   readonly report?: string;
   readonly coverage?: Coverage;
   readonly machine?: MachineLoad;
-  /** Only a simulated run in a thread has these. */
   readonly sizes?: Sizes;
-  /** The protocol states that the run went through. */
+  /** The protocol states of a simulated run in a thread, or the crash points and kinds of log lines of a real run. */
   readonly states?: readonly string[];
-  /** The names of the invariants that it broke. */
+  /** The names of the invariants that a simulated run in a thread broke. */
   readonly invariants?: readonly string[];
   /** What its checkers find odd but allowed. */
   readonly warnings?: readonly string[];
@@ -51,10 +50,6 @@ export type SeenViolation = Pick<Violation, "class" | "checker" | "fingerprint" 
 export function seenOf({ class: name, checker, fingerprint, sentence, documented, known }: SeenViolation) {
   return { class: name, checker, fingerprint, sentence, ...(documented && { documented }), ...(known && { known }) };
 }
-
-/** `operations` have any outcome, `completed` ones are `ok`. A skipped fault found no target. */
-export const sizeNames = ["operations", "completed", "faults", "skipped_faults", "simulated_ms"] as const;
-export type Sizes = Readonly<Record<(typeof sizeNames)[number], number>>;
 
 /** The label for each exit code of a run. */
 export const exitLabels = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;

@@ -4,6 +4,7 @@ import type { ExitCode } from "../../run/exit-code.js";
 import { ResultsIndex } from "../browse/results-index.js";
 import { openRuns, performSession } from "../record/session.js";
 import { summaryPage } from "../record/summary-page.js";
+import { confidenceLines } from "../record/summary-text.js";
 import { summarise, summaryOfFolders } from "../record/summary.js";
 import { Tally } from "../record/tally.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
@@ -35,10 +36,24 @@ test.each(["night", null])("shards add up to one hunt, with the job %s", (id) =>
   const one = new Tally(folders[0].header, null);
   for (const [run, result] of [...even, ...odd]) one.ended(run, result, true);
   const summary = summaryOfFolders(folders);
-  one.spent.processorMs = summary.hunt?.processor_ms ?? 0;
+  one.spend(0, summary.hunt?.processor_ms ?? 0);
   expect(summary).toEqual(summarise(one, null));
   const hunt = { states: 6, chance_of_news: 1 / 9, per_run: { operations: { least: 0, median: 4, most: 8 } } };
   expect(summary).toMatchObject({ valid: true, runs: 9, results: [], missing_shards: [], hunt });
+});
+
+test.each([
+  [30, "▃▅██████████████████████  0 came in the last third: more time would add few"],
+  [240, "▁▁▁▂▂▂▃▃▃▃▄▄▄▅▅▅▅▆▆▆▇▇▇█  80 came in the last third: more time would reach more"],
+])("the summary plots a hunt whose first %i of 240 runs reach a new state", (growing, text) => {
+  const tally = new Tally(newRecord(newResultsFolder(), huntWork(null)).header, null);
+  for (let run = 0; run < 240; run += 1) {
+    tally.ended(run, { ...ran(run)[1], states: [`${run % growing}`] }, true);
+    tally.spend(1_000, 0);
+  }
+  const summary = summarise(tally, null);
+  expect(confidenceLines(summary)).toContain(`  states over time ${text}`);
+  expect(summaryPage(summary, ".")).toContain(text);
 });
 
 test("a missing seed is a gap, which neither a repeated nor a foreign seed closes", () => {

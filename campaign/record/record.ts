@@ -10,10 +10,12 @@ import {
   exitCodes,
   orDamage,
   readStoredText,
+  sizeNames,
   validitySchema,
   withKnownMeasures,
+  type Sizes,
 } from "../../run/index.js";
-import { sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
+import type { RunSummary, Untested } from "../batch/run-summary.js";
 import { untestedInBoth } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
 import { isJob, runNumber, type Header } from "./header.js";
@@ -95,8 +97,6 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
   for (const folder of folders)
     for (const path of folder.records(shard))
       for (const line of linesOf(path, tally.damaged)) {
-        tally.spent.elapsedMs += line.elapsed_ms;
-        tally.spent.processorMs += line.processor_ms;
         for (const { run, pid } of line.started) tally.started(run, pid);
         for (const { run, final, result } of line.ended) tally.ended(run, movedTo(folder.directory, result), final);
         if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
@@ -104,6 +104,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
           const sizes = Object.fromEntries(sizeNames.map((name, at) => [name, figures[at]])) as Sizes;
           tally.ended(run, { ...bareRun(exitCodes.valid), sizes, states }, true);
         }
+        tally.spend(line.elapsed_ms, line.processor_ms);
       }
   return tally;
 }
@@ -169,7 +170,7 @@ export class BatchRecord {
     // Summaries ask only whether a state was seen never, once or more often.
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
-    const isBrief = sizes !== undefined && result.exit_code === exitCodes.valid;
+    const isBrief = this.header.work.kind === "hunt" && sizes !== undefined && result.exit_code === exitCodes.valid;
     if (isBrief) this.#line.valid.push([run, sizeNames.map((name) => sizes[name]), states ?? []]);
     else this.#line.ended.push({ run, final, result: states === undefined ? result : { ...result, states } });
     if (!isBrief || performance.now() - this.#counted.atMs >= writeEveryMs) this.#write();
@@ -189,8 +190,7 @@ export class BatchRecord {
       processor_ms: Math.round((user + system) / 1000),
     };
     this.#counted = { atMs: performance.now(), cpu: process.cpuUsage() };
-    this.tally.spent.elapsedMs += times.elapsed_ms;
-    this.tally.spent.processorMs += times.processor_ms;
+    this.tally.spend(times.elapsed_ms, times.processor_ms);
     const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");

@@ -50,6 +50,18 @@ export function figuresLine(figures: ReturnType<Tally["figures"]>): string {
   ].join("  ");
 }
 
+const bars = "▁▂▃▄▅▆▇█";
+
+/** Plots the distinct states. The last third of the time shows whether more of it would help. */
+function growthLines(series: readonly number[]): readonly string[] {
+  const all = series.at(-1) ?? 0;
+  if (all === 0) return [];
+  const late = all - (series.at(-1 - series.length / 3) ?? 0);
+  const plot = series.map((count) => bars.charAt(Math.floor((count / all) * (bars.length - 1)))).join("");
+  const advice = late > all / 50 ? "more time would reach more" : "more time would add few";
+  return [`  states over time ${plot}  ${whole(late)} came in the last third: ${advice}`];
+}
+
 const sizeTitles = [
   ["operations", "operations", 1],
   ["completed", "operations answered", 1],
@@ -81,6 +93,7 @@ export function confidenceLines(summary: Summary): readonly string[] {
   });
   return [
     `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
+    ...growthLines(hunt.states_over_time),
     // The sizes say what silence is worth. Beside a violation they only hide it.
     ...(violation > 0 ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,

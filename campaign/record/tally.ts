@@ -1,9 +1,9 @@
 // The state of each run of a campaign or a hunt, and their sums. A hunt may have millions of runs,
 // so it keeps only the sizes of a valid one, and the details of only some others.
 import { getOrCreate } from "../../checker/index.js";
-import { exitCodes, knownBugsIn, type ExitCode } from "../../run/index.js";
+import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
-import { labelOf, sizeNames, type RunSummary, type Sizes, type Untested } from "../batch/run-summary.js";
+import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
 import { shardsOf, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
@@ -43,6 +43,8 @@ export class Tally {
   readonly #listed = new Map<string, number[]>();
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
   readonly #timesSeen = new Map<string, number>();
+  /** For each state, the working time at which a run first reached it. */
+  readonly #firstSeenMs: number[] = [];
   readonly #warnings = new Map<string, number>();
   readonly #shardOf: (run: number) => number;
 
@@ -66,6 +68,13 @@ export class Tally {
   /** How many runs have reached this protocol state. */
   timesSeen(state: string): number {
     return this.#timesSeen.get(state) ?? 0;
+  }
+
+  /** Adds the time that the runs since the last call have taken. */
+  spend(elapsedMs: number, processorMs: number): void {
+    this.spent.elapsedMs += elapsedMs;
+    this.spent.processorMs += processorMs;
+    while (this.#firstSeenMs.length < this.#timesSeen.size) this.#firstSeenMs.push(this.spent.elapsedMs);
   }
 
   started(run: number, pid: number): void {
@@ -100,6 +109,7 @@ export class Tally {
   /** The sums over simulated runs. It takes no longer for more runs. */
   figures() {
     const once = [...this.#timesSeen.values()].filter((times) => times === 1).length;
+    const until = (share: number) => this.#firstSeenMs.findLastIndex((ms) => ms <= share * this.spent.elapsedMs) + 1;
     return {
       ...(Object.fromEntries(this.#sizes.map(({ name, sum }) => [name, Math.round(sum)])) as Sizes),
       void: this.without.substance,
@@ -107,6 +117,8 @@ export class Tally {
       /** Of all threads together. */
       processor_ms: Math.round(this.spent.processorMs),
       states: this.#timesSeen.size,
+      /** The distinct states after each 24th of the working time. */
+      states_over_time: Array.from({ length: 24 }, (_, part) => until((part + 1) / 24)),
       /** Good-Turing estimate of the chance that the next run reaches a new state. */
       chance_of_news: this.runs === 0 ? 1 : Math.min(1, once / this.runs),
     };

@@ -20,6 +20,7 @@ export function registerRun(program: Command, session: Session): void {
       "--plan <file>",
       "read the options from a YAML or JSON file; flags override it, and a stored plan.json repeats that run",
     )
+    .option("--memory <file>", "remember crash points in this file, and prefer untried ones, as a hunt does")
     .addOption(allowCodeOption());
   addResultOptions(command, session.terminal);
   addFreezeOptions(command);
@@ -27,13 +28,13 @@ export function registerRun(program: Command, session: Session): void {
     "minos run --system etcd --nemesis kill,partition",
     'minos run --compose compose.yaml --client "python client.py"',
   ]);
-  command.action(async (options: RunFlags & FreezeFlags) => {
+  command.action(async (options: RunFlags & FreezeFlags & { readonly memory?: string }) => {
     const { terminal } = session;
     const prepared = await prepareRun(requestFrom(options), settingsFrom(options));
     const { plan } = prepared;
-    const freeze = freezeForMs(options, plan);
+    const more = { freezeForMs: freezeForMs(options, plan), memory: options.memory ?? null };
     announce(plan, terminal);
-    session.exitCode = await runAndPrint({ ...prepared, freezeForMs: freeze }, options, terminal);
+    session.exitCode = await runAndPrint({ ...prepared, ...more }, options, terminal);
   });
 }
 

@@ -83,7 +83,7 @@ class ConfirmingExecutor implements Executor {
     const clients = options.clients ?? null;
     this.#planner = new Planner(options.kinds, options.random);
     this.#polling = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
-    this.#control = new NodeControl({ cluster: this.#cluster, clients, ...this.#limits, ...this.#polling });
+    this.#control = new NodeControl({ ...options, clients, ...this.#limits, ...this.#polling });
     this.#observer = this.#control.observer;
   }
 

@@ -1,6 +1,7 @@
 // The interface of an executor, which carries a schedule out: its options, limits, events and final report.
 import type { Checker } from "../../checker/index.js";
 import type { PointsChecker } from "../faults/points/checker.js";
+import type { PointMemory } from "../faults/points/memory.js";
 import type { Cluster, GroupLayout, NodeName, Plan, Runtime, SystemTiming } from "../../cluster/index.js";
 import type { FaultEvent, HistoryEvent, Random } from "../../history/index.js";
 import type { ClientControl } from "../faults/client-control.js";
@@ -81,6 +82,8 @@ export interface ExecutorOptions {
   readonly pace?: Pace | undefined;
   /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
+  /** Takes note of the crash points, and knows which of them earlier runs have tried. */
+  readonly pointMemory?: PointMemory | undefined;
   /** Milliseconds of one monotonic clock; default `performance.now`. */
   readonly nowMs?: () => number;
   /** Resolves after `ms`, or early when `signal` aborts; default `setTimeout`. */

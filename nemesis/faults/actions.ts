@@ -1,6 +1,7 @@
 // An action changes a cluster or its clients for a fault. It defines how the change begins and
 // ends, and what confirms both at the targets. A successful call confirms nothing.
 import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
+import type { JsonValue } from "../../history/index.js";
 import type { NodeControl } from "./node-control.js";
 import type { Probes, Sample } from "./observe.js";
 import type { Changing } from "./view.js";
@@ -21,7 +22,7 @@ export interface Action {
   begin(cluster: Cluster, control: NodeControl): Promise<unknown>;
   end(cluster: Cluster, control: NodeControl): Promise<unknown>;
   /** The fields that `begin` has chosen. The history adds them to the fault, so that a plan can repeat it. */
-  chosen?(): Readonly<Record<string, string>>;
+  chosen?(): Readonly<Record<string, JsonValue | undefined>>;
   /** What to observe beforehand, for comparison. Default: the processes or the links. */
   readonly probesBefore?: Probes;
   /** Default: once. */

@@ -16,6 +16,7 @@ import { n1, never } from "../testing/fake-executor.js";
 import { parseBuiltIn } from "../testing/schedule-limits.js";
 import { createVirtualTime } from "../testing/virtual-time.js";
 import { builtInKinds } from "./index.js";
+import { PointMemory } from "./points/memory.js";
 
 const nodes = nodeNames(3);
 const defaults = { kind: "crash-point", at_ms: 0, for_ms: 1, paced: true, target: { by: "name", nodes: ["n2"] } };
@@ -24,6 +25,9 @@ interface World extends Partial<Pace> {
   /** Each node comes to these every 50 ms. */
   readonly points?: readonly string[];
   readonly marker?: "lost" | "kept";
+  /** A node comes to these once when it starts, if it was down for at least so many milliseconds. */
+  readonly atStart?: Readonly<Record<string, number>>;
+  readonly pointMemory?: PointMemory;
 }
 
 async function play(list: readonly Record<string, JsonValue>[], world: World = {}) {
@@ -33,16 +37,29 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   const calls = fake.calls as string[];
   const [listeners, orders] = [new Set<(event: InterceptorEvent) => void>(), new Map<NodeName, InterceptorOrder>()];
   const tell = (event: InterceptorEvent): void => listeners.forEach((listener) => listener(event));
+  function come(node: NodeName, point: string): void {
+    tell({ type: "seen", node, point });
+    const order = orders.get(node);
+    const isAwaited = order?.accepts === undefined ? order?.point === point : order.accepts(point);
+    if (isAwaited && orders.delete(node)) tell({ type: "reached", node, point });
+  }
+  let killedMs = 0;
+  const processes: Cluster["processes"] = {
+    ...fake.processes,
+    kill: (node) => fake.processes.kill(node).then(() => void (killedMs = time.nowMs())),
+    async start(node) {
+      await fake.processes.start(node);
+      for (const [point, downMs] of Object.entries(world.atStart ?? {}))
+        if (time.nowMs() - killedMs >= downMs) come(node, point);
+    },
+  };
   function tick(): void {
-    for (const node of nodes)
-      for (const point of points) {
-        tell({ type: "seen", node, point });
-        if (orders.get(node)?.point === point && orders.delete(node)) tell({ type: "reached", node, point });
-      }
+    for (const node of nodes) for (const point of points) come(node, point);
     time.at(time.nowMs() + 50, tick);
   }
   const cluster: Cluster = {
     ...fake,
+    processes,
     interceptors: {
       listen(listener) {
         listeners.add(listener);
@@ -61,6 +78,7 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
     ...time,
     cluster,
     kinds: builtInKinds,
+    pointMemory: world.pointMemory,
     faults: parseBuiltIn(list.map((one) => ({ ...defaults, ...one }))),
     random: createRandom(1, "nemesis"),
     groups: () => [{ group: 0, members: nodes }],
@@ -118,6 +136,41 @@ test("a fault at a log line does not cover for files that the interceptor cannot
 test("the verdict names a kind of injection that never reached its point", async () => {
   const { result } = await play([{ how: "hang" }, { how: "EIO", point: "sync *" }], { points: ["write wal"] });
   expect(result?.warnings).toEqual([expect.stringContaining('"EIO" at a point that matches "sync *"')]);
+});
+
+const memoryOf = (...entries: readonly string[]) => new PointMemory(new Map(entries.map((entry) => [entry, 1])));
+const specsOf = ({ confirmed }: Awaited<ReturnType<typeof play>>) =>
+  parseBuiltIn(JSON.parse(JSON.stringify(confirmed.map(({ spec }) => spec))));
+
+test("a point that no earlier run has tried comes before the busy ones", async () => {
+  const pointMemory = memoryOf("fault: write wal", "fault: write db");
+  const played = await play([{ how: "EIO", skip: 2 }, { how: "hang" }], { pointMemory });
+  expect(specsOf(played)).toMatchObject([{ point: "sync wal", skip: 0 }, { point: "write wal" }]);
+  expect([...pointMemory.states]).toEqual(expect.arrayContaining(["serving: write db", "fault: sync wal"]));
+});
+
+test("a fault repeats the occasion of an untried point, and its record repeats it without the memory", async () => {
+  const world = { points: ["write wal"], atStart: { "create lock": 0, "rename snapshot": 1_000 } };
+  const pointMemory = memoryOf("fault: write wal", "start: create lock", "start: rename snapshot");
+  const specs = specsOf(await play([{ how: "hang" }, { how: "hold" }, { how: "hang" }], { ...world, pointMemory }));
+  const [atLock, missed, atSnapshot] = specs;
+  expect(atLock).toMatchObject({ starting: true, point: "create lock" });
+  expect([missed, pointMemory.misses]).toMatchObject([{ starting: true }, ["missed start: rename snapshot"]]);
+  expect(atSnapshot).toMatchObject({ starting: true, absent_ms: 1_500, point: "rename snapshot" });
+  const again = await play([JSON.parse(JSON.stringify(atSnapshot)) as Record<string, JsonValue>], world);
+  expect(specsOf(again)).toEqual([atSnapshot]);
+});
+
+test("a run waits only twice for a point that does not come, and those faults still meet another", async () => {
+  const pointMemory = memoryOf("fault: write wal", "serving: rename gone");
+  const played = await play([{ how: "hang" }, { how: "hang" }, { how: "hang" }], {
+    points: ["write wal"],
+    pointMemory,
+  });
+  expect([pointMemory.misses.length, played.result?.sentence]).toEqual([
+    2,
+    "3 faults were injected at 1 of 1 observed crash points.",
+  ]);
 });
 
 test("kill-again kills each new process", async () => {

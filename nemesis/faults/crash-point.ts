@@ -31,6 +31,7 @@ const fields = {
     `The longest time from a release to the kill or power cut. Default: ${defaultReleaseMs}.`,
   ),
   power_cut: optional(flag, "Injects a power cut instead of a kill."),
+  absent_ms: optional(whole(1, 5_000), "With `starting`: the target first stays down for this long."),
   behind_ms: optional(
     whole(1, 5_000),
     "A minority misses the writes of this time; with `starting`, the target does. The rest of the group dies after the target, and returns last.",
@@ -80,7 +81,8 @@ function momentOf({ how, point: at, starting, operation }: PointSpec): string {
   return `${how}${at === undefined ? "" : ` at ${at}`}${during === undefined ? "" : `, during ${during}`}`;
 }
 
-function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointSpec): Action {
+function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: PointSpec): Action {
+  let spec = given;
   const { behind, upToDate } = peers;
   const nodes = [...targeted, ...behind, ...upToDate];
   const reached = new Map<NodeName, Point | null>();
@@ -92,9 +94,10 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
   });
   return {
     async begin(cluster, control) {
+      spec = control.points.memory.steer(spec, cluster);
       const [first, second] = spec.starting === true ? [targeted, behind] : [behind, []];
       await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
-      await control.wait(spec.behind_ms ?? 0);
+      await control.wait((spec.behind_ms ?? 0) + (spec.absent_ms ?? 0));
       await killAll(cluster, second);
       const inject = async (node: NodeName): Promise<unknown> =>
         spec.power_cut === true
@@ -110,7 +113,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, spec: PointS
     end: (_, control) => startUpToDateLast(control, targeted, peers),
     chosen() {
       const [only = null, ...others] = new Set(reached.values());
-      return only === null || others.length > 0 ? {} : { point: only };
+      return only === null || others.length > 0 ? { ...spec } : { ...spec, point: only };
     },
     startsNodes: true,
     hasSteps: true,

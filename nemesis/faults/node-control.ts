@@ -9,6 +9,7 @@ import type { DiskDamage } from "./disk-damage.js";
 import { MemberChanges, type IsLate } from "./member-changes.js";
 import { createObserver, statusesOf, type Observer } from "./observe.js";
 import { PointCoverage } from "./points/coverage.js";
+import { PointMemory } from "./points/memory.js";
 import type { Observation, Confirmation } from "./confirmation.js";
 
 /** Longest wait for one call that changes the cluster: the contract's ten seconds. */
@@ -20,6 +21,7 @@ const firstWritesMs = 300;
 export interface NodeControlOptions
   extends Polling, Pick<ExecutorLimits, "stopMs" | "bootMs" | "resolveMs" | "recoveryMs"> {
   readonly cluster: Cluster;
+  readonly pointMemory?: PointMemory | undefined;
   /** Null: no fault of clients can be carried out. */
   readonly clients: ClientControl | null;
   /** Starts the time that a membership change may take. Default: most of a call's time. */
@@ -47,7 +49,7 @@ export class NodeControl {
     this.#options = options;
     this.cluster = options.cluster;
     this.observer = createObserver(options.cluster, options.nowMs, options.clients);
-    this.points = new PointCoverage(options.cluster);
+    this.points = new PointCoverage(options.cluster, options.pointMemory ?? new PointMemory());
     this.files = new Damager(options.cluster);
   }
 

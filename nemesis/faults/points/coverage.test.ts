@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { InterceptorEvent, Interceptors } from "../../../cluster/index.js";
 import { n1 } from "../../testing/fake-executor.js";
 import { PointCoverage, type Occasion } from "./coverage.js";
+import { PointMemory } from "./memory.js";
 
 function coverageOf(seen: Partial<Record<Occasion, readonly string[]>>) {
   let tell: (event: InterceptorEvent) => void = () => undefined;
@@ -9,7 +10,10 @@ function coverageOf(seen: Partial<Record<Occasion, readonly string[]>>) {
     tell = listener;
     return () => undefined;
   };
-  const coverage = new PointCoverage({ interceptors: { listen } as Interceptors, onEvent: () => undefined });
+  const coverage = new PointCoverage(
+    { interceptors: { listen } as Interceptors, onEvent: () => undefined },
+    new PointMemory(),
+  );
   for (const [occasion, points = []] of Object.entries(seen)) {
     coverage.enter(n1, occasion as Occasion);
     for (const point of [...points, ...points, ...points]) tell({ type: "seen", node: n1, point });

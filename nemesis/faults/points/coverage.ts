@@ -1,5 +1,6 @@
 // Learns the crash points of a system while it runs, and chooses the least tried one.
 import type { Cluster, NodeName, Point } from "../../../cluster/index.js";
+import type { PointMemory } from "./memory.js";
 
 /** What a node did when it came to a point. A point of one occasion may never come in another. */
 export type Occasion = "serving" | "start" | `operation ${string}`;
@@ -35,7 +36,7 @@ const fileOf = (point: Point): string => point.slice(point.indexOf(" ") + 1);
 export const sourceOfPattern = (pattern: string): string =>
   pattern.replaceAll(/[\\^$.+?()[\]{}|]/g, String.raw`\$&`).replaceAll("*", ".*");
 
-const matches = (point: Point, pattern: string | undefined): boolean =>
+export const matches = (point: Point, pattern: string | undefined): boolean =>
   pattern === undefined ? !isOfLog(point) : new RegExp(`^${sourceOfPattern(pattern)}$`).test(point);
 
 function add<Key>(counts: Map<Key, number>, key: Key): void {
@@ -53,7 +54,10 @@ export class PointCoverage {
   readonly #tries = new Map<string, number>();
   readonly #misses = new Map<string, number>();
 
-  constructor(cluster: Pick<Cluster, "interceptors" | "onEvent">) {
+  constructor(
+    cluster: Pick<Cluster, "interceptors" | "onEvent">,
+    readonly memory: PointMemory,
+  ) {
     if (cluster.interceptors === undefined) return;
     cluster.onEvent((event) => {
       if (event.type === "started") this.enter(event.node, "start");
@@ -62,6 +66,7 @@ export class PointCoverage {
       if (type !== "seen") return;
       const [known, occasion] = [this.#known(point), this.#occasions.get(node) ?? "serving"];
       add(known.visits, occasion);
+      memory.note(point, occasion);
       this.#watched.get(occasion)?.add(known);
     });
   }
@@ -117,8 +122,9 @@ export class PointCoverage {
         : Math.log10(10 + (use.get(fileOf(point)) ?? 0));
     const wearOf = (point: Point): number =>
       (1 + triesOf(fileOf(point)) + injectionsOf(point) + missesOf(point)) / weightOf(point);
+    const { runsAt } = this.memory;
     const [chosen] = this.#comeOn(occasion, pattern).toSorted(
-      (one, other) => wearOf(one) - wearOf(other) || triesOf(one) - triesOf(other),
+      (one, other) => wearOf(one) - wearOf(other) || triesOf(one) - triesOf(other) || runsAt(one) - runsAt(other),
     );
     if (chosen === undefined) return null;
     for (const name of [chosen, fileOf(chosen)]) add(this.#tries, keyOf(name));
@@ -142,6 +148,8 @@ export class PointCoverage {
     const label = `"${how}" at ${typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file"}`;
     const hasHit = point !== null || this.selections.get(label)?.hasHit === true;
     this.selections.set(label, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
-    if (point !== null) this.#known(point).injections += 1;
+    if (point === null) return;
+    this.#known(point).injections += 1;
+    this.memory.note(point, "fault");
   }
 }

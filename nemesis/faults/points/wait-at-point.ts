@@ -7,10 +7,11 @@ export interface PointSpec {
   readonly point?: string;
   readonly skip?: number;
   readonly how: InterceptorOrder["act"] | "release";
-  readonly starting?: boolean;
-  readonly operation?: string;
+  readonly starting?: boolean | undefined;
+  readonly operation?: string | undefined;
   readonly release_ms?: number;
   readonly behind_ms?: number;
+  readonly absent_ms?: number;
   readonly power_cut?: boolean;
 }
 
@@ -26,10 +27,12 @@ const maxReleases = 3;
 const adminActionGapMs = 50;
 
 export const isNamed = (point: string | undefined): point is Point => point?.includes("*") === false;
+export const occasionOf = ({ starting, operation }: PointSpec): Occasion =>
+  starting === true ? "start" : operation === undefined ? "serving" : `operation ${operation}`;
 
 export class PointWait {
   readonly #over = new AbortController();
-  readonly #occasion: Occasion;
+  #isStopped: boolean;
 
   constructor(
     private readonly cluster: Cluster,
@@ -37,8 +40,7 @@ export class PointWait {
     private readonly node: NodeName,
     private readonly spec: PointSpec,
   ) {
-    const { starting, operation } = spec;
-    this.#occasion = starting === true ? "start" : operation === undefined ? "serving" : `operation ${operation}`;
+    this.#isStopped = spec.starting === true;
   }
 
   /**
@@ -60,12 +62,20 @@ export class PointWait {
 
   async #reach(): Promise<Point | null> {
     const { point: pattern, how, behind_ms: behindMs, power_cut: cutsPower } = this.spec;
-    const [{ points }, occasion] = [this.control, this.#occasion];
+    const [{ points }, occasion] = [this.control, occasionOf(this.spec)];
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
     if (isNamed(pattern)) return this.#waitAt(pattern, timeoutMs.named);
     if (isNew) await this.control.withTimeout(timeoutMs.named, () => this.#operate());
     const anywhere = pattern ?? "write *";
+    const { misses, extraMs } = points.memory.awaited(this.spec);
+    if (misses.length > 0) {
+      const isUntried = (point: Point): boolean => points.memory.isUntried(point, pattern);
+      const untried = await this.#waitAt(pattern ?? "* *", timeoutMs.chosen + extraMs, isUntried);
+      if (untried !== null) return untried;
+      points.memory.misses.push(...misses);
+      if (occasion === "start") return this.#waitAt(anywhere, timeoutMs.chosen);
+    }
     // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
     const prefersFresh = behindMs === undefined && !occasion.startsWith("operation");
     const manner = `${how} ${cutsPower} ${prefersFresh}`;
@@ -76,9 +86,9 @@ export class PointWait {
     return occasion === "start" ? null : this.#waitAt(anywhere, timeoutMs.chosen);
   }
 
-  async #waitAt(point: Point, forMs: number): Promise<Point | null> {
+  async #waitAt(point: Point, forMs: number, accepts?: InterceptorOrder["accepts"]): Promise<Point | null> {
     const { cluster, control, node } = this;
-    const { how, skip = 0, starting = false } = this.spec;
+    const { how, skip = 0 } = this.spec;
     const interceptors = partOf(cluster, "interceptors");
     let stopListening = (): void => undefined;
     const reached = new Promise<Point>((resolve) => {
@@ -87,8 +97,9 @@ export class PointWait {
       });
     });
     try {
-      await interceptors.arm(node, { point, skip, act: how === "release" ? "hold" : how });
-      if (starting) {
+      await interceptors.arm(node, { point, skip, act: how === "release" ? "hold" : how, accepts });
+      if (this.#isStopped) {
+        this.#isStopped = false;
         await cluster.processes.start(node);
         await control.untilJoined(node, reached);
       }
@@ -123,7 +134,7 @@ export class PointWait {
     const hasQueued = (await control.withTimeout(heldMs, () => queue)) === null;
     await partOf(this.cluster, "interceptors").release(this.node);
     if (!hasQueued && triesLeft > 1 && !isNamed(this.spec.point)) {
-      control.points.missed(point, this.#occasion);
+      control.points.missed(point, occasionOf(this.spec));
       return this.#holdAndRelease(triesLeft - 1);
     }
     // Later work may repair what that order has left on the disk.

@@ -1,0 +1,63 @@
+// Leads the faults of a run to the crash points at which neither it nor an earlier run has injected one.
+import { needsLeader, type Cluster, type Point } from "../../../cluster/index.js";
+import { isOfLog, matches, type Occasion } from "./coverage.js";
+import { isNamed, occasionOf, type PointSpec } from "./wait-at-point.js";
+
+/** After so many waits in vain, no fault waits for a point. The thresholds of one run may never lead to it. */
+const maxMisses = { inRun: 2, inAll: 6 } as const;
+/** After each of its first two misses, a point gets this much more time. */
+const extraStepMs = 1_500;
+
+export class PointMemory {
+  /** The points that this run has seen on each occasion, and those that have had its faults. */
+  readonly states = new Set<string>();
+  /** An entry for each time that this run has waited in vain for an untried point. */
+  readonly misses: string[] = [];
+
+  /** `earlier` counts the states and misses of earlier runs. Without it, this only takes notes. */
+  constructor(private readonly earlier?: ReadonlyMap<string, number>) {}
+
+  note(point: Point, what: Occasion | "fault"): void {
+    // The kinds of log lines are read from the logs, since a run may have no interceptor.
+    if (what === "fault" || !isOfLog(point)) this.states.add(`${what}: ${point}`);
+  }
+
+  /** How many earlier runs have injected a fault at the point. */
+  readonly runsAt = (point: Point): number => this.earlier?.get(`fault: ${point}`) ?? 0;
+
+  isUntried(point: Point, pattern: PointSpec["point"]): boolean {
+    return matches(point, pattern) && this.runsAt(point) === 0 && !this.states.has(`fault: ${point}`);
+  }
+
+  /** For each untried point that is worth a wait on the fault's occasion, the entry that counts a miss. */
+  awaited(spec: PointSpec): { readonly misses: readonly string[]; readonly extraMs: number } {
+    const [{ earlier }, prefix] = [this, `${occasionOf(spec)}: `];
+    // A sequence with the whole group keeps to the files that hold the data, unless it is about a catch-up.
+    const isFixed = isNamed(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
+    const inRun = (miss: string): number => this.misses.filter((one) => one === miss).length;
+    const inAll = (miss: string): number => inRun(miss) + (earlier?.get(miss) ?? 0);
+    const misses = [...new Set(earlier === undefined || isFixed ? [] : [...earlier.keys(), ...this.states])]
+      .filter((state) => state.startsWith(prefix) && this.isUntried(state.slice(prefix.length), spec.point))
+      .map((state) => `missed ${state}`)
+      .filter((miss) => inRun(miss) < maxMisses.inRun && inAll(miss) < maxMisses.inAll);
+    return { misses, extraMs: Math.min(...misses.map((miss) => Math.min(2, inAll(miss)) * extraStepMs)) };
+  }
+
+  /**
+   * The fault with the fields that lead it to an untried point. A plain kill may move to the occasion on which one
+   * came: serving, a start, or any member's admin action. If a start did not reach it, the node first falls behind.
+   */
+  steer(spec: PointSpec, { adminActions }: Cluster): PointSpec {
+    const actions = adminActions?.offered.filter(({ on }) => !needsLeader[on]) ?? [];
+    const isPlain = ["hang", "hold"].includes(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
+    const moves = isPlain ? [{}, { starting: true }, ...actions.map(({ name }) => ({ operation: name }))] : [];
+    const [best] = [spec, ...moves.map((move) => ({ ...spec, starting: undefined, operation: undefined, ...move }))]
+      .map((moved) => ({ moved, ...this.awaited(moved) }))
+      .filter(({ misses }) => misses.length > 0)
+      .toSorted((one, other) => one.extraMs - other.extraMs);
+    if (best === undefined) return spec;
+    const absence = best.moved.starting === true && best.extraMs > 0 ? { absent_ms: best.extraMs } : {};
+    // A rare point may come only once, so no call may pass.
+    return { ...best.moved, ...absence, skip: 0 };
+  }
+}
