@@ -40,10 +40,4 @@ describe.each(entries)("$name", (entry) => {
   test("gives each error its own name", () => {
     expect(new Set(entry.errors.map(({ name }) => name)).size).toBe(entry.errors.length);
   });
-
-  test("has experiments with settings that exist", () => {
-    const known = Object.entries(entry.settings).flatMap(([name, { values }]) => values.map((one) => `${name}=${one}`));
-    for (const { settings } of [...entry.experiments, ...entry.durability])
-      for (const pair of settings.split(",").filter(Boolean)) expect(known).toContain(pair);
-  });
 });

@@ -18,8 +18,6 @@ const entry: CatalogueEntry = {
   settings: { reads: { help: "", values: ["fresh", "old"] }, fsync: { help: "", values: ["yes", "no"] } },
   packages: ["yaml"],
   errors: [],
-  experiments: [{ settings: "", claim: "" }],
-  durability: [{ settings: "", claim: "" }],
   server: {
     file: "toy-server",
     versionOf: (path) => readFile(path, "utf8"),

@@ -21,18 +21,6 @@ export interface Release {
   readonly path: string | null;
 }
 
-/** One row of docs/systems.md. */
-export interface Experiment {
-  /** As for `--set`, such as `reads=serializable`. Empty: the defaults. */
-  readonly settings: string;
-  /** What the system promises with these settings, in a few words. */
-  readonly claim: string;
-  /** Further arguments for `minos run`. */
-  readonly flags?: readonly string[];
-  /** The versions to try. Default: all that the machine has. */
-  readonly versions?: readonly string[];
-}
-
 export interface CatalogueEntry<S extends Settings = Settings> {
   /** For `--system`, and the name of its folder. */
   readonly name: string;
@@ -62,15 +50,7 @@ export interface CatalogueEntry<S extends Settings = Settings> {
     /** The version that docker runs if the machine has none. */
     readonly pinnedVersion: string;
   };
-  /** The strongest claim comes first. It also runs on docker. */
-  readonly experiments: readonly [Experiment, ...Experiment[]];
   readonly upgradePath?: UpgradePath;
-  /** The rows of the table of upgrades: the first version, and then each step. */
-  readonly upgrades?: readonly (readonly [string, string, ...string[]])[];
-  /** The rows of the table of power cuts. The safest comes first, and also gets the long runs if the system can take them. */
-  readonly durability: readonly Experiment[];
-  /** The rows of the table of synced copies. Default: those of `durability`. */
-  readonly syncedCopies?: readonly Experiment[];
   describe(release: Release, settings: Chosen<S>): Promise<System>;
 }
 

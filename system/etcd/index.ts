@@ -17,10 +17,6 @@ const settings = {
 
 export type EtcdSettings = Chosen<typeof settings>;
 
-const newest = "3.7.4";
-const brokenWatches = ["--plan", "examples/etcd3-skips-events.yaml"];
-const powerCuts = ["--nemesis", "power-cut"];
-
 export const entry: CatalogueEntry<typeof settings> = {
   name: "etcd",
   title: "etcd",
@@ -34,11 +30,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     minVersionBefore: { "3.6": "3.5.32", "3.7": "3.6.11" },
     source: "https://etcd.io/docs/v3.7/upgrades/",
   },
-  upgrades: [["3.5.37", "3.6.17", newest]],
-  durability: [
-    { settings: "", claim: "durable" },
-    { settings: "fsync=off", claim: "may lose writes" },
-  ],
   packages: [],
   packagesFor: ({ client }) => (client === "etcd3" ? ["etcd3"] : []),
   errors,
@@ -51,17 +42,7 @@ export const entry: CatalogueEntry<typeof settings> = {
       `(cd "$(mktemp -d)" && go mod init build && go get go.etcd.io/etcd/server/v3@v${version} && ` +
       `go build -mod=mod -o "${folder}/etcd" go.etcd.io/etcd/server/v3)`,
     image: (version) => `gcr.io/etcd-development/etcd:v${version}`,
-    pinnedVersion: newest,
+    pinnedVersion: "3.7.4",
   },
-  experiments: [
-    { settings: "", claim: "linearizable" },
-    { settings: "", claim: "watches are ordered and complete", flags: ["--workload", "watch"], versions: [newest] },
-    { settings: "", claim: "watchers that resume skip nothing", flags: brokenWatches, versions: [newest] },
-    { settings: "client=etcd3", claim: "this library skips events", flags: brokenWatches, versions: [newest] },
-    { settings: "reads=serializable", claim: "reads may be stale" },
-    { settings: "", claim: "power cuts lose nothing", flags: powerCuts, versions: [newest] },
-    { settings: "fsync=off", claim: "power cuts may lose writes", flags: powerCuts, versions: [newest] },
-    { settings: "", claim: "locks on leases exclude and fence", flags: ["--workload", "mutex"], versions: [newest] },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describeEtcd(entry, release, chosen),
 };

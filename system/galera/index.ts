@@ -24,8 +24,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: "https://galeracluster.com/2015/09/support-for-mysql-transaction-isolation-levels-in-galera-cluster",
   },
   settings,
-  durability: [{ settings: "", claim: "durable if one node at a time loses power" }],
-  syncedCopies: [{ settings: "innodb_snapshot_isolation=on", claim: "the other nodes apply a commit later" }],
   packages: ["mariadb"],
   errors,
   server: {
@@ -34,12 +32,5 @@ export const entry: CatalogueEntry<typeof settings> = {
     debianPackages: ["mariadb-server", "galera-4", "rsync", "socat"],
     pinnedVersion: "10.11.19",
   },
-  experiments: [
-    { settings: "", claim: "REPEATABLE READ loses no update between nodes" },
-    { settings: "innodb_snapshot_isolation=on", claim: "snapshot isolation" },
-    { settings: "isolation=serializable", claim: "serializable only within a node" },
-    { settings: "isolation=read-committed", claim: "read committed" },
-    { settings: "innodb_snapshot_isolation=on", claim: "a bank keeps its total", flags: ["--workload", "bank"] },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describeGalera(entry, release, chosen),
 };

@@ -23,8 +23,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: "https://kafka.apache.org/documentation/#producerconfigs_acks",
   },
   settings,
-  // The tools behind these tables follow registers and queues, but no logs.
-  durability: [],
   packages: ["kafkajs"],
   errors,
   server: {
@@ -35,9 +33,5 @@ export const entry: CatalogueEntry<typeof settings> = {
     ...installedByScript("kafka"),
     pinnedVersion: "4.4.0",
   },
-  experiments: [
-    { settings: "", claim: "acks=all loses no record" },
-    { settings: "acks=1", claim: "a failover may lose records" },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describeKafka(entry, release, chosen),
 };

@@ -24,10 +24,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: "https://www.mongodb.com/docs/manual/reference/read-concern-linearizable/",
   },
   settings,
-  durability: [
-    { settings: "", claim: "durable" },
-    { settings: "w=1", claim: "may lose writes" },
-  ],
   packages: ["mongodb"],
   errors,
   server: {
@@ -38,9 +34,5 @@ export const entry: CatalogueEntry<typeof settings> = {
     image: (version) => `mongo:${version}`,
     pinnedVersion: "8.3.7",
   },
-  experiments: [
-    { settings: "", claim: "linearizable" },
-    { settings: "w=1", claim: "a failover may lose writes" },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describeMongoDb(entry, release, chosen),
 };

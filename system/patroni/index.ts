@@ -29,7 +29,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: "https://patroni.readthedocs.io/en/latest/replication_modes.html",
   },
   settings,
-  durability: [{ settings: "", claim: "durable" }],
   packages: ["pg"],
   // The client also knows the errors of a single server.
   errors: [notPrimary],
@@ -44,9 +43,5 @@ export const entry: CatalogueEntry<typeof settings> = {
       `ln -sf venv/bin/patroni "${folder}/patroni"`,
     pinnedVersion: "3.0.2",
   },
-  experiments: [
-    { settings: "", claim: "serializable; a failover loses no acknowledged commit" },
-    { settings: "standby=asynchronous", claim: "a failover may lose commits" },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describePatroni(entry, release, chosen),
 };

@@ -13,8 +13,6 @@ const settings = {
 export type PostgresqlSettings = Chosen<typeof settings>;
 
 const debianFolder = "/usr/lib/postgresql";
-const powerCuts = ["--nemesis", "power-cut", "--time-limit", "20s"];
-const asSerializable = ["--isolation", "serializable"];
 
 export const entry: CatalogueEntry<typeof settings> = {
   name: "postgresql",
@@ -25,10 +23,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: isolationPage,
   },
   settings,
-  durability: [
-    { settings: "", claim: "durable" },
-    { settings: "synchronous_commit=off", claim: "may lose commits" },
-  ],
   packages: ["pg"],
   errors,
   server: {
@@ -38,17 +32,5 @@ export const entry: CatalogueEntry<typeof settings> = {
     debianPackages: ["postgresql"],
     pinnedVersion: "15.18",
   },
-  experiments: [
-    { settings: "", claim: "serializable" },
-    { settings: "", claim: "serializable, with registers", flags: ["--workload", "rw-register"] },
-    { settings: "isolation=repeatable-read", claim: "snapshot isolation" },
-    { settings: "isolation=repeatable-read", claim: "allows write skew", flags: asSerializable },
-    { settings: "isolation=read-committed", claim: "read committed" },
-    { settings: "isolation=read-committed", claim: "allows lost updates", flags: asSerializable },
-    { settings: "isolation=repeatable-read", claim: "a bank keeps its total", flags: ["--workload", "bank"] },
-    { settings: "isolation=read-committed", claim: "a bank may lose its total", flags: ["--workload", "bank"] },
-    { settings: "", claim: "power cuts lose nothing", flags: powerCuts },
-    { settings: "synchronous_commit=off", claim: "power cuts may lose commits", flags: powerCuts },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describePostgresql(entry, release, chosen),
 };

@@ -11,7 +11,6 @@ export const entry: CatalogueEntry = {
     source: "https://www.rabbitmq.com/docs/quorum-queues#data-safety",
   },
   settings: {},
-  durability: [{ settings: "", claim: "durable" }],
   packages: ["amqplib"],
   errors,
   server: {
@@ -22,6 +21,5 @@ export const entry: CatalogueEntry = {
     image: (version) => `rabbitmq:${version}`,
     pinnedVersion: "3.10.8",
   },
-  experiments: [{ settings: "", claim: "confirmed messages are delivered at least once" }],
   describe: async (release) => (await import("./description.js")).describeRabbitMq(entry, release),
 };

@@ -22,10 +22,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
   },
   settings,
-  durability: [
-    { settings: "wait=1,appendfsync=always", claim: "a failover may still lose writes" },
-    { settings: "", claim: "may lose a second of writes" },
-  ],
   packages: ["ioredis"],
   errors,
   server: {
@@ -35,12 +31,5 @@ export const entry: CatalogueEntry<typeof settings> = {
     image: (version) => `redis:${version}`,
     pinnedVersion: "7.0.15",
   },
-  experiments: [
-    { settings: "", claim: "a failover may lose writes" },
-    { settings: "min-replicas-to-write=1", claim: "loses writes for a limited time" },
-    { settings: "wait=1,appendfsync=always", claim: "safer, but not strongly consistent" },
-    { settings: "", claim: "a failover may give a lock twice", flags: ["--workload", "mutex"] },
-    { settings: "", claim: "a failover may lose increments", flags: ["--workload", "counter"] },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describeRedis(entry, release, chosen),
 };

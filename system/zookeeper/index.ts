@@ -22,10 +22,6 @@ export const entry: CatalogueEntry<typeof settings> = {
     source: "https://zookeeper.apache.org/doc/current/zookeeperInternals.html#sc_consistency",
   },
   settings,
-  durability: [
-    { settings: "", claim: "durable" },
-    { settings: "forceSync=no", claim: "may lose writes" },
-  ],
   packages: ["node-zookeeper-client"],
   errors,
   server: {
@@ -38,16 +34,5 @@ export const entry: CatalogueEntry<typeof settings> = {
     image: (version) => `zookeeper:${version}`,
     pinnedVersion: "3.9.6",
   },
-  experiments: [
-    { settings: "", claim: "linearizable" },
-    { settings: "reads=sync", claim: "reads after a sync are rarely stale" },
-    { settings: "reads=plain", claim: "reads may be stale" },
-    {
-      settings: "",
-      claim: "sequential znodes have unique numbers",
-      flags: ["--workload", "unique-ids"],
-      versions: ["3.9.6"],
-    },
-  ],
   describe: async (release, chosen) => (await import("./description.js")).describeZooKeeper(entry, release, chosen),
 };

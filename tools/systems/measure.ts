@@ -9,8 +9,9 @@ import type { Plan } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { messageOf } from "../../history/index.js";
 import type { SyncedCopies } from "../../run/synced-copies/index.js";
-import { catalogue, installedReleases, type CatalogueEntry, type Experiment } from "../../system/index.js";
+import { catalogue, installedReleases, type CatalogueEntry } from "../../system/index.js";
 import { machineName } from "../real-rates.js";
+import { experimentsOf, type Experiment } from "./experiments.js";
 import { describedWithDefaults } from "./faults.js";
 import { systemsPage } from "./pages.js";
 import type { PowerCutRow } from "./power-cuts.js";
@@ -38,16 +39,17 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
       .filter(isInstalled)
       .map((version): Subject => ({ table, system: entry.name, version, flags: [], ...rest }));
   if (installed.length === 0) console.error(`left out: ${entry.name} is not installed`);
-  const [strongest] = entry.experiments;
-  const [safest, lossy] = [entry.durability.slice(0, 1), entry.durability.slice(1)];
+  const { experiments, upgrades = [], durability, syncedCopies = durability } = experimentsOf(entry);
+  const [strongest] = experiments;
+  const [safest, lossy] = [durability.slice(0, 1), durability.slice(1)];
   // The preset `all` needs three nodes, and takes all of them down.
   const { needsSurvivor = false, defaults } = await describedWithDefaults(entry);
   const takesAll = !needsSurvivor && defaults?.nodes !== 1;
   const control = { claim: "control: flushed before each cut", flags: ["--cuts 5", "--control"] };
   return [
-    ...entry.experiments.flatMap((one) => rows("runs", installed, one)),
+    ...experiments.flatMap((one) => rows("runs", installed, one)),
     ...rows("docker", newest, { ...strongest, flags: ["--on docker"] }),
-    ...(entry.upgrades ?? []).flatMap(([first, ...steps]) => {
+    ...upgrades.flatMap(([first, ...steps]) => {
       const upgrade = { ...strongest, versions: [first], flags: [`--upgrade-to ${steps.join(",")}`] };
       return steps.every(isInstalled) ? rows("upgrades", [], upgrade) : [];
     }),
@@ -62,9 +64,7 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
     // Where a loss is expected, few cuts show it. The control shows whether they were its cause.
     ...lossy.flatMap((one) => rows("power", newest, { ...one, flags: ["--cuts 5"] })),
     ...lossy.flatMap((one) => rows("power", newest, { ...one, ...control })),
-    ...(entry.syncedCopies ?? entry.durability).flatMap((one) =>
-      rows("synced", newest, { ...one, flags: [...syncedFlags, ...(one.flags ?? [])] }),
-    ),
+    ...syncedCopies.flatMap((one) => rows("synced", newest, { ...one, flags: [...syncedFlags, ...(one.flags ?? [])] })),
   ];
 }
 
