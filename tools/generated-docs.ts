@@ -6,6 +6,7 @@ import { causes, floorNames, floorTable, measureIds } from "../checker/index.js"
 import { runOptions } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { catalogue } from "../system/index.js";
+import { expectedOf } from "../system/store/mutants/testing/expected.js";
 import { workloads } from "../workloads/index.js";
 import { apiDocument } from "./api-document.js";
 import { campaignSchemaText, planSchemaText } from "./campaign-schema.js";
@@ -81,12 +82,12 @@ ${table(realRatesHead, realRateCells(rates))}`;
 }
 
 function mutantsDocument(): string {
-  const rows = [...mutants.values()].map(({ id, kind, title, description, schedule, realCluster }) => [
+  const rows = [...mutants.values()].map(({ id, kind, title, description, schedule }) => [
     `\`${id}\``,
     kind,
     `**${title}.** ${description}`,
     schedule,
-    kind === "control" ? "no bug" : `${realCluster.shows}: ${realCluster.why}`,
+    kind === "control" ? "no bug" : `${expectedOf(id).realCluster.shows}: ${expectedOf(id).realCluster.why}`,
   ]);
   return `# Mutants
 

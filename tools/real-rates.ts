@@ -9,6 +9,7 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { wilson } from "../campaign/index.js";
 import { mutants } from "../system/store/mutants/index.js";
+import { expectedOf } from "../system/store/mutants/testing/expected.js";
 
 export const realRatesFile = "system/store/mutants/real-rates.json";
 
@@ -77,10 +78,11 @@ export const realRatesHead = ["id", "kind", "reproduced", "rate, 95 % interval",
 
 /** A row for each mutant but the controls: its rate, or why real machines cannot show it. */
 export function realRateCells({ rows }: RealRates): readonly (readonly string[])[] {
-  return [...mutants.values()].flatMap(({ id, kind, realCluster }) => {
+  return [...mutants.values()].flatMap(({ id, kind }) => {
     if (kind === "control") return [];
     const row = rows.find((candidate) => candidate.id === id);
     if (row === undefined) {
+      const { realCluster } = expectedOf(id);
       const reason = realCluster.shows === "no" ? `needs the simulated disk: ${realCluster.why}` : "not measured";
       return [[`\`${id}\``, kind, "", "", reason]];
     }

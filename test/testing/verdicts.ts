@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { strengthOf } from "../../checker/index.js";
-import { mutants } from "../../system/store/mutants/index.js";
+import { expectedOf } from "../../system/store/mutants/testing/expected.js";
 import { documentOf, lenientPlan, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 
@@ -50,7 +50,7 @@ export function expectDetected(ended: Ended, id: string): void {
     readonly class: string;
     readonly operations: readonly number[];
   }[];
-  const own = mutants.get(id)?.classes ?? [];
+  const own = expectedOf(id).classes;
   expect(own, JSON.stringify(violations)).toContain(violations[0]?.class);
   const detecting = violations.filter((violation) => own.includes(violation.class));
   for (const { operations } of detecting) expect(operations.length).toBeGreaterThan(0);

@@ -8,6 +8,7 @@ import { parseOption } from "../../../run/index.js";
 import { UsageError } from "../../../cluster/index.js";
 import { applyPatch } from "../patch.js";
 import { mutants } from "./index.js";
+import { expectedOf } from "./testing/expected.js";
 
 const all = [...mutants.values()];
 const idsOf = (kind: string): string[] => all.filter((mutant) => mutant.kind === kind).map(({ id }) => id);
@@ -44,9 +45,9 @@ test("every bug of the list has a mutant", () => {
 test("each has an id that --mutant takes, and classes and checkers that verdicts know; a control has none", () => {
   for (const mutant of all) {
     expect(parseOption("mutant", mutant.id, "--mutant")).toBe(mutant.id);
-    expect(classes).toEqual(expect.arrayContaining([...mutant.classes]));
-    expect(checkers).toEqual(expect.arrayContaining([...mutant.checkers]));
-    expect(mutant.classes.length > 0, mutant.id).toBe(mutant.kind !== "control");
+    expect(classes).toEqual(expect.arrayContaining([...expectedOf(mutant.id).classes]));
+    expect(checkers).toEqual(expect.arrayContaining([...expectedOf(mutant.id).checkers]));
+    expect(expectedOf(mutant.id).classes.length > 0, mutant.id).toBe(mutant.kind !== "control");
   }
 });
 

@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import { huntPlan, replayOf } from "../../../campaign/index.js";
 import { deterministicOf, simulateAndJudge, systemNamed } from "../../../plan/index.js";
-import { mutantNamed } from "./testing/build-all.js";
 import { withBug } from "../../index.js";
+import { expectedOf } from "./testing/expected.js";
 
 const few = "reads=log,snapshot-every=4,sessions=4";
 
@@ -43,6 +43,6 @@ test.each(bugs)("a hunt detects %s with %s, and the run can be repeated", async 
   const plan = huntPlan(seed, { system, deterministic, settings, timeLimitMs: 10_000, ratePerS: 50 });
   const judged = await simulateAndJudge(plan, system, deterministic);
   const renew = `find another seed: minos hunt --mutant ${mutant} --set ${settings} --seed 1 --time-limit 10s --rate 50`;
-  expect(mutantNamed(mutant).classes, renew).toContain(judged.verdict.violations[0]?.class);
+  expect(expectedOf(mutant).classes, renew).toContain(judged.verdict.violations[0]?.class);
   expect(replayOf(await simulateAndJudge(plan, system, deterministic))).toEqual(replayOf(judged));
 });

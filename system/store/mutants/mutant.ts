@@ -4,13 +4,6 @@ import type { Patch } from "../patch.js";
 /** `must` and `should` say how important it is to find a bug. A `control` is harmless. */
 export type MutantKind = "must" | "should" | "control";
 
-/** Whether real processes can show the bug, judging by the code. Only runs show how often. */
-export interface RealCluster {
-  /** `rarely`: within one round trip or fsync only. `no`: only if a disk loses or tears writes. */
-  readonly shows: "yes" | "rarely" | "no" | "never";
-  readonly why: string;
-}
-
 export interface Mutant {
   /** For example `M13`, `M30+M31` (two bugs in one patch) or `C1` (a control). */
   readonly id: string;
@@ -22,10 +15,5 @@ export interface Mutant {
   readonly schedule: string;
   /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */
   readonly workload?: string;
-  /** The checkers that find it, as in `Violation.checker`. */
-  readonly checkers: readonly string[];
-  /** The expected classes of the first violation. Any other class is a wrong diagnosis. */
-  readonly classes: readonly string[];
-  readonly realCluster: RealCluster;
   readonly patch: Patch;
 }

@@ -12,6 +12,7 @@ import type { MakeCore } from "../testing/stage.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { mutants, type Mutant } from "./index.js";
 import { buildOf, coreOf, mutantNamed } from "./testing/build-all.js";
+import { expectedOf } from "./testing/expected.js";
 import { Play, type Judgement } from "./testing/play.js";
 import { scenes, type SceneName } from "./testing/scenes.js";
 
@@ -88,15 +89,16 @@ test.each(names)("the shipped store comes through: %s", (name) => {
 describe.each(isNightly ? reproduced : reproduced.filter(([id]) => id === "M19" || id === "M41"))("%s", (id, name) => {
   test(`is detected by ${name}`, async () => {
     const mutant = mutantNamed(id);
+    const { classes, checkers } = expectedOf(id);
     const { violations, completed } = Play.perform(scenes[name], 3, await patched(mutant));
     expect(violations.length).toBeGreaterThan(0);
     for (const violation of violations) {
-      expect(mutant.classes).toContain(violation.class);
-      expect(mutant.checkers).toContain(violation.checker);
+      expect(classes).toContain(violation.class);
+      expect(checkers).toContain(violation.checker);
     }
     // A group that serves nothing answers nothing; any other bug is seen by clients that were
     // served.
-    if (!mutant.classes.every((each) => each === "unavailable")) expect(completed).toBeGreaterThanOrEqual(3);
+    if (!classes.every((each) => each === "unavailable")) expect(completed).toBeGreaterThanOrEqual(3);
   });
 });
 

@@ -12,6 +12,7 @@ import { ClientCore } from "../client/index.js";
 import { nodeId } from "../core/index.js";
 import { loadClient } from "../../index.js";
 import { buildOf, mutantNamed } from "./testing/build-all.js";
+import { expectedOf } from "./testing/expected.js";
 import { sceneHeader } from "./testing/play.js";
 
 const TIMEOUT_MS = 50;
@@ -67,5 +68,5 @@ test("M50 reports a failure, which is detected with its class", async () => {
   const { ClientCore: Patched } = await loadClient(await buildOf(mutantNamed("M50"), folder));
   const reply = putWithoutAnswer(new Patched());
   expect(reply).toMatchObject({ outcome: "fail", error: "timeout" });
-  expect(violationsAfter(reply)).toEqual(mutantNamed("M50").classes);
+  expect(violationsAfter(reply)).toEqual(expectedOf("M50").classes);
 });

@@ -17,6 +17,7 @@ import { batchBytes, encodeBatch, segmentHeaderBytes } from "../runtime/wal-form
 import { LoneCore, ballot, openSession, tableOf } from "../testing/lone-core.js";
 import { withPatchedSources } from "../patch.js";
 import { mutantNamed } from "./testing/build-all.js";
+import { expectedOf } from "./testing/expected.js";
 import { sceneHeader } from "./testing/play.js";
 
 /** What of the runtime stands between disk and core. */
@@ -135,5 +136,5 @@ test("M22 serves a value that no client wrote, and is caught", async () => {
   expect(result.value).not.toBe(written);
   const { violations } = verdictOf(result.value);
   expect(violations.map((violation) => violation.class)).toEqual(["value from nowhere"]);
-  expect(mutantNamed("M22").classes).toContain("value from nowhere");
+  expect(expectedOf("M22").classes).toContain("value from nowhere");
 });

@@ -11,9 +11,6 @@ export const blindSpotBugs: readonly Mutant[] = [
       "The log keeps applied commands in chunks of 1,024, and always reads from the first chunk. A " +
       "follower that catches up gets old commands in the place of new ones.",
     schedule: "The log grows beyond 1,024 entries. A follower misses some of them, and returns.",
-    checkers: ["invariants", "agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write"],
-    realCluster: { shows: "yes", why: "a follower must catch up after the first 1,024 commands" },
     patch: {
       file: "core/command-log.ts",
       find: "this.#chunks[Math.floor((index - this.#base) / CHUNK_LENGTH)]",
@@ -28,9 +25,6 @@ export const blindSpotBugs: readonly Mutant[] = [
       "A long AcceptSync comes in parts of 8,192 commands. The follower takes the first part for " +
       "the whole, and appends the next new commands right behind it.",
     schedule: "A follower misses more than 8,192 commands, and returns.",
-    checkers: ["invariants", "agreement", "catch-up", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "unavailable"],
-    realCluster: { shows: "rarely", why: "it needs a high rate, and a `snapshot-every` above 8,192" },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find: "      if (message.last) return message.suffix;\n",
@@ -45,9 +39,6 @@ export const blindSpotBugs: readonly Mutant[] = [
       "A session expires when it was idle for three seconds by the node's own clock. A node that " +
       "applies the log later sees other pauses, so the replicas refuse different requests.",
     schedule: "A node is paused or cut off for three seconds, and then catches up.",
-    checkers: ["invariants", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read"],
-    realCluster: { shows: "yes", why: "a node must lag for three seconds, and lead later" },
     patch: {
       file: "core/sessions.ts",
       find: "acknowledgedBelow: number): Admission {\n",
@@ -66,9 +57,6 @@ export const blindSpotBugs: readonly Mutant[] = [
       "When there are too many sessions, each node expires one of the two oldest at random. The " +
       "replicas then refuse different requests. Only virtual chance lets such a run be repeated.",
     schedule: "With a small `sessions`, a client opens one more session.",
-    checkers: ["invariants", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read"],
-    realCluster: { shows: "yes", why: "it needs a small `sessions`, and a change of leader" },
     patch: {
       file: "core/sessions.ts",
       find: "this.#expire(this.#oldest);",
@@ -85,9 +73,6 @@ export const blindSpotBugs: readonly Mutant[] = [
     schedule:
       "With a small `pending`, the leader cannot decide for a while. It refuses a write until the " +
       "client gives up, and then it decides again.",
-    checkers: ["linearizability"],
-    classes: ["read of a failed write", "value from nowhere"],
-    realCluster: { shows: "yes", why: "it needs a small `pending`, and followers that pause" },
     patch: {
       file: "core/requests.ts",
       find: '    if (this.paxos.pending >= this.settings.limits.pendingOperations) return "overloaded";\n',
@@ -106,9 +91,6 @@ export const blindSpotBugs: readonly Mutant[] = [
       "The leader decides what two nodes have accepted. That is a majority of three, but not of " +
       "five or seven, where the others can elect a leader without these two.",
     schedule: "In a group of five, the leader and one follower are cut off and take a write.",
-    checkers: ["invariants", "agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read"],
-    realCluster: { shows: "yes", why: "it needs `--replication 5`, and a partition into halves" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: "lengths[this.#state.majority - 1]",
@@ -121,9 +103,6 @@ export const blindSpotBugs: readonly Mutant[] = [
     title: "three nodes are always a quorum",
     description: "A quorum has at most three nodes. That is right for groups of up to five, and a minority of seven.",
     schedule: "In a group of seven, the leader and two followers are cut off and take a write.",
-    checkers: ["invariants", "agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read"],
-    realCluster: { shows: "yes", why: "it needs `--replication 7`, and a partition into halves" },
     patch: {
       file: "core/sequence-paxos-state.ts",
       find: "this.majority = Math.floor(members.length / 2) + 1;",

@@ -13,9 +13,6 @@ export const clientBugs: readonly Mutant[] = [
     schedule:
       "The leader is cut off. The others elect another leader and overwrite a key. A client " +
       "reads the key from the old leader.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "yes", why: "isolating or pausing the leader is enough; the default plan finds it" },
     patch: {
       file: "core/requests.ts",
       find: "    const { session, number, acknowledgedBelow, operation } = request;\n",
@@ -37,9 +34,6 @@ export const clientBugs: readonly Mutant[] = [
       "Every member of a group answers reads from its own copy. A follower is always behind the " +
       "leader: usually by one round trip, and during a partition by its whole length.",
     schedule: "A write is decided without a follower. A client reads the key from that follower.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "yes", why: "load alone is enough; the default plan finds it" },
     patch: {
       file: "core/node.ts",
       find: "    const waiter: Waiter = {",
@@ -62,9 +56,6 @@ export const clientBugs: readonly Mutant[] = [
       "again. If both attempts arrive, the second one restores a value that others have " +
       "replaced.",
     schedule: "The answer to a write is lost. Others see the value and overwrite it. The client asks again.",
-    checkers: ["linearizability"],
-    classes: ["resurrected write"],
-    realCluster: { shows: "yes", why: "lost answers and retries; the default plan finds it" },
     patch: {
       file: "core/sessions.ts",
       find: "return session.answers.get(number);",
@@ -80,9 +71,6 @@ export const clientBugs: readonly Mutant[] = [
       "But it may still happen. Then others read a failed write, and a workload that repeats it " +
       "writes it twice.",
     schedule: "A write is decided, but its answer comes after the client's time-out. Another client reads the value.",
-    checkers: ["linearizability"],
-    classes: ["read of a failed write"],
-    realCluster: { shows: "yes", why: "any fault that delays answers beyond the operation's time-out" },
     patch: {
       file: "client/client-core.ts",
       find: 'const failed = [...open.attempts.values()].every((state) => state === "refused");',

@@ -11,9 +11,6 @@ export const controls: readonly Mutant[] = [
       "shows that the leader's log is newer. This is not a bug: the leader compares the ballots " +
       "first, and drops entries that it does not choose.",
     schedule: "Any election.",
-    checkers: [],
-    classes: [],
-    realCluster: { shows: "never", why: "it is not a bug" },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find: "splitIntoMessages(greater ? log.slice(base) : [])",
@@ -29,9 +26,6 @@ export const controls: readonly Mutant[] = [
       "the index that is already decided. This is not a bug: the AcceptSync said the same, and a " +
       "decided index never falls.",
     schedule: "A follower promises after the leader has begun to decide.",
-    checkers: [],
-    classes: [],
-    realCluster: { shows: "never", why: "it is not a bug" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: '    if (this.#state.phase === "accept") this.#synchronise(from, peer, peer.promise);\n',

@@ -13,12 +13,6 @@ export const durabilityBugs: readonly Mutant[] = [
     schedule:
       "An acceptor crashes after its Promise and before the AcceptSync that answers it. When it " +
       "restarts, it reaches the old leader but not the new one.",
-    checkers: ["ballots", "agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere"],
-    realCluster: {
-      shows: "yes",
-      why: "a follower that has promised is killed before it hears from the new leader, and reports an older ballot afterwards",
-    },
     patch: {
       file: "core/sequence-paxos-state.ts",
       find:
@@ -47,9 +41,6 @@ export const durabilityBugs: readonly Mutant[] = [
     schedule:
       "A leader is cut off and appends commands of its own. The others decide under a greater " +
       "ballot. One of them restarts, and the old leader takes over with its promise.",
-    checkers: ["agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere", "crash"],
-    realCluster: { shows: "yes", why: "the ballot is never written, so kill -9 loses it" },
     patch: {
       file: "core/sequence-paxos-state.ts",
       find: '    this.#accepted = ballot;\n    this.outbox.store({ type: "accepted", ballot });\n',
@@ -67,12 +58,6 @@ export const durabilityBugs: readonly Mutant[] = [
       "A leader decides a write with one follower, whose disk is slow. The follower loses power " +
       "before the write is durable, and returns. The leader is cut off, and the two others " +
       "elect a new leader.",
-    checkers: ["acknowledged", "linearizability", "agreement"],
-    classes: ["lost write", "replica divergence", "stale read", "value from nowhere"],
-    realCluster: {
-      shows: "yes",
-      why: "it takes a power cut after a disk that hangs, as in `examples/power-cut.yaml`",
-    },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find: '    outbox.sendAfterPersist(promised.node, { type: "Accepted", ballot: promised, length: log.length });',
@@ -89,9 +74,6 @@ export const durabilityBugs: readonly Mutant[] = [
       "the checksum. If a power failure left only some sectors of it, the node returns with " +
       "commands that no client sent, or cannot read its log.",
     schedule: "A node loses power during a write, and only some sectors reach the disk.",
-    checkers: ["linearizability", "crash", "agreement"],
-    classes: ["value from nowhere", "crash", "replica divergence"],
-    realCluster: { shows: "no", why: "if a process is killed, the kernel still finishes the write" },
     patch: {
       file: "runtime/wal-format.ts",
       find: "  if (segment.readUInt32LE(at + 16) !== batchChecksum(segment, at, length, salt)) return null;\n",
@@ -110,12 +92,6 @@ export const durabilityBugs: readonly Mutant[] = [
       "A leader is cut off and appends commands of its own. The others decide under a greater " +
       "ballot. The old leader returns, is synchronized, and crashes between the two writes. " +
       "Then the new leader is cut off, and the others elect a new one.",
-    checkers: ["agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere"],
-    realCluster: {
-      shows: "rarely",
-      why: "kill -9 must hit between two writes, within far less than a millisecond, and the leader must go before it repairs the log",
-    },
     patch: {
       file: "core/outbox.ts",
       find:
@@ -160,12 +136,6 @@ export const durabilityBugs: readonly Mutant[] = [
       "A leader sends an Accept to one follower, and crashes before its own write is durable. " +
       "It restarts, reaches the other follower and takes a write. Then the first follower takes " +
       "over.",
-    checkers: ["ballots", "agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere", "crash"],
-    realCluster: {
-      shows: "yes",
-      why: "a leader is killed and returns before the others notice, and continues to lead",
-    },
     patch: {
       file: "core/sequence-paxos.ts",
       find: "    this.state.restore(state);\n    if (state.promised.number > 0) this.#follower.restart();\n",

@@ -15,22 +15,6 @@ export const electionBugs: readonly Mutant[] = [
       "Two nodes that cannot hear each other take over with the same number. The third node " +
       "promises to one, restarts, and promises to the other. Both propose, and the acceptances " +
       "of the third node reach the first.",
-    checkers: ["agreement", "acknowledged", "linearizability", "availability"],
-    classes: [
-      "replica divergence",
-      "lost write",
-      "unavailable",
-      "stale read",
-      "value from nowhere",
-      "crash",
-      "forked CAS",
-    ],
-    realCluster: {
-      shows: "rarely",
-      why:
-        "divergence needs a partition between two candidates and a restart of the third node between their rounds; a candidate that never " +
-        "steps down leaves only its own clients without answers, which a verdict on the whole group does not count",
-    },
     patch: {
       file: "core/ballot.ts",
       find: "return left.number - right.number || left.priority - right.priority || left.node - right.node;",
@@ -47,9 +31,6 @@ export const electionBugs: readonly Mutant[] = [
       "the leader dies, two followers hear its ballot from each other and believe that it is " +
       "alive. No node ever takes over.",
     schedule: "The leader goes down, or is cut off from all others.",
-    checkers: ["availability"],
-    classes: ["unavailable"],
-    realCluster: { shows: "yes", why: "killing the leader is enough" },
     patch: {
       file: "core/ballot-leader-election.ts",
       find: "      ballot: this.#ballot,\n      leader: this.#leader,\n",
@@ -66,12 +47,6 @@ export const electionBugs: readonly Mutant[] = [
       "The group then serves no client for much longer than four election time-outs. It " +
       "recovers when the links return, so Minos must check availability while they are cut.",
     schedule: "Quorum loss: all five nodes are connected only to one node, which is not the leader.",
-    checkers: ["availability"],
-    classes: ["unavailable"],
-    realCluster: {
-      shows: "rarely",
-      why: "if all links lead to one follower, the bug shows as a long election; but the verdict of a real run judges only the time after the faults",
-    },
     patch: {
       file: "core/ballot-leader-election.ts",
       find: "const quorumConnected = this.#replies.size + 1 >= this.#majority;",

@@ -15,9 +15,6 @@ export const followerBugs: readonly Mutant[] = [
       "A leader is cut off and appends commands of its own. The others decide different " +
       "commands at the same places, and elect a leader once more. Then the old leader returns " +
       "and promises late.",
-    checkers: ["agreement", "availability"],
-    classes: ["replica divergence", "stale read", "value from nowhere", "lost write", "unavailable"],
-    realCluster: { shows: "yes", why: "isolating a leader through two elections under load is enough" },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find: "        decided,\n        base,\n",
@@ -38,12 +35,6 @@ export const followerBugs: readonly Mutant[] = [
       "A leader synchronizes a follower, and its first Accept is delayed. Another leader " +
       "synchronizes the same follower under a greater ballot. Then the old Accept arrives " +
       "before the new leader's first one.",
-    checkers: ["catch-up", "agreement", "acknowledged", "linearizability", "availability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere", "unavailable"],
-    realCluster: {
-      shows: "yes",
-      why: "a leader is cut off by stall, and its messages arrive late; a follower that takes them for new ones waits for that leader forever",
-    },
     patch: {
       file: "core/sequence-paxos.ts",
       find: "#onLeaderMessage(from: NodeId, message: Prepare | AcceptSync | Accept | Decide): void {\n",
@@ -67,9 +58,6 @@ export const followerBugs: readonly Mutant[] = [
     schedule:
       "A replaced leader with undecided entries promises to its successor. A reset loses the " +
       "AcceptSync, but the Decide after it arrives.",
-    checkers: ["agreement", "crash"],
-    classes: ["replica divergence", "crash", "stale read", "lost write", "value from nowhere", "forked CAS"],
-    realCluster: { shows: "yes", why: "connection resets while an old leader comes back" },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find:
@@ -92,12 +80,6 @@ export const followerBugs: readonly Mutant[] = [
       "leader. If this happens to enough followers, the group serves no client. The leader " +
       "stays in office, because its heartbeats arrive.",
     schedule: "The leader's connections to its followers are reset during a write, for less than an election time-out.",
-    checkers: ["availability", "catch-up"],
-    classes: ["unavailable"],
-    realCluster: {
-      shows: "yes",
-      why: "short resets of a leader's links under load, to so many followers that the rest is not a majority",
-    },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find: '    this.#state.phase = "recover";\n',
@@ -118,12 +100,6 @@ export const followerBugs: readonly Mutant[] = [
       "leader. The leader answers both promises. The follower takes the first AcceptSync and " +
       "the first session's messages, ignores the second AcceptSync, and continues with the " +
       "second session.",
-    checkers: ["catch-up", "agreement", "acknowledged", "linearizability", "availability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere", "unavailable"],
-    realCluster: {
-      shows: "yes",
-      why: "a follower with slow links, whose own connections end again and again, starts over while the leader still answers",
-    },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find:
@@ -145,9 +121,6 @@ export const followerBugs: readonly Mutant[] = [
       "a safety bug: each of the two guards alone hides the lack of the other.",
     schedule:
       "A connection from the leader is reset and loses an Accept. The next Accept arrives on the new connection.",
-    checkers: ["agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere", "crash", "forked CAS"],
-    realCluster: { shows: "yes", why: "one reset of a leader's link under load is enough" },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find:

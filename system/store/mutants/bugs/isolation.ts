@@ -24,35 +24,27 @@ const readsSnapshot = (entersIf: string, usedIf: string): Patch => ({
 
 const writesLater = 'steps.findIndex(([other, own]) => other !== "r" && own === key) > at';
 
-const common = {
-  kind: "must",
-  checkers: ["isolation"],
-  realCluster: { shows: "yes", why: "concurrent transactions are enough" },
-} as const;
-
 export const isolationBugs: readonly Mutant[] = [
   {
-    ...common,
     id: "M51",
+    kind: "must",
     title: "a read outside the snapshot",
     description:
       "A read-only transaction reads its first key from a snapshot, and its other keys from the " +
       "current state. So it sees a part of a transaction that committed in between.",
     schedule: "A transaction appends to two keys. Another reads both, and is decided in the same round.",
     workload: "list-append",
-    classes: ["G-single"],
     patch: readsSnapshot("true", 'key === steps[0]?.[1] && steps.every(([other]) => other === "r")'),
   },
   {
-    ...common,
     id: "M52",
+    kind: "must",
     title: "a write set applied in two parts",
     description:
       "A transaction without reads writes its first key at once, and its other keys after the " +
       "next transaction. That transaction comes after one part and before the other.",
     schedule: "A transaction appends to two keys. The next one reads both, or appends to them.",
     workload: "list-append",
-    classes: ["G0", "G1c", "G-single", "G0-process", "G0-realtime", "G-single-process", "G-single-realtime"],
     patch: {
       file: "core/key-value-state-machine.ts",
       find: "    return steps.map((step) => this.step(step));\n  }\n",
@@ -69,15 +61,14 @@ export const isolationBugs: readonly Mutant[] = [
     },
   },
   {
-    ...common,
     id: "M53",
+    kind: "must",
     title: "a missing conflict check",
     description:
       "Two transactions that read and then write a key both commit, without a check for this " +
       "conflict. If they are decided together, they read the same value, and one update is lost.",
     schedule: "Two transactions read a key and write it. They are decided in the same round.",
     workload: "rw-register",
-    classes: ["lost update"],
     patch: readsSnapshot(writesLater, writesLater),
   },
 ];

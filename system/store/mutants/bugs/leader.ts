@@ -14,9 +14,6 @@ export const leaderBugs: readonly Mutant[] = [
       "The leader decides a write with one follower; its messages to the other follower are " +
       "lost. The leader is cut off. The other follower, whose log is shorter, becomes leader " +
       "with the first one's promise.",
-    checkers: ["agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere"],
-    realCluster: { shows: "yes", why: "it is enough that a lagging follower wins the election after its leader" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: "return order > 0 || (order === 0 && left.length > right.length);",
@@ -35,9 +32,6 @@ export const leaderBugs: readonly Mutant[] = [
       "The leader decides a write with one follower; its messages to the other follower are " +
       "lost. The first follower goes down, and the leader restarts or steps down. The other " +
       "follower becomes leader with the old leader's promise.",
-    checkers: ["agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere"],
-    realCluster: { shows: "yes", why: "leader changes among three nodes with one of them behind" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: "    state.accept(this.#ballot);\n",
@@ -54,9 +48,6 @@ export const leaderBugs: readonly Mutant[] = [
     schedule:
       "The leader is cut off from the majority and takes a write. The others elect another " +
       "leader, which takes a write too.",
-    checkers: ["agreement", "acknowledged", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read", "value from nowhere"],
-    realCluster: { shows: "yes", why: "isolating the leader for an election time-out is enough" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: "return lengths[this.#state.majority - 1] ?? 0;",
@@ -72,9 +63,6 @@ export const leaderBugs: readonly Mutant[] = [
       "is cut off acknowledges writes that its successor never sees. It also shows them to its " +
       "own clients until it is replaced.",
     schedule: "The leader is cut off from the majority and takes a write. The others elect another leader.",
-    checkers: ["acknowledged", "linearizability"],
-    classes: ["lost write", "value from nowhere", "read of a failed write"],
-    realCluster: { shows: "yes", why: "isolating the leader is enough; the default plan finds it" },
     patch: {
       file: "core/group-state.ts",
       find: "return paxos.state.decided;",

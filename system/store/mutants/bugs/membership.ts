@@ -1,22 +1,15 @@
 // Bugs of reconfiguration. They show only if members change, or a disk is wiped.
 import type { Mutant } from "../mutant.js";
 
-const diverges = {
-  kind: "must",
-  checkers: ["agreement", "acknowledged", "linearizability"],
-  classes: ["replica divergence", "lost write", "stale read", "forked CAS"],
-} as const;
-
 export const membershipBugs: readonly Mutant[] = [
   {
-    ...diverges,
     id: "M42",
+    kind: "must",
     title: "new configuration before the stop sign is decided",
     description:
       "The leader begins the next configuration as soon as the stop-sign is on its own disk. The " +
       "others may never see it, and go on in the old configuration. Then two logs exist.",
     schedule: "A leader is cut off, and is asked for a change before it notices. The others elect a new leader.",
-    realCluster: { shows: "rarely", why: "the request must reach a leader that is cut off and still leads" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: "    return lengths[this.#state.majority - 1] ?? 0;\n",
@@ -26,14 +19,13 @@ export const membershipBugs: readonly Mutant[] = [
     },
   },
   {
-    ...diverges,
     id: "M70",
+    kind: "must",
     title: "old configuration still serves",
     description:
       "A leader steps down when it joins the next configuration. So one that was removed never " +
       "does. It goes on answering from its own log, while the members elect another leader.",
     schedule: "The leader is removed, and clients still ask it.",
-    realCluster: { shows: "yes", why: "removing the leader is enough" },
     patch: {
       file: "core/sequence-paxos.ts",
       find: "    this.state.enter(epoch, members);\n    this.#startOver();\n",
@@ -42,14 +34,13 @@ export const membershipBugs: readonly Mutant[] = [
     },
   },
   {
-    ...diverges,
     id: "M71",
+    kind: "must",
     title: "new configuration starts with a hole",
     description:
       "A node that joins takes the index and the members from the snapshot, but keeps the keys of " +
       "its own last snapshot. It lacks what was written since, and serves old values once it leads.",
     schedule: "A node is added after writes that it has not seen. Later it leads.",
-    realCluster: { shows: "rarely", why: "the added node must lead before the keys are written again" },
     patch: {
       file: "core/group-state.ts",
       find: "    [this.replica, this.logHash] = this.#load(snapshot);\n",
@@ -59,14 +50,13 @@ export const membershipBugs: readonly Mutant[] = [
     },
   },
   {
-    ...diverges,
     id: "M72",
+    kind: "must",
     title: "removed member votes",
     description:
       "After a change, every node with a known disk takes part in elections. A removed node can " +
       "lead, and counts itself towards a majority of the members. Two such majorities need not meet.",
     schedule: "A group shrinks from four to three. The removed node and one member are cut off from the other two.",
-    realCluster: { shows: "rarely", why: "the removed node must lead one side of a partition" },
     patch: {
       file: "core/member.ts",
       find: 'import { firstConfiguration, isMember, knownDisk } from "./configuration.js";\n',
@@ -78,14 +68,13 @@ export const membershipBugs: readonly Mutant[] = [
     },
   },
   {
-    ...diverges,
     id: "M73",
+    kind: "must",
     title: "two changes at once",
     description:
       "The leader takes a second change while the first is undecided, and puts it in the place of " +
       "the first. Its followers have the first already. So they begin one epoch with different members.",
     schedule: "Two different changes reach the leader before it has decided one.",
-    realCluster: { shows: "rarely", why: "two requests must arrive within one round trip, or during a partition" },
     patch: {
       file: "core/requests.ts",
       find: "    if (this.paxos.state.isStopped) return",
@@ -96,14 +85,13 @@ export const membershipBugs: readonly Mutant[] = [
     },
   },
   {
-    ...diverges,
     id: "M74",
+    kind: "must",
     title: "wiped disk votes under its old membership",
     description:
       "A group knows its members by their numbers, not by their disks. A node with an empty disk " +
       "votes at once, though it has forgotten what it promised and accepted.",
     schedule: "A write is on two of three disks. One of them is wiped, and that node and the third elect a leader.",
-    realCluster: { shows: "rarely", why: "the other node with the write must be away when the wiped one returns" },
     patch: {
       file: "core/configuration.ts",
       find: "disk.node === node && disk.identity === identity",

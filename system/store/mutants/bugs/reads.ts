@@ -12,9 +12,6 @@ export const readBugs: readonly Mutant[] = [
     schedule:
       "The leader answers a write and dies before the others learn that it is decided. A read of " +
       "that key waits at the next leader.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "rarely", why: "the leader must die between an answer and its Decide" },
     patch: {
       file: "core/read-leader.ts",
       find: "    if (!isCurrent) return;\n",
@@ -31,9 +28,6 @@ export const readBugs: readonly Mutant[] = [
     schedule:
       "With `reads=lease`, the leader is cut off and its clock goes back. The others elect another " +
       "leader and overwrite a key. A client reads the key from the old leader.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "rarely", why: "it needs `reads=lease`, and a clock fault just after the cut" },
     patch: {
       file: "core/lease.ts",
       find: "this.#grantMs = grantMsOf(clockBoundMs);",
@@ -50,9 +44,6 @@ export const readBugs: readonly Mutant[] = [
     schedule:
       "The leader serves a read and is cut off. The others elect another leader and overwrite a " +
       "key. A client reads the key from the old leader.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "yes", why: "isolating or pausing the leader is enough" },
     patch: {
       file: "core/read-leader.ts",
       find: "confirmedBy: new Set() };",
@@ -69,9 +60,6 @@ export const readBugs: readonly Mutant[] = [
     schedule:
       "With `reads=lease`, the leader is cut off and its followers restart at once. They elect " +
       "another leader and overwrite a key. A client reads the key from the old leader.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "rarely", why: "a process must restart and vote within one lease" },
     patch: { file: "core/member.ts", find: "    if (restored.promised.number > 0) lease.grant();\n", replace: "" },
   },
   {
@@ -84,9 +72,6 @@ export const readBugs: readonly Mutant[] = [
     schedule:
       "Two confirmations are held on their way to the leader. The others elect another leader and overwrite " +
       "a key. A read of that key waits at the old leader. The first answer ends the old round, and the second the new one.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "rarely", why: "the leader must read the held answers before the news of its successor" },
     patch: {
       file: "core/read-leader.ts",
       find: " && round === this.#number)",
@@ -103,9 +88,6 @@ export const readBugs: readonly Mutant[] = [
     schedule:
       "A confirmation is held on its way to the leader. The others elect another leader and overwrite " +
       "a key. A client reads the key from the old leader, which then gets the confirmation.",
-    checkers: ["linearizability"],
-    classes: ["stale read"],
-    realCluster: { shows: "rarely", why: "the leader must read the held answers before the news of its successor" },
     patch: {
       file: "core/read-leader.ts",
       find: "this.#waiting.push(read);",

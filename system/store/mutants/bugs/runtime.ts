@@ -1,11 +1,6 @@
 // Bugs in the code between the protocol and the machine: the log, snapshot files and connections.
 import type { Mutant } from "../mutant.js";
 
-const lostData = {
-  checkers: ["crash", "invariants", "ballots"],
-  classes: ["crash", "lost write", "replica divergence"],
-} as const;
-
 export const runtimeBugs: readonly Mutant[] = [
   {
     id: "M60",
@@ -15,11 +10,6 @@ export const runtimeBugs: readonly Mutant[] = [
       "The node goes on after a failed fdatasync, and calls the write durable. The kernel does not " +
       "try again. After a power cut the log has a hole, or lacks its end.",
     schedule: "An fsync fails, and later that node loses power.",
-    ...lostData,
-    realCluster: {
-      shows: "rarely",
-      why: "a crash point must fail the sync, and the power must go before the next one",
-    },
     patch: {
       file: "runtime/files.ts",
       find: "      if (error === null) this.run(steps);\n",
@@ -32,8 +22,6 @@ export const runtimeBugs: readonly Mutant[] = [
     title: "short write taken as whole",
     description: "The node does not look at how many bytes a write took. The rest of the batch never reaches the disk.",
     schedule: "A write takes only a part of its bytes, and later the node restarts.",
-    ...lostData,
-    realCluster: { shows: "no", why: "a local file takes a whole write unless the disk is full" },
     patch: {
       file: "runtime/files.ts",
       find: "  while (done < bytes.length) done += files.write(",
@@ -48,9 +36,6 @@ export const runtimeBugs: readonly Mutant[] = [
       "A node gives each connection to a peer the same number. The peer takes the second for an old " +
       "one and refuses it. So the link stays down until one of them restarts.",
     schedule: "Connections end while both of their nodes live on.",
-    checkers: ["availability", "invariants"],
-    classes: ["unavailable"],
-    realCluster: { shows: "yes", why: "any partition that ends connections shows it" },
     patch: { file: "core/link.ts", find: "  return () => ++last;\n", replace: "  return () => (last = 1);\n" },
   },
   {
@@ -61,9 +46,6 @@ export const runtimeBugs: readonly Mutant[] = [
       "A node takes messages from a connection that a newer one has replaced. So the link is no " +
       "longer in order. Session numbers hide most of that from clients; an invariant sees it.",
     schedule: "A stalled link holds messages while its sender connects again. Then both connections deliver.",
-    checkers: ["invariants"],
-    classes: ["replica divergence"],
-    realCluster: { shows: "no", why: "the node also closes the old socket, and only a simulation sees the order" },
     patch: {
       file: "core/link.ts",
       find: "    return connection === this.current;\n",
@@ -78,8 +60,6 @@ export const runtimeBugs: readonly Mutant[] = [
       "The node first deletes the log that a snapshot replaces, and then writes the snapshot. After a " +
       "crash in between it has neither, and cannot start.",
     schedule: "A node crashes during a snapshot that ends a segment of its log.",
-    ...lostData,
-    realCluster: { shows: "rarely", why: "the crash must hit the one snapshot in 8 MB of log that ends a segment" },
     patch: {
       file: "runtime/storage.ts",
       find: "    const before = this.snapshots.at(-1) ?? 0;\n",
@@ -94,9 +74,6 @@ export const runtimeBugs: readonly Mutant[] = [
       "A start takes the whole pieces at the beginning of a torn snapshot file for the snapshot. " +
       "The keys and sessions of the other pieces are gone.",
     schedule: "A node loses power while it writes a snapshot, and only some sectors reach the disk.",
-    checkers: ["invariants", "agreement", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read"],
-    realCluster: { shows: "rarely", why: "the node must die between two pieces of a snapshot" },
     patch: {
       file: "runtime/snapshot-file.ts",
       find: "      return null;\n    batches.push(batch);\n",
@@ -111,8 +88,6 @@ export const runtimeBugs: readonly Mutant[] = [
       "The node syncs a new segment of its log, but not the folder. A power cut then takes the " +
       "file away, with all batches in it.",
     schedule: "A node loses power after its log has moved to a new segment.",
-    ...lostData,
-    realCluster: { shows: "no", why: "ext4 commits the name with the next sync of any metadata, or within seconds" },
     patch: {
       file: "runtime/wal.ts",
       find: "  place.files.rename(name, segmentName(number));\n  yield syncFolder;\n",

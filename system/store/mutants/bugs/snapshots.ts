@@ -10,9 +10,6 @@ export const snapshotBugs: readonly Mutant[] = [
       "A snapshot brings back the sessions without their answers. A node that starts from it " +
       "applies a repeated request again, while the others answer it from the session.",
     schedule: "A node restarts from a snapshot, or installs one. A client repeats a request from before it.",
-    checkers: ["invariants", "linearizability"],
-    classes: ["replica divergence", "resurrected write"],
-    realCluster: { shows: "rarely", why: "a snapshot must fall between a request and its repetition" },
     patch: {
       file: "core/sessions.ts",
       find: "    for (const [number, result] of answers) this.remember(id, number, result);\n",
@@ -27,9 +24,6 @@ export const snapshotBugs: readonly Mutant[] = [
       "A snapshot names the index of its last command, and not the number of its commands. A " +
       "node that starts from it takes that command a second time.",
     schedule: "A node restarts from a snapshot, or installs one.",
-    checkers: ["invariants", "agreement"],
-    classes: ["replica divergence"],
-    realCluster: { shows: "yes", why: "a kill after the first snapshot is enough" },
     patch: { file: "core/snapshot.ts", find: "return { index, ballot,", replace: "return { index: index - 1, ballot," },
   },
   {
@@ -40,9 +34,6 @@ export const snapshotBugs: readonly Mutant[] = [
       "When a node takes or installs a snapshot, it drops the commands that it has accepted beyond " +
       "it from its disk. A majority may have counted on them, so a crash can lose a decided write.",
     schedule: "A node takes a snapshot while it holds commands that are not yet decided.",
-    checkers: ["invariants", "crash"],
-    classes: ["lost write", "replica divergence", "crash"],
-    realCluster: { shows: "yes", why: "a kill after a snapshot under load is enough" },
     patch: {
       file: "core/sequence-paxos-state.ts",
       find: "const log = this.log.slice(snapshot.index);",
@@ -59,9 +50,6 @@ export const snapshotBugs: readonly Mutant[] = [
     schedule:
       "With a small `sessions`, an answer is lost. Other clients open sessions until that one " +
       "expires, and then its client repeats the request.",
-    checkers: ["linearizability"],
-    classes: ["resurrected write", "forked CAS", "value from nowhere", "stale read", "lost write"],
-    realCluster: { shows: "rarely", why: "it needs a small `sessions`, and an expiry between two attempts" },
     patch: {
       file: "core/sessions.ts",
       find: "acknowledgedBelow: number): Admission {\n",
@@ -78,9 +66,6 @@ export const snapshotBugs: readonly Mutant[] = [
       "A snapshot lists the sessions by their ids, and not by their last use. A node that starts " +
       "from it expires other sessions than its peers, and so refuses other requests.",
     schedule: "With a small `sessions`, a node starts from a snapshot. Then a client opens one more session.",
-    checkers: ["invariants", "linearizability"],
-    classes: ["replica divergence", "lost write", "stale read"],
-    realCluster: { shows: "rarely", why: "it needs a small `sessions`, and that node must lead later" },
     patch: {
       file: "core/sessions.ts",
       find: "    return stored;\n",
