@@ -3,7 +3,8 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
-import { patchSchema, findMutant, type Patch } from "../../system/index.js";
+import type { fields } from "../../nemesis/index.js";
+import { patchSchema, findMutant } from "../../system/index.js";
 import { makeFolder, quoted, readJson, UsageError, writeText, type Plan } from "../../run/index.js";
 import {
   allowingCode,
@@ -18,41 +19,32 @@ import {
   type SourceOptions,
 } from "../../plan/index.js";
 import { classesOf } from "../batch/run-summary.js";
-import { loadSchema, type HuntWork } from "../record/header.js";
-
-export interface ReplayFile {
-  readonly format: "minos-replay";
-  readonly version: 1;
-  /** The whole plan: seed, size, load, schedule of faults, build. */
-  readonly plan: Plan;
-  /** The user's own patch, which the plan's settings name. */
-  readonly patch?: Patch;
-  readonly summary: string;
-  readonly valid: boolean | "unknown";
-  readonly classes: readonly string[];
-  /** Missing in older files. */
-  readonly fingerprints?: readonly string[];
-  /** Hash of `history.jsonl` without the findings in its last line. A replay gives the same bytes. */
-  readonly history_sha256: string;
-  /** Of a program: the version of Node.js that ran it. Another one may compute other numbers. */
-  readonly node?: string;
-  /** Of a program: the options of the hunt that found it. */
-  readonly hunt?: HuntWork["load"];
-  /** Of a program: how many variations of the plan showed a violation too. */
-  readonly variations?: { readonly shown: number; readonly runs: number };
-}
+import { loadSchema } from "../record/header.js";
 
 const besidePlan = v.object({
+  /** The user's own patch, which the plan's settings name. */
   patch: v.exactOptional(patchSchema),
   summary: v.string(),
   valid: v.union([v.boolean(), v.literal("unknown")]),
   classes: v.array(v.string()),
+  /** Missing in older files. */
   fingerprints: v.exactOptional(v.array(v.string())),
+  /** Hash of `history.jsonl` without the findings in its last line. A replay gives the same bytes. */
   history_sha256: v.string(),
+  /** Of a program: the version of Node.js that ran it. Another one may compute other numbers. */
   node: v.exactOptional(v.string()),
+  /** Of a program: the options of the hunt that found it. */
   hunt: v.exactOptional(loadSchema),
+  /** Of a program: how many variations of the plan showed a violation too. */
   variations: v.exactOptional(v.object({ shown: v.number(), runs: v.number() })),
 });
+
+export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof besidePlan>> {
+  readonly format: "minos-replay";
+  readonly version: 1;
+  /** The whole plan: seed, size, load, schedule of faults, build. */
+  readonly plan: Plan;
+}
 
 /** Throws UsageError naming the file. The plan may name code: see `assertNoCode`. */
 export function readReplayFile(path: string): ReplayFile {
