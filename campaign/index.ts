@@ -8,6 +8,7 @@ export {
   campaignOf,
   defineCampaign,
   readCampaign,
+  requestsOf,
   type Campaign,
   type CampaignFile,
   type PlanFields,

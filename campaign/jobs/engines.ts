@@ -1,15 +1,7 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import {
-  givenOptions,
-  isVirtualBackend,
-  needsOf,
-  parsePlanFile,
-  assertKnownNames,
-  sourceOf,
-} from "../../plan/index.js";
+import { givenOptions, isVirtualBackend, needsOf, assertKnownNames, sourceOf } from "../../plan/index.js";
 import { readText, UsageError, type OptionValues } from "../../run/index.js";
-import { cellOptions } from "../many-runs/matrix.js";
-import type { Campaign } from "../many-runs/campaign-file.js";
+import { requestsOf, type Campaign } from "../many-runs/campaign-file.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationArg, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";
@@ -96,13 +88,7 @@ function fileOf(path: string): Job["file"] {
 /** The options of each run, without its seed. */
 function kindsOfRuns({ work, flags }: JobRequest): readonly OptionValues[] {
   if ("seeds" in work) return [givenOptions({ flags: { ...flags, on: "simulation" }, file: null })];
-  const { plans, cells } = work.campaign;
-  const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
-  return [...kinds.values()].map((cell) => {
-    const { entry = 0 } = cell;
-    const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return givenOptions({ flags: cellOptions(cell, flags), file });
-  });
+  return requestsOf(work.campaign, flags).map((request) => givenOptions(request));
 }
 
 function assertPlainArgs({ engine, work, args, image, volume }: JobRequest): void {

@@ -3,11 +3,19 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
-import { parseOption, readText, UsageError, type OptionName } from "../../run/index.js";
+import { parseOption, readText, UsageError, type OptionName, type OptionValues } from "../../run/index.js";
 import { parseDuration } from "../../cluster/index.js";
-import { exportsOf, planFileOf, assertKnownNames, settingOfMutant, sourceOf } from "../../plan/index.js";
+import {
+  assertKnownNames,
+  exportsOf,
+  parsePlanFile,
+  planFileOf,
+  settingOfMutant,
+  sourceOf,
+  type PlanRequest,
+} from "../../plan/index.js";
 import type { Cell } from "../record/header.js";
-import { matrixOf, parseSeeds } from "./matrix.js";
+import { cellOptions, matrixOf, parseSeeds } from "./matrix.js";
 
 /** A plan's fields as a plan file has them; see docs/plans.md. */
 export type PlanFields = Readonly<Record<string, unknown>>;
@@ -195,4 +203,16 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     parallel,
     timeMs: time === undefined ? null : placed("budget.time", () => parseDuration(time, "budget.time")),
   };
+}
+
+/** One request for all runs that differ only in their seeds. */
+export function requestsOf({ plans, cells }: Pick<Campaign, "plans" | "cells">, flags: OptionValues): PlanRequest[] {
+  const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
+  return [...kinds.values()].map((cell) => {
+    const { entry = 0 } = cell;
+    return {
+      flags: cellOptions(cell, flags),
+      file: parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`),
+    };
+  });
 }

@@ -3,13 +3,13 @@ import { cpus } from "node:os";
 import { Option, type Command } from "commander";
 import {
   AdaptiveParallel,
+  assertSameBuild,
   BatchFolder,
   BatchRecord,
   campaignRunner,
   canaryOfCells,
   cellOptions,
   cellTitle,
-  assertSameBuild,
   folderToResume,
   isJob,
   matrixOf,
@@ -18,6 +18,7 @@ import {
   placesOf,
   readCampaign,
   recordWorkerError,
+  requestsOf,
   roomAtMaxRate,
   roomOfCluster,
   roomOfSimulation,
@@ -39,12 +40,10 @@ import { parseDuration } from "../../cluster/index.js";
 import {
   givenOptions,
   leftoverNotes,
-  parsePlanFile,
   prepareRun,
   readPlanFields,
   settingOfMutant,
   sourceOf,
-  type PlanRequest,
   type PreparedRun,
 } from "../../plan/index.js";
 import { besideEvents } from "../batch-live.js";
@@ -240,17 +239,8 @@ function campaignOfOptions(options: CampaignOptions, cells: readonly Cell[], pre
 }
 
 /** One request for all runs that differ only in their seeds. */
-export function requestsOf(
-  options: CampaignOptions,
-  { plans, cells }: Pick<Campaign, "plans" | "cells">,
-): readonly PlanRequest[] {
-  const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
-  return [...kinds.values()].map((cell) => {
-    const { entry = 0 } = cell;
-    const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return withSystemIfRequired({ flags: cellOptions(cell, optionsFrom(options)), file }, options);
-  });
-}
+export const requestsFrom = (options: CampaignOptions, campaign: Pick<Campaign, "plans" | "cells">) =>
+  requestsOf(campaign, optionsFrom(options)).map((request) => withSystemIfRequired(request, options));
 
 /** The first kind of run, and the builds of all kinds. */
 type PreparedRuns = PreparedRun & { readonly build: string | null };
@@ -263,7 +253,7 @@ async function prepareAll(
   const builds = new Set<string | undefined>();
   let first: PreparedRun | null = null;
   let failed: ModuleError | null = null;
-  for (const request of requestsOf(options, campaign)) {
+  for (const request of requestsFrom(options, campaign)) {
     try {
       const prepared = await prepareRun(request, settingsFrom(options));
       freezeForMs(options, prepared.plan);

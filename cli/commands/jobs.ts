@@ -15,7 +15,7 @@ import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom } from "../run-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";
-import { overridden, requestsOf } from "./campaign.js";
+import { overridden, requestsFrom } from "./campaign.js";
 import { loadOf } from "./hunt.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
@@ -96,7 +96,7 @@ async function workOf(
   if (name === "campaign") {
     const campaign = overridden(await readCampaign(file), command.opts());
     const assertRunnable = async (): Promise<void> => {
-      for (const request of requestsOf(command.opts(), campaign))
+      for (const request of requestsFrom(command.opts(), campaign))
         await assertWorkersCanRun(request, () => prepareRun(request));
     };
     return { work: { path: file, campaign }, flags: optionsFrom(command.opts()), assertRunnable };
