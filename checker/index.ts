@@ -30,6 +30,7 @@ export { refusedOperation } from "./common/keys.js";
 export { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 export { decide, type Decision } from "./decide.js";
 export { Agreement } from "./checkers/agreement.js";
+export { endsUnsettled } from "./checkers/not-settled.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";
 export { checkMonotonic, validateMonotonicOperation } from "./checkers/monotonic.js";

@@ -49,6 +49,8 @@ export interface Clients {
   connect(node: NodeName): Promise<Client>;
   /** Replaces `System.status`, if the system has no status but that of its clients. */
   readonly status?: ((node: NodeName, signal: AbortSignal) => Promise<NodeStatus>) | undefined;
+  /** Replaces `System.digest`, unless it resolves to undefined. The caller checks the form of the answer. */
+  digest?(node: NodeName): Promise<unknown>;
   /** Ends all clients. Safe to call twice. */
   close(): Promise<void>;
 }

@@ -39,6 +39,7 @@ export * from "./real/loop-disk.js";
 export * from "./common/memory-files.js";
 export * from "./membership.js";
 export { SystemMembers, type MemberCalls } from "./clients/system-members.js";
+export * from "./clients/digest.js";
 export * from "./names.js";
 export { servingOf, type Serving } from "./serving.js";
 export * from "./admin-actions.js";

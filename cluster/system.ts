@@ -5,6 +5,7 @@ import type { FaultDefinition } from "../nemesis/index.js";
 import type { UnsupportedReasons } from "./capabilities.js";
 import type { Client } from "./client.js";
 import type { Clients, ClientSite } from "./clients.js";
+import type { Digest, DigestSite } from "./clients/digest.js";
 import type { DeterministicSystem } from "./deterministic.js";
 import type { Driver } from "./driver.js";
 import type { Joined, Membership } from "./membership.js";
@@ -354,6 +355,8 @@ export interface System extends Upgradable {
    * Each cluster always passes its own array `asked.nodes`, so that can be the key of a WeakMap.
    */
   status(admin: Address, signal: AbortSignal, asked: Pick<NodeContext, "node" | "nodes">): Promise<NodeStatus>;
+  /** Reads a node's own copy of the data, or null if it holds none. A run on real nodes compares these at its end. */
+  digest?(site: DigestSite): Promise<Digest | null>;
   /** The group that serves a key. */
   groupOfKey(key: JsonValue, groups: readonly GroupLayout[]): number;
   /** A page of a group's decided log: indices above `from`, without trimmed ones. The first index is 1. */

@@ -1,6 +1,6 @@
 // The one execution of a test: boots the cluster, loads it under faults, and takes it down again.
 // Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
-import type { NodeDecisions, Violation } from "../checker/index.js";
+import type { Checker, NodeDecisions, Violation } from "../checker/index.js";
 import {
   lacksRoom,
   DescriptionError,
@@ -22,6 +22,7 @@ import type { WorkloadRun } from "../workloads/index.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
+import { compareReplicas } from "./compare-replicas.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
 import { untilFirstWrite, waitsForWrite, watchWork } from "./not-tested/during-run.js";
@@ -70,6 +71,8 @@ export class Execution {
   #decisions: readonly NodeDecisions[] = [];
   #run: WorkloadRun | null = null;
   #executor: Executor | null = null;
+  #heal: HealReport | null = null;
+  #divergence: Checker | undefined;
   #seenLive: Violation | null = null;
   #countSnapshots: ReturnType<typeof watchSnapshots> | null = null;
 
@@ -150,7 +153,7 @@ export class Execution {
       faults: Math.max(this.#executor?.tally?.faults ?? planned, Math.min(1, planned)),
       /** Faults that found no target; `faults` does not count them. */
       skippedFaults: this.#executor?.tally?.skipped ?? 0,
-      checkers: [this.cluster.checker, this.cluster.versions?.checker, this.#executor?.checker],
+      checkers: [this.cluster.checker, this.cluster.versions?.checker, this.#executor?.checker, this.#divergence],
       untriedPoints: this.#executor?.checker?.untriedPoints?.() ?? [],
       /** The violation that a check saw while the run went on. */
       seenLive: this.#seenLive,
@@ -258,7 +261,7 @@ export class Execution {
       runtime,
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
       ...(freeze === null ? {} : { faultsOver: () => freeze.done() }),
-      healed: (report) => this.#healed(report),
+      healed: (report) => this.#healed((this.#heal = report)),
     }).finally(() => {
       stopProgress();
       stopChecks?.();
@@ -267,6 +270,8 @@ export class Execution {
     if (noteWork !== null) await noteWork();
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
     this.#decisions = (await this.#collector?.finish(end.groups, recording.note)) ?? [];
+    const ended = { ...end, cluster: this.cluster, heal: this.#heal, history: recorder.history };
+    this.#divergence = await compareReplicas({ plan, system, runtime, recording, ...ended });
   }
 
   /** Judges the history while it grows. Returns a function that stops this. */

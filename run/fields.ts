@@ -30,7 +30,7 @@ const systemSchema = {
   ...optional(list, "faults", "documentedWeaknesses", "libraryFlaws", "dataFiles", "servers", "routesTo", "buffered"),
   ...optional(object, "defaults", "damagePromise", "adminActions", "thresholds", "watchThresholds", "snapshotLines"),
   ...optional(object, "membership", "unsupportedFaults", "services"),
-  ...optional(method, "setUp", "decisions", "clientsAt", "wrapDriver", "deterministic"),
+  ...optional(method, "setUp", "digest", "decisions", "clientsAt", "wrapDriver", "deterministic"),
   ...optional(method, "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
   ...optional(anything, "checker"),

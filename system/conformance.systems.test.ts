@@ -157,10 +157,10 @@ async function runsValid(name: string, on: string, more: object = {}): Promise<v
     ...more,
   };
   writeFileSync(join(cwd, "plan.json"), JSON.stringify(plan));
-  expectValid(
-    await minos(["run", "--system", name, "--on", on, "--plan", "plan.json", "--json"], { cwd }),
-    plan.faults.length,
-  );
+  const ran = await minos(["run", "--system", name, "--on", on, "--plan", "plan.json", "--json"], { cwd });
+  expectValid(ran, plan.faults.length);
+  // One of these has a single node, and the other no local read.
+  expect(ran.out.includes('"differing-replicas"')).toBe(["postgresql", "rabbitmq"].includes(name));
 }
 
 // By day only etcd is installed, and it runs once.

@@ -117,6 +117,13 @@ test("a correct description has no findings", () => {
   expect(tried()).toEqual([]);
 });
 
+test("a replica without a digest is named", () => {
+  const detail = { compared_replicas: [n1, n2], uncompared_replicas: "n3 gave no digest: no such table" };
+  expect(tried({}, [], [{ type: "runner", time: ns(20), what: "note", detail }])).toEqual([
+    "missing: not all replicas were compared: n3 gave no digest: no such table",
+  ]);
+});
+
 test("a status that fails, that does not change after a restart, or comes from a node that is down", () => {
   expect(
     tried({ samples: samplesOf((node, atS) => (isDown(node, atS) || node === n3 ? null : { incarnation: 1 })) }),

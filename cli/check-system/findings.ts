@@ -149,8 +149,11 @@ function* ofGroups(seen: Observed): Generator<Finding> {
       "`logHash` stayed the same while `decidedIndex` grew",
       "report a hash of these entries, or leave it out",
     );
+  for (const why of events.map((event) => event.type === "runner" && fieldOf(event.detail, "uncompared_replicas")))
+    if (typeof why === "string")
+      yield missing(`not all replicas were compared: ${why}`, "let `digest` read the node's own data and position");
   for (const { checker, sentence } of verdict.violations) {
-    const field = { ballots: "ballot", agreement: "logHash", "catch-up": "decidedIndex" }[checker];
+    const field = { ballots: "ballot", agreement: "logHash", "catch-up": "decidedIndex", digests: "digest" }[checker];
     if (field === undefined) continue;
     yield wrong(
       sentence,

@@ -112,8 +112,14 @@ export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
 export const entriesOfStatuses = {
   replicas: {
     id: "lagging-replicas",
-    topic: "replicas that lag or differ",
-    sentence: "A replica that lags or differs where no client reads it: the status has no decidedIndex.",
+    topic: "replicas that lag",
+    sentence: "A replica that lags where no client reads it: the status has no decidedIndex.",
+  },
+  uncompared: {
+    id: "differing-replicas",
+    topic: "replicas that differ",
+    sentence:
+      "Not all replicas were compared. That takes a `digest` in the description or the client, and a run that recovers from its faults.",
   },
   routing: {
     id: "answering-node",

@@ -47,3 +47,16 @@ test.each([
 ])("with %s snapshots taken and %s sent, the verdict names what did not run", (taken, sent, expected) => {
   expect(about(/snapshot/i, { snapshots: { taken, sent } })).toEqual(expected);
 });
+
+test("replicas count as compared only with hashes of two nodes, or with digests of all", () => {
+  const differing = /differing-replicas/;
+  const hashed = [n1, n2].map((node) => sample({ decidedIndex: 1, logHash: "9f" }, node));
+  const samples = [sample({ decidedIndex: 1 }), sample({ decidedIndex: 1 }, n2)];
+  const noting = (detail: object) => History.of([{ type: "runner", time: 0, what: "note", detail } as HistoryEvent]);
+  const partly = noting({ compared_replicas: [n1, n2], uncompared_replicas: "n3 gave no digest" });
+  expect(about(differing, { samples })).toEqual(one("That takes a `digest`"));
+  expect(about(differing, { samples: hashed.slice(1) })).toEqual(one("That takes a `digest`"));
+  expect(about(differing, { samples: hashed })).toEqual([]);
+  expect(about(differing, { samples, history: noting({ compared_replicas: [n1, n2] }) })).toEqual([]);
+  expect(about(differing, { samples, history: partly })).toEqual(one("compared: n3 gave no digest."));
+});

@@ -116,9 +116,11 @@ function whyNothingTested({ history, faults }: Evidence, witnesses: Witnesses): 
 function notTestedByStatuses({ system, history, samples, snapshots }: Evidence): readonly NotTested[] {
   const first = new Map<string, number>();
   const seen = { index: false, leader: false, snapshot: false };
+  const hashed = new Set<string>();
   for (const { node, status } of samples)
-    for (const { group, decidedIndex, leader = null, snapshotIndex } of status?.groups ?? []) {
+    for (const { group, decidedIndex, logHash = "", leader = null, snapshotIndex } of status?.groups ?? []) {
       seen.index ||= decidedIndex !== undefined;
+      if (decidedIndex !== undefined && logHash !== "") hashed.add(node);
       seen.leader ||= leader !== null;
       if (snapshotIndex === undefined || seen.snapshot) continue;
       const key = `${node} ${group}`;
@@ -127,8 +129,12 @@ function notTestedByStatuses({ system, history, samples, snapshots }: Evidence):
     }
   const hasElection = history.others.some((event) => event.type === "node" && event.what === "leader-change");
   const ofSnapshots = seen.snapshot ? [] : [first.size > 0 ? entries.noSnapshot : entries.maybeNoSnapshot];
+  const why = noted(history, "uncompared_replicas");
+  const isCompared = why === undefined && (hashed.size > 1 || noted(history, "compared_replicas") !== undefined);
+  const uncompared = typeof why === "string" && { sentence: `Not all replicas were compared: ${why}.` };
   return [
     ...(samples.length > 0 && !seen.index ? [entries.replicas] : []),
+    ...(samples.length > 0 && !isCompared ? [{ ...entries.uncompared, ...uncompared }] : []),
     ...(system.clientsRoute === true ? [entries.routing] : []),
     ...(hasElection || system.electsLeaders === false
       ? []

@@ -9,6 +9,7 @@ import {
   type Address,
   type Client,
   type ClientRequest,
+  type DigestSite,
   type JsonValue,
   type KnownError,
   type MicroOperation,
@@ -111,3 +112,11 @@ export type Ask = (address: Address, statement: string, signal: AbortSignal) => 
 
 export const asker = (driver: Driver): Ask =>
   pooledRequester((address, signal) => openSession(driver, address, signal));
+
+/** A node's own rows. `position` is a statement whose answer ends with how far the node has come. */
+export const sqlDigest =
+  (ask: Ask, position: string) =>
+  async ({ admin, signal }: DigestSite) => ({
+    data: Object.fromEntries((await ask(admin, "SELECT k, v FROM items", signal)) as readonly [string, string][]),
+    position: String((await ask(admin, position, signal))[0]?.at(-1)),
+  });

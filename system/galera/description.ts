@@ -2,7 +2,7 @@
 import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
 import { untriedClock, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
-import { asker, sqlClient, sqlFunctions } from "../common/sql.js";
+import { asker, sqlClient, sqlDigest, sqlFunctions } from "../common/sql.js";
 import { dialect } from "./client.js";
 import type { GaleraSettings } from "./index.js";
 import { launch } from "./launch.js";
@@ -78,6 +78,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       const phase = await phaseAt(admin, signal);
       return { node, ready: !phase.startsWith("Join"), groups: [{ group: 0, members: nodes, phase }] };
     },
+    digest: sqlDigest(ask, "SHOW STATUS LIKE 'wsrep_last_committed'"),
     connect: async (address) => sqlClient(dialect, address),
   };
 }

@@ -19,7 +19,7 @@ import { retry } from "../common/retry.js";
 import { kafkaClient } from "./client.js";
 import type { KafkaSettings } from "./index.js";
 import { configurationFile, launch } from "./launch.js";
-import { createTopic, electFirst, metadataOf } from "./partition.js";
+import { createTopic, digestOf, electFirst, metadataOf } from "./partition.js";
 import { adminAt } from "./wire.js";
 
 const bootTimeoutMs = 120_000;
@@ -81,6 +81,7 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
       const groups = [{ group: 0, members: nodes, leader: nodes[leader - 1] ?? null }];
       return { node, ready: true, groups, extra: { isr } };
     },
+    digest: ({ admin, signal }) => digestOf(adminAt(admin, signal)),
     connect: async (address) => kafkaClient(address, settings),
   };
 }
@@ -122,10 +123,11 @@ function weaknessesOf({ claim }: CatalogueEntry, { acks, flush }: KafkaSettings)
     source: claim.source,
   };
   const unsynced = {
+    classes: [...lostMessageClasses, "replica divergence"],
     afterFaults: ["power-cut"],
     sentence: "By default Kafka does not sync its log, so a record is lost if all its replicas lose power.",
     source: "https://kafka.apache.org/43/operations/hardware-and-os/",
   };
   const weaknesses = [...(acks === "1" ? [unreplicated] : []), ...(flush === "never" ? [unsynced] : [])];
-  return weaknesses.map((weakness) => ({ ...weakness, classes: lostMessageClasses }));
+  return weaknesses.map((weakness) => ({ classes: lostMessageClasses, ...weakness }));
 }

@@ -1,6 +1,6 @@
 // The one partition that holds all logs. The key of a record names its log.
 import type { BrokerMetadata, PartitionMetadata } from "kafkajs";
-import { storedValue, type JsonValue } from "../../cluster/index.js";
+import { storedValue, type Digest, type JsonValue } from "../../cluster/index.js";
 import { Encoder, exchangeOf, withChecksums, type Query } from "./wire.js";
 
 export const topic = "minos";
@@ -56,6 +56,21 @@ export async function recordsOf(query: Query, key: string, from: number, end: nu
     next = last + 1;
   }
   return [];
+}
+
+/** The records that this broker knows to be committed. A follower serves them from version 11 of the fetch on. */
+export async function digestOf(query: Query): Promise<Digest> {
+  const [data, maxBytes]: [Record<string, string>, number] = [{}, 64 * fetchBytes];
+  for (let position = 0; ;) {
+    const topics = listed({ fetchOffset: String(position), maxBytes });
+    const request = exchangeOf("Fetch", { topics, maxWaitTime: 0, minBytes: 0, maxBytes }, 11);
+    const { responses } = (await query(request)) as { responses: Listed<{ messages: readonly Fetched[] }> };
+    const [{ messages }] = responses[0].partitions;
+    for (const { offset, key, value } of messages) data[`offset ${offset}`] = `${String(key)} ${String(value)}`;
+    const next = Number(messages.at(-1)?.offset ?? -1) + 1;
+    if (next <= position) return { position, data };
+    position = next;
+  }
 }
 
 /** The leader and the replicas, as this broker knows them. Null before the topic exists. */

@@ -30,8 +30,8 @@ const { requests } = codec("requests") as {
 const frameOf = codec("request") as (parts: object) => Promise<Encoder>;
 export const Encoder = codec("encoder") as new () => Encoder;
 
-export const exchangeOf = (api: Api, fields: object): Exchange =>
-  requests[api].protocol({ version: versions[api] })(fields);
+export const exchangeOf = (api: Api, fields: object, version = versions[api]): Exchange =>
+  requests[api].protocol({ version })(fields);
 
 const crc32C = codec("recordBatch/crc32C") as (bytes: Buffer) => number;
 

@@ -1,8 +1,9 @@
 // Commands outside of the history. A driver would keep watching its member after the run, so each command is
 // one OP_MSG on a plain connection: https://www.mongodb.com/docs/manual/reference/mongodb-wire-protocol/
 import { BSON } from "mongodb";
-import { pooledRequester, type Address } from "../../cluster/index.js";
+import { pooledRequester, type Address, type Digest, type DigestSite } from "../../cluster/index.js";
 import { framedLine } from "../common/framed-line.js";
+import { collection, database } from "./documents.js";
 
 /** The length, two ids, the opcode, the flags, and the kind of the only section. */
 const headerBytes = 21;
@@ -30,3 +31,13 @@ interface Hello {
 }
 
 export const hello = (address: Address, signal: AbortSignal) => runCommand<Hello>(address, { hello: 1 }, signal);
+
+/** A member's own documents, up to the 16 MB of one answer. Unlike `dbHash`, this names the one that differs. */
+export async function digest({ admin, signal }: DigestSite): Promise<Digest> {
+  type Found = { cursor: { firstBatch: { _id: string }[] }; operationTime: BSON.Timestamp };
+  const all = { find: collection, sort: { _id: 1 }, batchSize: 1e6, singleBatch: true };
+  const command = { ...all, $db: database, $readPreference: { mode: "nearest" } };
+  const { cursor, operationTime } = await runCommand<Found>(admin, command, signal);
+  const data = Object.fromEntries(cursor.firstBatch.map(({ _id: key, ...fields }) => [key, fields]));
+  return { position: operationTime.toString(), data };
+}

@@ -18,7 +18,7 @@ import {
 } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
-import { hello, runCommand } from "./admin.js";
+import { digest, hello, runCommand } from "./admin.js";
 import { mongoDbClient } from "./client.js";
 import { collection, database, functions } from "./documents.js";
 import type { MongoDbSettings } from "./index.js";
@@ -95,6 +95,7 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
         groups: [{ group: 0, members: nodes, leader: nodes[hosts.indexOf(primary)] ?? null }],
       };
     },
+    digest,
     connect: async (address) => mongoDbClient(address, settings),
   };
 }

@@ -70,6 +70,13 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     setUp: (clients, signal, _, functions) =>
       withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], limited, functions)),
     status: statusWith(settings),
+    // A direct get goes to a random replica, so only these counts are certainly a server's own.
+    async digest({ admin, signal }) {
+      const [stream] = (await jetStreamAt(admin, signal)).streams;
+      if (stream === undefined) throw new Error("the server has no stream");
+      const { last_seq: position, first_seq, messages, bytes, num_subjects } = stream.state;
+      return { position, data: { first_seq, messages, bytes, num_subjects } };
+    },
     connect: (address) => Promise.resolve(natsClient(address, settings.reads, Number(settings.padding))),
   };
 }

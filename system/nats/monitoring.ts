@@ -20,7 +20,7 @@ interface JetStreamPage {
         /** Newer servers have it while the replicas change. */
         readonly desired?: object;
       };
-      readonly state: { readonly last_seq: number };
+      readonly state: Readonly<Record<"last_seq" | "first_seq" | "messages" | "bytes" | "num_subjects", number>>;
     }[];
   }[];
 }

@@ -47,7 +47,7 @@ const staleReads: Readonly<Record<Reads, readonly DocumentedWeakness[]>> = {
 };
 
 const unsyncedWrites: DocumentedWeakness = {
-  classes: [...lossClasses, ...lostMessageClasses],
+  classes: [...lossClasses, ...lostMessageClasses, "replica divergence"],
   afterFaults: ["power-cut"],
   sentence: "By default NATS acknowledges writes before it syncs them, so failures of machines can lose them.",
   source: manual,

@@ -18,7 +18,7 @@ import {
 } from "../common/entry.js";
 import { installedReleases } from "../common/releases.js";
 import { retry } from "../common/retry.js";
-import { asker, createTable, sqlClient, sqlFunctions, type Ask } from "../common/sql.js";
+import { asker, createTable, sqlClient, sqlDigest, sqlFunctions, type Ask } from "../common/sql.js";
 import { entry as etcd } from "../etcd/index.js";
 import { dialectOf, driver } from "../postgresql/client.js";
 import { entry as postgresql } from "../postgresql/index.js";
@@ -34,6 +34,7 @@ const bootTimeoutMs = 120_000;
 /** Patroni also calls a standby healthy that cannot follow. So this asks from where it streams. */
 const roleAndSource = `SELECT pg_is_in_recovery(),
   (SELECT sender_host || ':' || sender_port FROM pg_stat_wal_receiver WHERE status = 'streaming')`;
+const walPosition = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END";
 
 export async function describePatroni(
   entry: CatalogueEntry,
@@ -103,6 +104,7 @@ export async function describePatroni(
       const leader = isStandby === false ? node : (nodeAt.get(source) ?? null);
       return { node, ready: true, groups: [{ group: 0, members: nodes, leader }] };
     },
+    digest: sqlDigest(ask, walPosition),
     connect: async (address) => sqlClient(dialectOf(isolation, [...entry.errors, ...postgresql.errors]), address),
   };
 }

@@ -7,6 +7,7 @@ import {
   type Address,
   type Client,
   type ClientRequest,
+  type DigestSite,
   type JsonValue,
 } from "../../cluster/index.js";
 import { password } from "../common/password.js";
@@ -95,6 +96,25 @@ async function readAtPrimary(read: ChainableCommander): Promise<unknown> {
   if (!Array.isArray(role) || role[0] !== "master")
     throw new Error("READONLY The client does not read from a replica.");
   return value;
+}
+
+/** It skips keys that expire, because each server hides them by its own clock. */
+const lastingKeys = `#!lua flags=no-writes
+local data = {}
+for _, key in ipairs(redis.call("KEYS", "*")) do
+  if redis.call("PTTL", key) == -1 then
+    data[key] = redis.call("TYPE", key).ok == "set" and redis.call("SORT_RO", key, "ALPHA") or redis.call("GET", key)
+  end
+end
+return cjson.encode(data)`;
+
+/** By Redis' manual on replication, the id and the offset of its stream identify one version of the data. */
+export async function digest({ client, signal }: DigestSite) {
+  const redis = await openRedis(client, signal);
+  const asked = Promise.all([redis.info("replication"), redis.eval(lastingKeys, 0)]);
+  const [info, data] = await unlessAborted(signal, asked).finally(() => redis.disconnect());
+  const position = info.match(/(?<=^master_repl(?:id|_offset):)\w+/gm)?.join(":");
+  return { position, data: JSON.parse(String(data)) as Record<string, JsonValue> };
 }
 
 /** The primary has the write already, so no error here may pass for a refusal. */

@@ -13,7 +13,7 @@ import { failoverFaults, lossClasses, defaultFields, type CatalogueEntry, type R
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
-import { functions, openRedis, redisClient } from "./client.js";
+import { digest, functions, openRedis, redisClient } from "./client.js";
 import type { RedisSettings } from "./index.js";
 import { adminActions } from "./admin-actions.js";
 import { Sentinels, service } from "./sentinels.js";
@@ -90,6 +90,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     },
     setUp: (clients, signal) => withLimit(signal, bootTimeoutMs, (limited) => untilReplicating(clients, limited)),
     status: sentinels.status,
+    digest,
     connect: async (address) => redisClient(address, Number(settings.wait)),
   };
 }

@@ -83,6 +83,17 @@ async function read(session: Session, path: string, reads: Reads): Promise<Znode
   return session.getData(path);
 }
 
+/** Plain reads are local. They need no position: a server grants a session only after it has applied all before it. */
+export async function digestOf(session: Session, signal: AbortSignal) {
+  signal.addEventListener("abort", () => session.close());
+  const entryOf = async (name: string) => {
+    const [znode, children] = await Promise.all([session.getData(`/${name}`), session.getChildren(`/${name}`)]);
+    return [decodeURIComponent(name), [String(znode?.data), znode?.version, ...(children ?? []).toSorted()]];
+  };
+  const read = async () => Promise.all(((await session.getChildren("/")) ?? []).map(entryOf));
+  return { data: Object.fromEntries(await read().finally(() => session.close())) as Record<string, JsonValue> };
+}
+
 type CasInput = Readonly<Record<"expected" | "new", JsonValue>>;
 
 /**

@@ -3,7 +3,7 @@ import { withLimit, type Address, type DocumentedWeakness, type System } from ".
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";
-import { zooKeeperClient } from "./client.js";
+import { digestOf, zooKeeperClient } from "./client.js";
 import type { ZooKeeperSettings } from "./index.js";
 import { launch, syncLimitMs } from "./launch.js";
 import { membership } from "./membership.js";
@@ -66,6 +66,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
         await withLimit(signal, bootTimeoutMs, (limited) => untilServing(address, limited));
     },
     status,
+    digest: async ({ client, signal }) => digestOf(await openSession(client, signal), signal),
     connect: async (address) => zooKeeperClient((signal) => openSession(address, signal), settings.reads),
   };
 }
@@ -91,7 +92,7 @@ function weaknessesOf({ claim }: Entry, { reads, forceSync }: ZooKeeperSettings)
     });
   if (forceSync === "no")
     weaknesses.push({
-      classes: lossClasses,
+      classes: [...lossClasses, "replica divergence"],
       afterFaults: ["power-cut"],
       sentence: "With the unsafe option forceSync=no, a server acknowledges writes that are not yet on its disk.",
       source: "https://zookeeper.apache.org/doc/current/zookeeperAdmin.html#Unsafe+Options",

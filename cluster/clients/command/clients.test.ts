@@ -325,3 +325,23 @@ describe("a status", () => {
     expect(events).toMatchObject([{ type: "output" }]);
   });
 });
+
+describe("a digest", () => {
+  const answering = (answer: object) =>
+    clientsOf(({ f }) => (f === "digest" ? answer : undefined), { hasDigest: true, routes: true });
+
+  test("comes from a process of its node, also if the client routes", async () => {
+    const { clients, processes } = answering({ ok: { data: { k1: 7 } } });
+    expect(await inVirtualTime(clients.digest(n2))).toEqual({ data: { k1: 7 } });
+    expect(processes[0]?.seen).toMatchObject([{ f: "open", node: n2 }, { f: "digest" }]);
+  });
+
+  test("that fails rejects with the client's reason", async () => {
+    const asked = answering({ unknown: "timeout" }).clients.digest(n1);
+    await expect(inVirtualTime(asked)).rejects.toThrow("timeout");
+  });
+
+  test("is not asked of a client that does not list it", async () => {
+    expect(await clientsOf(() => undefined).clients.digest(n1)).toBeUndefined();
+  });
+});

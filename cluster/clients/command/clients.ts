@@ -108,6 +108,16 @@ export class CommandClients implements Clients {
     });
   }
 
+  async digest(node: NodeName): Promise<unknown> {
+    if (this.described.hasDigest !== true) return undefined;
+    const lease = new Lease(this.#pool, node);
+    const error = await lease.prepare(this.#overdueMs);
+    const reply = error === null ? await lease.ask({ f: "digest" }, this.#overdueMs) : { error };
+    lease.close();
+    if ("error" in reply) throw new Error(reply.error);
+    return reply.output;
+  }
+
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
   }

@@ -20,6 +20,7 @@ export interface DescribedClient {
   readonly functions: readonly string[];
   readonly hasSetUp: boolean;
   readonly hasStatus: boolean;
+  readonly hasDigest?: boolean;
   /** It chooses a node by itself. */
   readonly routes: boolean;
   /** The functions that it may answer from a cache. */
@@ -47,7 +48,7 @@ const answerSchema = v.nullable(
   ),
   {},
 );
-const ofProtocol = ["describe", "open", "setup", "status"];
+const ofProtocol = ["describe", "open", "setup", "status", "digest"];
 
 /** The first start may compile the client. */
 const firstStartMs = 180_000;
@@ -84,6 +85,7 @@ export async function describeClient(command: string, options: DescribeOptions =
       functions: functions.filter((one) => !ofProtocol.includes(one)),
       hasSetUp: functions.includes("setup"),
       hasStatus: functions.includes("status"),
+      hasDigest: functions.includes("digest"),
       workload: workload ?? undefined,
       isolation: isolation ?? undefined,
       note: reply.kind === "ok" && reply.output !== null ? undefined : noteOn(reply),

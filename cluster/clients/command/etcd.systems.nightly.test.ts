@@ -1,5 +1,6 @@
 // The Python client of docs/clients.md against a real etcd.
-import { resolve } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { entryNamed } from "../../../plan/index.js";
 import { describeInstalled } from "../../../system/testing/installed.js";
@@ -7,10 +8,37 @@ import { documentOf, minos, temporaryFolder } from "../../../test/testing/minos.
 
 const args = ["run", "--system", "etcd", "--client", `python3 ${resolve("examples/etcd-client.py")}`, "--seed", "1"];
 
+/** The example with a digest, in which n2 has lost a key. */
+const withLostKey = readFileSync("examples/etcd-client.py", "utf8")
+  .replace('"cas"]}', '"cas", "digest"]}\n    if f == "digest": return digest()')
+  .replace('    if f == "open":', '$&\n        global node\n        node = request["node"]')
+  .replace(
+    "def perform",
+    `def digest():
+    own = post("range", {"key": "AA==", "range_end": "AA==", "serializable": True})
+    data = {b64decode(one["key"]).decode(): b64decode(one["value"]).decode() for one in own["kvs"]}
+    if node == "n2": del data["k0"]
+    return {"position": own["header"]["revision"], "data": data}
+
+$&`,
+  );
+
 await describeInstalled(await entryNamed("etcd"), "etcd with a client in Python", () => {
   test("is valid under faults", { timeout: 180_000 }, async () => {
     const { code, out, err } = await minos([...args, "--time-limit", "15s"], { cwd: temporaryFolder() });
     expect(code, out + err).toBe(0);
+  });
+
+  test("has a violation if a digest lacks a key, and so has the stored run", { timeout: 180_000 }, async () => {
+    const cwd = temporaryFolder();
+    writeFileSync(join(cwd, "client.py"), withLostKey);
+    const flags = ["--nemesis", "none", "--time-limit", "2s", "--keys", "1", "--concurrency", "3", "--rate", "50"];
+    const ran = await minos(["run", "--system", "etcd", "--client", "python3 client.py", ...flags, "--json"], { cwd });
+    const sentence: unknown = expect.stringMatching(/`k0` is .* on n1 and n3, but absent on n2/);
+    const verdict = { valid: false, violations: [{ class: "replica divergence", sentence }] };
+    expect(documentOf(ran), ran.err).toMatchObject(verdict);
+    const checked = await minos(["check", dirname(String(documentOf(ran)["report"])), "--json"], { cwd });
+    expect(documentOf(checked), checked.err).toMatchObject({ results: [verdict] });
   });
 
   test("has a violation if the canary falsifies its answers", { timeout: 180_000 }, async () => {
