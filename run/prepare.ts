@@ -333,6 +333,7 @@ export function workloadOptionsOf(test: SizedTest, groups: readonly GroupLayout[
     ratePerS: plan.rate_per_s === "max" ? Infinity : plan.rate_per_s,
     timeLimitMs: plan.time_limit_ms,
     operationTimeoutMs: plan.operation_timeout_ms,
+    functions: system.functions,
     own: plan.workload.options,
   };
 }

@@ -20,6 +20,8 @@ export interface WorkloadOptions {
   readonly ratePerS: number;
   readonly timeLimitMs: number;
   readonly operationTimeoutMs: number;
+  /** The functions of the system's client, for a workload that calls some only if they exist. Default: none. */
+  readonly functions?: readonly string[];
   /** The workload's own options, as in the plan; unknown names are refused by `problems`. */
   readonly own: { readonly [name: string]: JsonValue };
 }

@@ -1,6 +1,7 @@
 // Locks on leases with fencing tokens. Each key is a lock. A lease may expire while its holder goes on,
 // so two clients may both believe that they hold the lock. That is correct. The guarantees are:
 // - mutual exclusion: no other client gets the lock before its holder releases it or the lease can expire.
+// - renewals: a lease lasts its whole length again from each renewal that was answered with true.
 // - rising tokens: each holder gets a greater token than all earlier holders.
 // - fencing: after a write with some token, no write with a smaller one is accepted.
 // Source: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
@@ -83,6 +84,28 @@ function ofWrites([newer, old]: readonly [Use, Use], clock?: Clock): Violation {
   return violationAt("stale token accepted", [name, "writes"], [newer.operation, old.operation], sentence);
 }
 
+/** Finds the first answer that shows the end of a lease while one of its renewals still held. */
+function endedEarly(operations: readonly Operation[], renewals: readonly Use[], clock?: Clock): Violation[] {
+  const ends = (token: number, { function: called, input, output }: Operation): boolean =>
+    called === "lease-renew" ? output === false && numberIn(input, "token") === token : Number(output ?? token) > token;
+  const changes = answered(operations, "lease-acquire", "lease-renew").filter(
+    ({ output }) => (output ?? true) !== true,
+  );
+  changes.sort((one, other) => endNs(one) - endNs(other));
+  return [...grouped(renewals, ({ token }) => token)].flatMap(([token, own]) => {
+    const end = changes.find((one) => ends(token, one));
+    const renewal = end === undefined ? undefined : own.findLast(({ untilNs }) => endNs(end) < untilNs)?.operation;
+    if (end === undefined || renewal === undefined) return [];
+    const how = end.output === false ? "was told that it had ended" : `got the lock with token ${Number(end.output)}`;
+    const sentence = describeWith(
+      clock,
+      (at) =>
+        `A renewed lease ended early: ${who(renewal)} renewed the lease of token ${token} for ${ttlMsOf(renewal)} ms, in a call that began ${at(renewal, "call")} and succeeded, but ${who(end)} ${how} ${at(end)}.`,
+    );
+    return violationAt("lease ended early", [name, "renewals"], [renewal, end], sentence);
+  });
+}
+
 const isAccepted = ({ operation }: Use): boolean => operation.output === true;
 
 /** From `steadyUntilNs` on, a wrong clock may end any lease. */
@@ -92,18 +115,24 @@ function judgeLock(operations: readonly Operation[], steadyUntilNs: number, cloc
     ({ input }) => input,
   );
   // A release that was over before the call belongs to an earlier holder of the same token.
-  const releasedNs = ({ output, callNs }: Operation): number =>
-    releases.get(output)?.find((one) => endNs(one) >= callNs)?.callNs ?? Infinity;
+  const releasedNs = ({ token, operation }: Omit<Use, "untilNs">): number =>
+    releases.get(token)?.find((one) => endNs(one) >= operation.callNs)?.callNs ?? Infinity;
+  const leaseOf = (operation: Operation, token: number): Use => {
+    const { callNs } = operation;
+    // The lease may begin as soon as the request is sent.
+    const expiresNs = Math.min(callNs + certainShareOfTtl * ttlMsOf(operation) * 1e6, steadyUntilNs);
+    return { operation, token, untilNs: Math.max(callNs, Math.min(releasedNs({ token, operation }), expiresNs)) };
+  };
   const tries = answered(operations, "lease-acquire");
   const grants = tries
     .filter(({ output }) => output !== null)
-    .map((operation): Use => {
-      const [token, { callNs }] = [Number(operation.output), operation];
-      // The lease may begin as soon as the request is sent.
-      const expiresNs = Math.min(callNs + certainShareOfTtl * ttlMsOf(operation) * 1e6, steadyUntilNs);
-      return { operation, token, untilNs: Math.max(callNs, Math.min(releasedNs(operation), expiresNs)) };
-    })
+    .map((operation) => leaseOf(operation, Number(operation.output)))
     .sort((one, other) => one.token - other.token);
+  const renewals = answered(operations, "lease-renew")
+    .filter(({ output }) => output === true)
+    .map((operation) => leaseOf(operation, numberIn(operation.input, "token") ?? 0))
+    // After a clock fault, a lease may even end and come back.
+    .filter(({ operation, untilNs }) => untilNs > operation.callNs);
   const neighbours = grants.slice(1).map((next, at) => [grants[at] ?? next, next] as const);
   const writes = answered(operations, "fenced-write").map((operation): Use => ({
     operation,
@@ -119,11 +148,12 @@ function judgeLock(operations: readonly Operation[], steadyUntilNs: number, cloc
   return {
     violations: [
       ...[...held.slice(0, maxShown), ...others.slice(0, maxShown)].map((pair) => ofGrants(pair, clock)),
+      ...endedEarly(operations, renewals, clock).slice(0, maxShown),
       ...unfenced.slice(0, maxShown).map((pair) => ofWrites(pair, clock)),
     ],
     granted: grants.length,
     refused: tries.length - grants.length,
-    expired: neighbours.filter(([one, next]) => endNs(next.operation) < releasedNs(one.operation)).length,
+    expired: neighbours.filter(([one, next]) => endNs(next.operation) < releasedNs(one)).length,
     fenced: late.length - unfenced.length,
   };
 }
@@ -185,12 +215,15 @@ function check(run: Recorded): CheckerResult {
     sentence: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; ${counts.fenced} writes with an old token were refused.`,
     warnings: [
       ...(isContested && clockFault !== null ? [`${partlyJudged}${isForeign ? `: ${clockFault.advice}` : ""}`] : []),
-      ...(isForeign && violations.some((one) => one.class === "lock held twice") ? [assumedSteady] : []),
+      ...(isForeign && violations.some((one) => ["lock held twice", "lease ended early"].includes(one.class))
+        ? [assumedSteady]
+        : []),
     ],
   };
 }
 
 const token = "a token, which is an integer";
+const trueOrFalse = answers((output) => typeof output === "boolean", "true or false");
 
 export const lease = shapedModel(
   { name, question: "whether holders exclude each other, tokens rise, and writes with old tokens are refused", check },
@@ -202,10 +235,11 @@ export const lease = shapedModel(
     ),
     // A release may say that its lease had already ended.
     "lease-release": takes(Number.isSafeInteger, token, yesOrNo),
-    "fenced-write": takes(
-      Number.isSafeInteger,
-      token,
-      answers((output) => typeof output === "boolean", "true or false"),
+    "lease-renew": takes(
+      (input) => Number.isSafeInteger(numberIn(input, "token")) && (numberIn(input, "ttl_ms") ?? 0) > 0,
+      "{token, ttl_ms}",
+      trueOrFalse,
     ),
+    "fenced-write": takes(Number.isSafeInteger, token, trueOrFalse),
   },
 );

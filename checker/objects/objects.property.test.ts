@@ -91,6 +91,31 @@ test("leases are invalid exactly if no order of holders and of writes explains t
   });
 });
 
+test("a renewal that succeeds holds the lock from its call, unless a release or a clock fault ends the lease", () => {
+  const renewal = { token: 1, ttl_ms: 30 };
+  const renewed = [
+    operation(0, "lease-acquire", { ttl_ms: 30 }, 1, 0, 1),
+    operation(1, "lease-renew", renewal, true, 20e6, 40e6),
+  ];
+  const judged = (operations: readonly Operation[], faults: readonly FaultSpan[] = []) =>
+    objectModels.lease.checker.check({ mode: "run", initial: null, events: [], faults, operations }).violations?.[0]
+      ?.class;
+  const grantAt = (ms: number) => operation(3, "lease-acquire", { ttl_ms: 30 }, 2, 41e6, ms * 1e6);
+  const refusalAt = (ms: number) => operation(3, "lease-renew", renewal, false, 41e6, ms * 1e6);
+  expect([judged([...renewed, grantAt(46)]), judged([...renewed, refusalAt(46)])]).toEqual([
+    "lease ended early",
+    "lease ended early",
+  ]);
+  const unsure = renewed.map((one) => (one.index === 1 ? { ...one, outcome: "info" as const } : one));
+  expect([
+    judged([...renewed, grantAt(48)]),
+    judged([...renewed, refusalAt(48)]),
+    judged([...unsure, grantAt(46)]),
+    judged([...renewed, operation(2, "lease-release", 1, null, 41e6, 42e6), grantAt(46)]),
+    judged([...renewed, grantAt(46)], [{ kind: "clock-jump", requested: 30e6 } as FaultSpan]),
+  ]).toEqual(Array.from({ length: 5 }, () => undefined));
+});
+
 test("a clock fault permits a lease that ends early, but no token that falls", () => {
   const judged = (kind: string, ...tokens: number[]) => {
     const operations = tokens.map((token, at) =>

@@ -64,6 +64,7 @@ const withFields: ReadonlySet<string> = new Set([
   "watch",
   "events",
   "lease-acquire",
+  "lease-renew",
   "balances",
 ]);
 

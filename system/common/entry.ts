@@ -84,6 +84,7 @@ export const lossClasses: readonly string[] = [
   "forked CAS",
   "duplicate id",
   "lock held twice",
+  "lease ended early",
   "token not rising",
   "stale token accepted",
   "revision conflict",

@@ -2,10 +2,10 @@
 // fencing token is the revision that created the key, as in etcd's package clientv3/concurrency.
 import { NotSent, type ClientRequest, type JsonValue } from "../../cluster/index.js";
 import type { Channel } from "./grpc/channel.js";
-import { compare, grant, header, pair, put, range, revoke, step, transaction } from "./grpc/fields.js";
+import { compare, grant, header, keepAlive, pair, put, range, revoke, step, transaction } from "./grpc/fields.js";
 import type { Fields, Message } from "./grpc/protobuf.js";
 
-export const nativeFunctions = ["generate", "lease-acquire", "fenced-write", "lease-release"];
+export const nativeFunctions = ["generate", "lease-acquire", "fenced-write", "lease-release", "lease-renew"];
 
 const targetIsCreation = 1;
 
@@ -15,6 +15,7 @@ export async function performNative(channel: Channel, request: ClientRequest): P
   if (name === "generate") return revisionOf(await channel.call("/etcdserverpb.KV/Put", [[put.key, key]]));
   if (name === "lease-acquire") return acquire(channel, key, (input as { readonly ttl_ms: number }).ttl_ms);
   if (name === "lease-release") return release(channel, key, Number(input));
+  if (name === "lease-renew") return renew(channel, key, (input as { readonly token: number }).token);
   return (await ifCreatedAt(channel, key, Number(input), [[step.put, [[put.key, `${key}/guarded`]]]])) !== null;
 }
 
@@ -34,10 +35,30 @@ async function acquire(channel: Channel, key: string, ttlMs: number): Promise<nu
 }
 
 async function release(channel: Channel, key: string, token: number): Promise<null> {
+  const lease = await leaseOf(channel, key, token);
+  if (lease !== null) await revokeLease(channel, lease.id);
+  return null;
+}
+
+/**
+ * A keep-alive asks no majority, so a replaced leader may answer it, and its successor never learns of it. It counts only
+ * if linearizable reads before and after it show one term. Each later leader then begins the lease anew.
+ */
+async function renew(channel: Channel, key: string, token: number): Promise<boolean> {
+  const before = await leaseOf(channel, key, token);
+  if (before === null) return false;
+  const answer = await channel.call("/etcdserverpb.Lease/LeaseKeepAlive", [[keepAlive.id, { id: before.id }]]);
+  const after = await leaseOf(channel, key, token);
+  if (after !== null && (after.term !== before.term || answer.integer(keepAlive.ttlS) <= 0))
+    throw new Error("a replaced leader may have answered the keep-alive");
+  return after !== null;
+}
+
+/** The lease of a lock if this token holds it, and the term of the member that has read it. */
+async function leaseOf(channel: Channel, key: string, token: number) {
   const answer = await ifCreatedAt(channel, key, token, [[step.range, [[range.key, key]]]]);
   const id = answer?.message(transaction.responses)?.message(step.range)?.message(range.pairs)?.id(pair.lease);
-  if (id !== undefined) await revokeLease(channel, id);
-  return null;
+  return id === undefined ? null : { id, term: answer?.message(header.field)?.integer(header.term) };
 }
 
 const revokeLease = (channel: Channel, id: ReturnType<Message["id"]>): Promise<Message> =>

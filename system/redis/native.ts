@@ -25,5 +25,9 @@ export const nativeWrites: Readonly<Record<string, Write>> = {
     >,
   "fenced-write": async (redis, key, token) =>
     (await redis.eval(ifHeld('"SET", KEYS[2], ARGV[1]'), 2, key, `${key}/guarded`, Number(token))) === 1,
+  async "lease-renew"(redis, key, input) {
+    const { token, ttl_ms: ttlMs } = input as Readonly<Record<"token" | "ttl_ms", number>>;
+    return (await redis.eval(ifHeld('"PEXPIRE", KEYS[1], ARGV[2]'), 1, key, token, ttlMs)) === 1;
+  },
   "lease-release": (redis, key, token) => redis.eval(ifHeld('"DEL", KEYS[1]'), 1, key, Number(token)).then(() => null),
 };

@@ -28,10 +28,13 @@ const frees: Effect = {
   enoughCalls: 3,
 };
 
+/** A lease that is kept alive lasts this many times its length. */
+const keptLengths = 3;
+
 export const nativeMutex = nativeForm({
   name: "mutex",
   description:
-    "A client takes a lock on a lease, writes under its fencing token, and releases it. Some holders stall until their lease has expired. Their write and their release then arrive while the next client holds the lock. [The model](models.md#leases) lists the guarantees.",
+    "A client takes a lock on a lease, writes under its fencing token, and releases it. Some holders stall until their lease has expired. Their write and their release then arrive while the next client holds the lock. If the client has `lease-renew`, half of these leases are first kept alive for three times their length. [The model](models.md#leases) lists the guarantees.",
   checker: objectModels.lease.checker,
   notTested: {
     "lost-writes":
@@ -41,23 +44,30 @@ export const nativeMutex = nativeForm({
     "lease-acquire": { effect: unlessAnswer(null, "was granted") },
     "fenced-write": { effect: unlessAnswer(false, "was accepted") },
     "lease-release": { effect: frees },
+    "lease-renew": { effect: unlessAnswer(false, "extended a lease") },
   },
+  optional: ["lease-renew"],
   probe: { function: "lease-acquire", input: (own) => ({ ttl_ms: own("ttl_ms") }) },
   options: [
     wholeNumber("ttl_ms", 2000, [100, 3_600_000], "how long a lease lasts"),
     wholeNumber("stall_every", 20, [2, 1_000_000], "one of this many holders stalls"),
   ],
-  writer({ own }) {
+  writer({ own, options, random }) {
     /** The token of each lock's holder that has stalled. */
     const stalled = new Map<string, number>();
+    /** The leases that are kept alive. Any thread renews them, as a holder turns to another node if its own is silent. */
+    const kept = new Map<string, { readonly token: number; readonly untilMs: number }>();
+    const renews = options.functions?.includes("lease-renew") === true;
     let holders = 0;
-    const stepsOfHolder = (key: string, token: number): ClientRequest[] => {
+    const stepsOfHolder = (key: string, token: number, nowMs: number): ClientRequest[] => {
       const write = (input: number): ClientRequest => ({ function: "fenced-write", key, input });
       const release = (input: number): ClientRequest => ({ function: "lease-release", key, input });
       const old = stalled.get(key);
       const stalls = holders++ % own("stall_every") === 0;
       if (stalls) stalled.set(key, token);
       else stalled.delete(key);
+      if (stalls && renews && random.chance(0.5))
+        kept.set(key, { token, untilMs: nowMs + keptLengths * own("ttl_ms") });
       return [
         write(token),
         ...(old === undefined ? [] : [write(old), release(old)]),
@@ -65,11 +75,20 @@ export const nativeMutex = nativeForm({
       ];
     };
     return (key) => {
+      const lease = kept.get(key);
+      if (lease !== undefined && random.chance(0.5))
+        return {
+          first: { function: "lease-renew", key, input: { token: lease.token, ttl_ms: own("ttl_ms") } },
+          after({ output }, _, nowMs) {
+            if (kept.get(key) === lease && (output === false || nowMs >= lease.untilMs)) kept.delete(key);
+            return null;
+          },
+        };
       let steps: ClientRequest[] | undefined;
       return {
         first: { function: "lease-acquire", key, input: { ttl_ms: own("ttl_ms") } },
-        after({ outcome, output }) {
-          steps ??= outcome === "ok" && typeof output === "number" ? stepsOfHolder(key, output) : [];
+        after({ outcome, output }, _, nowMs) {
+          steps ??= outcome === "ok" && typeof output === "number" ? stepsOfHolder(key, output, nowMs) : [];
           return steps.shift() ?? null;
         },
       };

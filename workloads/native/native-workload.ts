@@ -22,6 +22,8 @@ interface Specification extends Pick<
   "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys"
 > {
   readonly functions: DeclaredFunctions;
+  /** Those of `functions` that a client may lack. */
+  readonly optional?: readonly string[];
   readonly options: readonly OwnOption[];
   /** What each node must answer for each key in the end. */
   readonly probe: { readonly function: string; readonly input?: (own: Beginning["own"]) => JsonValue };
@@ -33,8 +35,9 @@ interface Specification extends Pick<
 const onlyRegisters = "Minos can test the detection of stale values only on a register";
 
 export function nativeWorkload(specification: Specification): Workload {
-  const { options: further, probe, readShare, writer: writerOf, ...given } = specification;
-  const about = { ...given, ...declareFunctions(given.functions) };
+  const { options: further, probe, readShare, writer: writerOf, optional = [], ...given } = specification;
+  const declared = declareFunctions(given.functions);
+  const about = { ...given, ...declared, functions: declared.functions.filter((name) => !optional.includes(name)) };
   const { reads } = about;
   const readOption = readShare === undefined ? [] : [share("read_share", readShare, "share of tasks that only read")];
   const table = [...readOption, ...further, ...shapeOptions, burstOption];
@@ -76,8 +79,9 @@ export function nativeWorkload(specification: Specification): Workload {
 
 /** The native form of a workload that also has one by cas. */
 export function nativeForm(specification: Specification): Workload {
-  const { options, checker, functions } = specification;
-  const sentence = `The workload used the system's own ${Object.keys(functions).join(", ")}.`;
+  const { options, checker, functions, optional = [] } = specification;
+  const required = Object.keys(functions).filter((name) => !optional.includes(name));
+  const sentence = `The workload used the system's own ${required.join(", ")}.`;
   return nativeWorkload({
     ...specification,
     options: [...options, formOption],

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { judge } from "../../checker/index.js";
-import { formatEdn, readHistory } from "../../history/index.js";
+import { grouped, judge } from "../../checker/index.js";
+import { formatEdn, operationsOf, readHistory } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { builtInWorkloads } from "../registry.js";
 import { nativeStore, type Mistake } from "../testing/native-store.js";
@@ -17,9 +17,9 @@ const options = {
 } as const;
 type Name = keyof typeof options;
 
-function play(name: Name, store: Partial<StoreBehaviour>) {
+function play(name: Name, store: Partial<StoreBehaviour>, functions = ["lease-renew"]) {
   const workload = builtInWorkloads[name].native ?? builtInWorkloads[name];
-  const run = workload.create({ ...testOptions, keys: 2, timeLimitMs: 1_500, own: options[name] }, 1);
+  const run = workload.create({ ...testOptions, keys: 2, timeLimitMs: 1_500, functions, own: options[name] }, 1);
   const { events } = simulate({ nodes: 6, concurrency: 18, seed: 1, latencyMs: 8, ...store }, [run.load]);
   return {
     run,
@@ -49,6 +49,7 @@ test.each<Detection>([
   ...(isNightly ? slow : []),
   ["uniqueIds", "drops a write", /duplicate id.*given twice.*own generate/],
   ["mutex", "ends leases early", /Mutual exclusion broke/],
+  ["mutex", "forgets renewals", /lease ended early\. A renewed lease ended early/],
   ["mutex", "lets anybody release", /Mutual exclusion broke/],
   ["mutex", "forgets its tokens", /Fencing tokens did not rise/],
   ["mutex", "ignores tokens", /Fencing broke/],
@@ -78,6 +79,18 @@ test.each(Object.keys(options) as Name[])("history.edn of %s gets its verdict", 
   if (read instanceof Error) throw read;
   const again = judge({ mode: "history", initial: null, events: read.events, checker: workload.checker });
   expect(again.summary).toMatch(verdict.summary);
+});
+
+test("leases are kept alive for several lengths, but only if the client can renew them", () => {
+  const renewals = (functions: string[]) => {
+    const { events, verdict } = play("mutex", { perform: nativeStore() }, functions);
+    expect(verdict.valid).toBe(true);
+    return operationsOf(events).filter((one) => one.function === "lease-renew" && one.output === true);
+  };
+  const ofLeases = grouped(renewals(["lease-renew"]), ({ key, input }) => JSON.stringify([key, input]));
+  const spansNs = [...ofLeases.values()].map((all) => (all.at(-1)?.callNs ?? 0) - (all[0]?.callNs ?? 0));
+  expect(Math.max(...spansNs)).toBeGreaterThan(2.5 * options.mutex.ttl_ms * 1e6);
+  expect(renewals([])).toEqual([]);
 });
 
 test("the final reads cover the sets that have replaced full ones", () => {

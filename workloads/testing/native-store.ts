@@ -7,12 +7,13 @@ export type Mistake =
   | "drops a write"
   | "adds twice"
   | "ends leases early"
+  | "forgets renewals"
   | "lets anybody release"
   | "forgets its tokens"
   | "ignores tokens"
   | "overdraws";
 
-type Input = Readonly<Record<"ttl_ms" | "from" | "to" | "amount" | "accounts" | "opening", number>>;
+type Input = Readonly<Record<"token" | "ttl_ms" | "from" | "to" | "amount" | "accounts" | "opening", number>>;
 
 const fresh = () => ({ elements: [] as JsonValue[], count: 0, heldUntilMs: -1, balances: [] as number[] });
 
@@ -23,7 +24,7 @@ export function nativeStore(mistake?: Mistake): (request: ClientRequest, nowMs: 
   const sometimes = (one: Mistake): boolean => one === mistake && ++chances % 20 === 0;
   return ({ function: name, key, input }, nowMs) => {
     const own = getOrCreate(objects, key, fresh);
-    const { ttl_ms: ttlMs, from, to, amount, accounts, opening } = Object(input) as Input;
+    const { token, ttl_ms: ttlMs, from, to, amount, accounts, opening } = Object(input) as Input;
     const balanceOf = (account: number): number => own.balances[account] ?? opening;
     const functions: Record<string, () => JsonValue | undefined> = {
       "set-add": () => void (sometimes("drops a write") || own.elements.push(input)),
@@ -35,6 +36,11 @@ export function nativeStore(mistake?: Mistake): (request: ClientRequest, nowMs: 
         if (nowMs < own.heldUntilMs) return null;
         own.heldUntilMs = nowMs + (mistake === "ends leases early" ? ttlMs / 2 : ttlMs);
         return (own.count = sometimes("forgets its tokens") ? 1 : own.count + 1);
+      },
+      "lease-renew"() {
+        if (token !== own.count || nowMs >= own.heldUntilMs) return false;
+        if (mistake !== "forgets renewals") own.heldUntilMs = nowMs + ttlMs;
+        return true;
       },
       "lease-release"() {
         if (input === own.count || mistake === "lets anybody release") own.heldUntilMs = -1;

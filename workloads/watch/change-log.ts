@@ -208,7 +208,8 @@ export class ChangeLog {
       const isRest =
         revision === last?.revision && revision >= watcher.unbrokenFrom && this.#entryOf(event) === undefined;
       if (revision < watcher.nextRevision && !isSameRevision && !isRest) {
-        const kind = previous === null ? "early event" : "watch goes back";
+        // Before its start, a watcher may have got progress notifications.
+        const kind = (previous?.revision ?? 0) < revision ? "early event" : "watch goes back";
         return { kind, opened, before: previous, received: event };
       }
       const mistake = this.#deliver(event, told, timeNs) ?? (isSameRevision ? null : pass(revision));

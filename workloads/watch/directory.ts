@@ -62,9 +62,9 @@ export class Directory {
     if (oldest > this.#oldest.revision) this.#oldest = { revision: oldest, knownSinceMs: nowMs };
   }
 
-  /** A future, the present or an old revision. A recent one may lie behind a compaction. */
-  start(random: Random, futureShare: number, nowMs: number): number {
-    if (random.chance(futureShare)) return this.newest + random.integer(2, reach.future);
+  /** A future revision within `ahead`, the present or an old one. A recent one may lie behind a compaction. */
+  start(random: Random, futureShare: number, nowMs: number, ahead: "future" | "far"): number {
+    if (random.chance(futureShare)) return this.newest + random.integer(2, reach[ahead]);
     if (random.chance(0.3)) return this.newest + 1;
     if (random.chance(0.3) && nowMs >= this.#oldest.knownSinceMs + compactionMs) return this.oldestWithin("far");
     return Math.max(1, this.newest - random.integer(0, reach.recent));

@@ -82,7 +82,9 @@ export class WatchLoad implements Generator {
     const place = this.#ended.findLastIndex(({ node }) => node !== thread % nodes || nodes === 1);
     const [resumed] = place >= 0 && random.chance(own("resume_share")) ? this.#ended.splice(place, 1) : [];
     const directory = resumed?.watcher.directory ?? this.#anyDirectory();
-    const from = resumed?.watcher.nextRevision ?? directory.start(random, own("future_share"), nowMs);
+    // A node's third watcher may wait for so long that its node falls behind and catches up before its start.
+    const ahead = thread >= 2 * nodes ? "far" : "future";
+    const from = resumed?.watcher.nextRevision ?? directory.start(random, own("future_share"), nowMs, ahead);
     return this.watchers.open(thread, directory, from, answers);
   }
 

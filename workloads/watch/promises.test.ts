@@ -32,6 +32,7 @@ const zAfter = (told: JsonValue): JsonValue => [4, "x", 9, told];
 test.each<readonly [string, string, readonly Step[]]>([
   ["progress between events", "valid", [...puts, watch(), got(x), progress(2), progress(2), got(y, z), progress(9)]],
   ["progress below the start", "valid", [...puts, watch({ from: 4 }), progress(2), got(z)]],
+  ["an event below the start, after progress", "early event", [...puts, watch({ from: 4 }), progress(2), got(y)]],
   ["progress past a change", "missed event", [...puts, watch(), got(x), progress(3)]],
   ["progress past a later write", "missed event", [watch(), progress(2), put("x", 7, 2)]],
   ["progress after a lost answer", "unknown", [...puts, watch(), lost, progress(3), got(z)]],
