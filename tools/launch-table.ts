@@ -15,6 +15,10 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
     collections: { file: "bench/collections.ts", description: "checks of sets, counters and queues", needsBuild: true },
     compose: { file: "bench/compose.ts", description: "the start of the compose examples", needsBuild: true },
     harness: { file: "bench/harness.ts", description: "Minos itself, beside an earlier build", needsBuild: true },
+    "hunt-speed": {
+      file: "tools/yardstick/hunt-speed.ts",
+      description: "the elections, catch-ups and crash points of stored runs",
+    },
     interceptor: { file: "bench/interceptor.ts", description: "what an armed interceptor costs etcd" },
     "live-delay": { file: "bench/live-delay.ts", description: "how soon a run sees a violation" },
     programs: { file: "bench/programs/main.ts", description: "hunts and runs of Maelstrom programs", needsBuild: true },

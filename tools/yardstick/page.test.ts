@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { outcomeOfHunt, type HuntRun } from "./hunts.js";
 import { readmeWithFinds, yardstickPage } from "./page.js";
 import { lackOf, noVerdict, type Result } from "./results.js";
 
@@ -19,7 +20,31 @@ test("only a violation with the bug's symptom, and in time, counts as a find", (
     violated,
     { ...violated, isTheBug: true, foundAfterS: 181 },
   ]);
-  expect(page).toContain("| 1 of 3 | 9 s (7) | 2 violated (lost write) | 3.5.6: 3 of 3 runs not measured yet |");
+  expect(page).toContain("| 1 of 3 | 9 s (7) | 2 violated (lost write) | 3.5.6: – | – |");
+});
+
+test("the last measurement on a later build has a cell of its own", () => {
+  const page = yardstickPage([
+    { ...violated, again: "1", isTheBug: true },
+    { ...violated, again: "2", date: "today" },
+    { ...violated, again: "2", isTheBug: true, beside: 1 },
+  ]);
+  expect(page).toContain("| 0 of 0 | – | – | 3.5.6: – | missed, then found after 9 s† (today) |");
+});
+
+const run = { valid: false, label: "crash", isTheBug: false, endedAfterS: 30 } as const;
+const huntOf = (row: string, runs: readonly HuntRun[]) => ({ row, date: "", machine: "", ...outcomeOfHunt(runs, 600) });
+const hunts = [
+  huntOf("etcd-20418", [run, { ...run, valid: "unknown" }, { ...run, isTheBug: true, endedAfterS: 90 }]),
+  huntOf("etcd-20418", [run]),
+  huntOf("nats-6944", [run]),
+  huntOf("ratis", [{ ...run, isTheBug: true }]),
+];
+
+test("a hunt finds a bug only by its symptom, and the page names each bug that was missed", () => {
+  const page = yardstickPage([], hunts);
+  expect(page).toContain("3.5.16` | 1 of 2 | 90 s | 4 | 1 | 2 crash |");
+  expect(page.match(/^- \S+ was not found/gm)).toEqual(["- nats-6944 was not found"]);
 });
 
 test("runs that end early do not complete half an hour", () => {
@@ -28,8 +53,8 @@ test("runs that end early do not complete half an hour", () => {
   expect(lackOf(row, [{ ...violated, underFaultsS: 1_800 }])).toBeNull();
 });
 
-test("README counts a bug as found only by its symptom, and says how many were not tried", () => {
-  const readme = readmeWithFinds([violated, { ...violated, row: "etcd-13766", isTheBug: true }]);
-  expect(readme).toMatch(/has found 1 of them in unmodified releases, and has not tried \d+ yet/);
+test("README counts only the published bugs that were tried, and as found only those with their symptom", () => {
+  const readme = readmeWithFinds([violated, { ...violated, row: "etcd-13766", isTheBug: true }], hunts);
+  expect(readme).toMatch(/have found 1 of the 2 .* Of 2 others, `minos hunt` has found 1 /);
   expect(readme).toContain("13766) | 1 of 1 | 9 s |");
 });

@@ -2,7 +2,9 @@
 import { grouped } from "../../checker/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
-import { lackOf, readResults, type Result } from "./results.js";
+import { huntedBugs, huntSections, markOf } from "./hunt-page.js";
+import { readHunts } from "./hunts.js";
+import { isFind, readResults, type Result } from "./results.js";
 import { controlOf, optionsOf, rows, type Row } from "./rows.js";
 
 function verdictsOf(results: readonly Result[]): string {
@@ -11,9 +13,19 @@ function verdictsOf(results: readonly Result[]): string {
   return [...grouped(results, labelOf)].map(([label, { length }]) => `${length} ${label}`).join("; ");
 }
 
-/** The runs that showed the row's bug in time. */
-const findsOf = ({ name, bug }: Row, results: readonly Result[]): readonly Result[] =>
-  results.filter((one) => one.row === name && one.isTheBug && (one.foundAfterS ?? Infinity) <= (bug?.withinS ?? 0));
+/** The runs of a row, without those of `--again`. */
+const runsOf = ({ name }: Row, results: readonly Result[]): readonly Result[] =>
+  results.filter(({ row, again }) => row === name && again === undefined);
+const findsOf = (row: Row, results: readonly Result[]): readonly Result[] =>
+  runsOf(row, results).filter((one) => isFind(row, one));
+
+/** What the last `--again` has shown of a row. */
+function lastCheckOf(row: Row, results: readonly Result[]): string {
+  const own = results.filter((one) => one.row === row.name && one.again !== undefined);
+  const last = own.filter(({ again }) => again === own.at(-1)?.again);
+  const cells = last.map((one) => (isFind(row, one) ? `found after ${one.foundAfterS} s${markOf(one)}` : "missed"));
+  return last[0] === undefined ? "–" : `${cells.join(", then ")} (${last[0].date})`;
+}
 
 /** The bugs that README shows. */
 const headlines: Readonly<Record<string, string>> = {
@@ -24,31 +36,35 @@ const headlines: Readonly<Record<string, string>> = {
   "nats-7549": "damaged files on a minority lose acknowledged records",
 };
 
-export function readmeWithFinds(results = readResults()): string {
-  const bugs = rows.filter(({ bug }) => bug !== undefined);
-  const runsOf = ({ name }: Row): number => results.filter(({ row }) => row === name).length;
+export function readmeWithFinds(results = readResults(), hunts = readHunts()): string {
+  const bugs = rows.filter((row) => row.bug !== undefined && runsOf(row, results).length > 0);
   const shown = bugs
     .filter(({ name }) => name in headlines)
     .map((row) => {
       const times = findsOf(row, results).map(({ foundAfterS }) => `${foundAfterS} s`);
       const bug = `[${headlines[row.name]}](${row.bug?.report})`;
-      return [`${row.system} ${row.version}`, bug, `${times.length} of ${runsOf(row)}`, times.join(", ") || "–"];
+      return [
+        `${row.system} ${row.version}`,
+        bug,
+        `${times.length} of ${runsOf(row, results).length}`,
+        times.join(", ") || "–",
+      ];
     });
   const found = bugs.filter((row) => findsOf(row, results).length > 0).length;
-  const untried = bugs.filter((row) => runsOf(row) === 0).length;
+  const hunted = huntedBugs(hunts);
+  const ofHunts =
+    hunted.tried === 0 ? "" : ` Of ${hunted.tried} others, \`minos hunt\` has found ${hunted.found} without a hint.`;
   const sentence =
-    `[The yardstick](docs/yardstick.md) lists ${bugs.length} published bugs. Minos has found ${found} of them ` +
-    `in unmodified releases${untried === 0 ? "" : `, and has not tried ${untried} yet`}. For example:`;
+    `[The yardstick](docs/yardstick.md) tries published bugs in unmodified releases. Single runs have found ${found} ` +
+    `of the ${bugs.length} that we built their faults for.${ofHunts} Some finds of single runs:`;
   return filled("README.md", {
     yardstick: `${sentence}\n\n${table(["system", "bug", "found in runs", "after"], shown)}`,
   });
 }
 
-export function yardstickPage(results = readResults()): string {
-  const of = ({ name }: Row): readonly Result[] => results.filter(({ row }) => row === name);
-  const missing = (row: Row): string | undefined => lackOf(row, of(row))?.concat(" not measured yet");
-  const summary = (row: Row, some = of(row)): string =>
-    [verdictsOf(some), missing(row)].filter(Boolean).join("; ") || "–";
+export function yardstickPage(results = readResults(), hunts = readHunts()): string {
+  const of = (row: Row): readonly Result[] => runsOf(row, results);
+  const summary = (row: Row, some = of(row)): string => verdictsOf(some) || "–";
   const bugs = rows.flatMap(({ bug, ...row }) => (bug === undefined ? [] : { ...row, bug }));
   const finds = bugs.map((row) => {
     const { report, fixed } = row.bug;
@@ -64,6 +80,7 @@ export function yardstickPage(results = readResults()): string {
         of(row).filter((one) => !hits.includes(one)),
       ),
       control === undefined ? "none known" : `${fixed}: ${summary(control)}`,
+      lastCheckOf(row, results),
     ];
   });
   const counts = (which: Row["table"]): string =>
@@ -86,25 +103,28 @@ export function yardstickPage(results = readResults()): string {
           return [row.name, `\`${optionsOf(row)}\``, summary(row), (sum("underFaultsS") / 60).toFixed(1), ...figures];
         }),
     );
-  const where = [...new Set(results.map(({ date, machine }) => `${date} (${machine})`))].join(", ");
+  const where = [...new Set([...results, ...hunts].map(({ date, machine }) => `${date} (${machine})`))].join(", ");
   return `# The yardstick
 
-See which published bugs [\`deep\`](deep.md) finds in unmodified systems, and measure that again in a clone:
+See which published bugs \`minos hunt\` and [\`deep\`](deep.md) find in unmodified systems, and measure that again in a clone:
 
 \`\`\`sh
 npm run yardstick -- --list
 npm run yardstick -- etcd-14370
 \`\`\`
 
-Without a row, the command measures all runs that are missing. \`minos systems NAME\` says how to install a version.
+Without a row, the command measures all that is missing. \`--again\` checks that this build still finds a bug of \`deep\`.
+\`minos systems NAME\` says how to install a version.
 
-## Published bugs
+${huntSections(hunts)}
+
+## Published bugs that \`deep\` finds
 
 We knew these bugs when we designed the preset, so they do not show how often it finds others. Each
 run draws its own seed. Times count from the start of the load. If a system crashed or stopped
-serving, we say so and do not keep the seed. We keep none of a run with damaged files or removed members either.
+serving, we say so and do not keep the seed. We keep none of a run with damaged files either.
 
-${table(["bug", "options of `minos run`", "found", "after (seed)", "other runs", "fixed version"], finds)}
+${table(["bug", "options of `minos run`", "found", "after (seed)", "other runs", "fixed version", "on a later build"], finds)}
 
 A violation counts as a find only if it has the bug's symptom:
 
@@ -119,11 +139,11 @@ A fixed version may have other bugs. [deep.md](deep.md#what-it-has-found) descri
 
 ${counts("controls")}
 
-## Our store
+## Our store under \`deep\`
 
 ${counts("store")}
 
-## The newest versions
+## The newest versions under \`deep\`
 
 The row etcd-3.7.4-watch above also belongs here.
 

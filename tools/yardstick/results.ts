@@ -1,9 +1,9 @@
 // What the yardstick keeps of each run.
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { faultSpans, type Validity } from "../../checker/index.js";
+import { faultSpans, type Validity, type Verdict } from "../../checker/index.js";
 import type { StatusSample } from "../../cluster/index.js";
-import type { FaultEvent } from "../../history/index.js";
+import { fieldOf, type FaultEvent, type HistoryEvent } from "../../history/index.js";
 import {
   jsonLines,
   readJsonLines,
@@ -11,8 +11,10 @@ import {
   readStoredVerdict,
   runDirectoryAt,
   storedNodes,
+  type RunDirectory,
 } from "../../run/index.js";
 import type { Row } from "./rows.js";
+import type { Evidence } from "./symptoms.js";
 
 export interface Outcome {
   /** Null if somebody else's program crashed or stopped serving, if its files were damaged, or if the run gave no verdict. */
@@ -31,11 +33,23 @@ export interface Outcome {
   readonly strikes: number;
 }
 
-export interface Result extends Outcome {
-  readonly row: string;
+export interface Circumstances {
   readonly date: string;
   readonly machine: string;
+  /** The most yardsticks that ran beside this one, and the machine's mean load average. Older results lack both. */
+  readonly beside?: number;
+  readonly load?: number;
 }
+
+export interface Result extends Outcome, Circumstances {
+  readonly row: string;
+  /** Only a run of `--again` has this: when that command began. */
+  readonly again?: string;
+}
+
+/** Whether a run showed the row's bug in time. */
+export const isFind = ({ bug }: Row, { isTheBug, foundAfterS }: Outcome): boolean =>
+  isTheBug && (foundAfterS ?? Infinity) <= (bug?.withinS ?? 0);
 
 const file = new URL("results.jsonl", import.meta.url).pathname;
 
@@ -68,23 +82,45 @@ export const noVerdict: Outcome = {
   strikes: 0,
 };
 
+const firstViolationNs = ({ violations }: Verdict): number =>
+  Math.min(...violations.map(({ timeNs }) => timeNs ?? Infinity));
+
+/** Reads what a run with a violation has left. */
+export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence {
+  const events = readJsonLines(directory.faultsFile) as readonly FaultEvent[];
+  const faults = faultSpans(events).flatMap(({ fault, requested }) =>
+    requested !== null && requested < firstViolationNs(verdict)
+      ? (events.findLast((event) => event.fault === fault) ?? [])
+      : [],
+  );
+  const nodes = storedNodes(directory).map((name) => ({
+    name,
+    log: readFileSync(join(directory.path, "nodes", name, "log.txt"), "utf8"),
+    samples: readJsonLines(join(directory.path, "nodes", name, "status.jsonl")) as readonly StatusSample[],
+  }));
+  const history = readJsonLines(directory.historyFile) as readonly HistoryEvent[];
+  return {
+    verdict,
+    faults,
+    nodes,
+    replaced: history.flatMap((event) => {
+      const node = event.type === "node" && event.what === "leader-change" ? fieldOf(event.detail, "from") : null;
+      return event.type === "node" && typeof node === "string" && node !== event.node
+        ? { node, timeNs: event.time }
+        : [];
+    }),
+    askedNodes: history.flatMap((event) => (event.type === "invoke" ? [event.node] : [])),
+  };
+}
+
 /** Reads a stored run of a row. Throws DamagedFile. */
 export function outcomeOf({ bug, table }: Row, path: string): Outcome {
   const directory = runDirectoryAt(path);
   const verdict = readStoredVerdict(directory);
   const { valid, violations, unknown, counts, checkers } = verdict;
   const events = readJsonLines(directory.faultsFile) as readonly FaultEvent[];
-  const spans = faultSpans(events);
-  const foundNs = Math.min(...violations.map(({ timeNs }) => timeNs ?? Infinity));
-  const faults = spans.flatMap(({ fault, requested }) =>
-    requested !== null && requested < foundNs ? (events.findLast((event) => event.fault === fault) ?? []) : [],
-  );
-  const nodes = storedNodes(directory).map((name) => ({
-    name,
-    log: readFileSync(join(path, "nodes", name, "log.txt"), "utf8"),
-    samples: readJsonLines(join(path, "nodes", name, "status.jsonl")) as readonly StatusSample[],
-  }));
-  const isTheBug = valid === false && (bug?.symptom.isReproduced({ verdict, faults, nodes }) ?? false);
+  const [spans, foundNs] = [faultSpans(events), firstViolationNs(verdict)];
+  const isTheBug = valid === false && (bug?.symptom.isReproduced(evidenceOf(directory, verdict)) ?? false);
   const classes = [...new Set(violations.map((one) => one.class))];
   const hasStopped =
     // A damaged or removed node may end without any violation.

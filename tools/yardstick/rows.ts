@@ -1,4 +1,4 @@
-// The rows of the yardstick: published bugs, their fixed versions, our store, and long runs.
+// The rows of the yardstick that are single runs: published bugs, their fixed versions, our store, and long runs.
 import * as symptoms from "./symptoms.js";
 
 export interface Row {
@@ -63,11 +63,6 @@ const bugs: readonly Row[] = [
   ofWatches(18089, "3.5.15", symptoms.deleteCompactedAway),
   bug("nats-4319", "2.9.20", "2.9.21", "nats-io/nats-server/pull/4319", symptoms.twoUpdates),
   bug("nats-6888", "2.10.22", "2.10.23", "nats-io/nats-server/issues/6888", symptoms.streamGone),
-  {
-    ...bug("nats-7545", "2.12.1", null, "nats-io/nats-server/issues/7545", symptoms.lostWithMembers, 300),
-    nemesis: "members",
-    flags: "--nodes 5 --workload log --set sync_interval=always --rate 100 --time-limit 5m",
-  },
   bug("zookeeper-4643", "3.8.0", "3.9.4", "apache/zookeeper/pull/2028", symptoms.epochBeforeLog),
   bug("patroni-2689", "3.0.2", "3.0.3", "patroni/patroni/pull/2689", symptoms.leadTakenBack, 360),
   {
@@ -75,12 +70,6 @@ const bugs: readonly Row[] = [
     nemesis: "damage",
     // In a stream of one file, damage only costs a replica its end.
     flags: "--nodes 5 --workload log --set padding=16384 --time-limit 2m",
-  },
-  {
-    ...bug("nats-7556", "2.12.1", null, "nats-io/nats-server/issues/7556", symptoms.orphanedStream, 300),
-    nemesis: "damage",
-    // The other bug would end the run first.
-    flags: "--nodes 5 --workload log --time-limit 5m --on-violation continue",
   },
 ];
 

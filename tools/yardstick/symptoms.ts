@@ -7,7 +7,11 @@ import { fieldOf, type FaultEvent } from "../../history/index.js";
 export interface Evidence {
   readonly verdict: Pick<Verdict, "violations" | "errors">;
   /** The last event of each fault that began before the first violation. */
-  readonly faults: readonly Pick<FaultEvent, "kind" | "spec" | "targets">[];
+  readonly faults: readonly Pick<FaultEvent, "kind" | "spec" | "targets" | "time">[];
+  /** Each leader that was replaced, and when Minos saw its successor. */
+  readonly replaced: readonly { readonly node: string; readonly timeNs: number }[];
+  /** The node of each operation, by its index. */
+  readonly askedNodes: readonly (string | null)[];
   readonly nodes: readonly {
     readonly name: string;
     readonly log: string;
@@ -102,14 +106,6 @@ export const streamGone: Symptom = {
     verdict.violations.some((one) => one.class === "unavailable" && one.sentence.includes("stream not found")),
 };
 
-export const lostWithMembers: Symptom = {
-  description:
-    "an acknowledged record is lost, or another takes its offset, within two faults of the removal of a server",
-  isReproduced: (seen) =>
-    has(seen, /^(?:lost write|duplicate offset)$/) &&
-    seen.faults.slice(-2).some(({ kind }) => kind.startsWith("member-")),
-};
-
 export const epochBeforeLog: Symptom = {
   description:
     "a follower dies while it catches up, another server then truncates its log, and committed writes are lost",
@@ -142,9 +138,137 @@ export const lostWithBlock: Symptom = {
     has(seen, loss) && damagedIn(seen, ".blk").length > 0 && !logs(seen, /Detected orphaned stream/),
 };
 
-export const orphanedStream: Symptom = {
-  description: "a server reports a corrupt snapshot and deletes a stream as orphaned; records or the service are lost",
+type Violation = Verdict["violations"][number];
+
+/** A replaced leader does its harm within this time. Minos may see its successor a moment after the harm. */
+const afterChangeNs = { min: -2e9, max: 15e9 };
+
+/** The leaders that were replaced shortly before a violation. */
+const replacedBefore = ({ replaced }: Evidence, { timeNs }: Violation): readonly string[] =>
+  replaced.flatMap((one) => {
+    const sinceNs = (timeNs ?? NaN) - one.timeNs;
+    return sinceNs >= afterChangeNs.min && sinceNs <= afterChangeNs.max ? one.node : [];
+  });
+
+/** Whether a fault of such a kind affected the node, or one of its links, shortly before a violation. */
+const hadFault = ({ faults }: Evidence, kinds: RegExp, node: string, { timeNs }: Violation): boolean =>
+  faults.some(
+    ({ kind, targets, time }) =>
+      kinds.test(kind) &&
+      targets.some((target) => target.split(">").includes(node)) &&
+      time >= (timeNs ?? NaN) - afterChangeNs.max,
+  );
+
+/** The stale reads of a run in which nothing else is wrong. A replica that has lost data shows other violations too. */
+const onlyStaleReads = ({ verdict: { violations } }: Evidence): readonly Violation[] =>
+  violations.every((one) => one.class === "stale read") ? violations : [];
+
+/** The node that gave the wrong answer. A read that is not in the history is known only by its sentence. */
+const readerOf = ({ askedNodes }: Evidence, { culprit, sentence }: Violation): string | undefined =>
+  culprit === undefined ? /^\w+/.exec(sentence)?.[0] : (askedNodes[culprit] ?? undefined);
+
+export const readConfirmedLate: Symptom = {
+  description:
+    "a read is stale and nothing is lost; a leader that stood still or had faulty links was just replaced, and a member has repeated a request for a read index",
   isReproduced: (seen) =>
-    has(seen, /^(?:lost write|unavailable)$/) &&
-    seen.nodes.some(({ log }) => /Snapshot corrupt[^]*Detected orphaned stream/.test(log)),
+    logs(seen, /waiting for ReadIndex response took too long, retrying/) &&
+    onlyStaleReads(seen).some((one) =>
+      replacedBefore(seen, one).some((node) =>
+        hadFault(seen, /pause|slow-call|partition|latency|late-answers/, node, one),
+      ),
+    ),
+};
+
+export const readAtCutOffLeader: Symptom = {
+  description: "a leader with faulty links has just been replaced and answers with a stale value, and nothing is lost",
+  isReproduced: (seen) =>
+    onlyStaleReads(seen).some((one) =>
+      replacedBefore(seen, one).some(
+        (node) => node === readerOf(seen, one) && hadFault(seen, /partition|latency|late-answers/, node, one),
+      ),
+    ),
+};
+
+const hasDamage = (seen: Evidence): boolean =>
+  has(seen, loss) || has(seen, /^(?:replica divergence|duplicate id|duplicate offset)$/);
+
+/** A zxid has the epoch in its upper half. A follower that has just joined expects 0x1, and each epoch begins at 1. */
+const hasGap = ({ log }: Node): boolean =>
+  [...log.matchAll(/Got zxid (0x\w+) expected (0x\w+)/g)].some(([, got = "0", expected = "0"]) => {
+    const [zxid, next] = [BigInt(got), BigInt(expected)];
+    return next >> 32n > 0n && zxid > next && BigInt.asUintN(32, zxid) > 1n;
+  });
+
+export const gapPassedOn: Symptom = {
+  description:
+    "a server gets transactions with a gap from its leader, and committed writes are missing; no file call has failed, and no power was cut",
+  isReproduced: (seen) =>
+    hasDamage(seen) &&
+    seen.nodes.some(hasGap) &&
+    // ZOOKEEPER-4882 leaves a gap too, after a failed write.
+    !seen.faults.some(
+      ({ kind, spec }) =>
+        kind === "power-cut" ||
+        fieldOf(spec, "power_cut") === true ||
+        ["EIO", "ENOSPC"].some((how) => how === fieldOf(spec, "how")),
+    ),
+};
+
+export const deleteLostInRestart: Symptom = {
+  description:
+    "a watcher misses a delete at the compacted revision, on a member that has rebuilt its index after a compaction",
+  isReproduced: (seen) =>
+    deleteCompactedAway.isReproduced({
+      ...seen,
+      nodes: seen.nodes.filter(({ log }) => /restored last compact revision|resume scheduled compaction/.test(log)),
+    }),
+};
+
+export const revokedByOldLeader: Symptom = {
+  description: "a renewed lease ends early, just after a leader was replaced during a slow file call",
+  isReproduced: (seen) =>
+    seen.verdict.violations.some(
+      (one) =>
+        one.class === "lease ended early" &&
+        replacedBefore(seen, one).some((node) => hadFault(seen, /^slow-call$/, node, one)),
+    ),
+};
+
+export const eventBeforeStart: Symptom = {
+  description: "a watcher gets an event from before its start, on a member that has got a snapshot",
+  isReproduced: (seen) => watchers(seen, "early event").some(({ log }) => log.includes('"applied snapshot"')),
+};
+
+/** NATS has other bugs, and documented losses, that need the death of a server. */
+const hadDeath = ({ faults }: Evidence): boolean =>
+  faults.some(({ kind }) => /kill|crash-point|power-cut|member-/.test(kind));
+const acknowledgedLoss = /^(?:lost write|forked CAS|duplicate id|duplicate offset|revision conflict)$/;
+
+export const committedTruncated: Symptom = {
+  description: "an acknowledged write is lost after at least three changes of the leader, and no server has died",
+  isReproduced: (seen) => has(seen, acknowledgedLoss) && seen.replaced.length >= 3 && !hadDeath(seen),
+};
+
+export const partialCatchUp: Symptom = {
+  description:
+    'a server logs "last sequence mismatch", and its replica differs, though no acknowledged write is lost and no server has died',
+  isReproduced: (seen) =>
+    has(seen, /^(?:replica divergence|stale read|missed event)$/) &&
+    !has(seen, acknowledgedLoss) &&
+    logs(seen, /last sequence mismatch/) &&
+    !hadDeath(seen),
+};
+
+export const lockTakenBack: Symptom = {
+  description:
+    "a primary whose Patroni stood still takes the lock again after another node was promoted; commits are lost, or no standby can follow",
+  isReproduced: (seen) =>
+    (hasDamage(seen) || has(seen, /^unavailable$/)) &&
+    seen.nodes.some(
+      ({ name, log }) =>
+        // Patroni logs this only if its PostgreSQL is a primary already.
+        log.includes("acquired session lock as a leader") &&
+        seen.faults.some(({ kind, targets }) => kind.startsWith("pause") && targets.includes(name)) &&
+        seen.nodes.some((other) => other.name !== name && other.log.includes("promoted self to leader")),
+    ),
 };

@@ -1,0 +1,102 @@
+// The sections of docs/yardstick.md about hunts. A row appears in a table once it has a result.
+import { table } from "../table.js";
+import { huntRows, type HuntRow } from "./hunt-rows.js";
+import type { HuntResult } from "./hunts.js";
+import type { Circumstances } from "./results.js";
+
+type Counts = HuntResult["finds"];
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+const unknownIn = (hunts: readonly HuntResult[]): number => sum(hunts.flatMap(({ unknown }) => Object.values(unknown)));
+
+/** `2 crash; 1 lost write`, over all these hunts. */
+function counted(all: readonly Counts[]): string {
+  const labels = [...new Set(all.flatMap(Object.keys))];
+  return labels.map((label) => `${sum(all.map((counts) => counts[label] ?? 0))} ${label}`).join("; ") || "–";
+}
+
+/** Marks a time that was measured beside another yardstick. */
+export const markOf = ({ beside = 0 }: Circumstances): string => (beside > 0 ? "†" : "");
+
+/** The measured rows of a table, each with its hunts. */
+function measured(which: HuntRow["table"], results: readonly HuntResult[]) {
+  return huntRows.flatMap((row) => {
+    const hunts = results.filter((one) => one.row === row.name);
+    const finds = hunts.filter(({ foundAfterS }) => foundAfterS !== null);
+    return row.table === which && hunts.length > 0 ? { ...row, hunts, finds } : [];
+  });
+}
+
+/** How many published bugs hunts have looked for, and how many they have found. */
+export function huntedBugs(results: readonly HuntResult[]): { readonly tried: number; readonly found: number } {
+  const rows = measured("hunted", results);
+  return { tried: rows.length, found: rows.filter(({ finds }) => finds.length > 0).length };
+}
+
+const tableOrNothing = (head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
+  rows.length === 0 ? [] : [table(head, rows)];
+
+function ofBugs(which: HuntRow["table"], results: readonly HuntResult[]): readonly string[] {
+  const rows = measured(which, results);
+  const cells = rows.map(({ name, options, bug, hunts, finds }) => [
+    bug?.report == null ? name : `[${name}](${bug.report})`,
+    `\`${options}\``,
+    `${finds.length} of ${hunts.length}`,
+    finds.map((one) => `${one.foundAfterS} s${markOf(one)}`).join(", ") || "–",
+    String(sum(hunts.map(({ runs }) => runs))),
+    String(unknownIn(hunts)),
+    counted(hunts.map((one) => one.finds)),
+  ]);
+  const missed = rows.flatMap(({ name, bug, finds }) =>
+    finds.length > 0
+      ? []
+      : `- ${name} was not found. ${bug?.missing ?? "We have not established what the search lacks."}`,
+  );
+  const symptoms = huntRows.flatMap(({ name, table: own, bug }) =>
+    own === which && bug !== undefined ? [[name, bug.symptom.description]] : [],
+  );
+  return [
+    ...tableOrNothing(
+      ["bug", "options of `minos hunt`", "found in hunts", "after", "runs", "unknown", "other finds"],
+      cells,
+    ),
+    ...(missed.length === 0 ? [] : [missed.join("\n")]),
+    table(["bug", "the symptom that counts as a find"], symptoms),
+  ];
+}
+
+function ofSystems(results: readonly HuntResult[]): readonly string[] {
+  const newest = measured("newest", results);
+  const cells = [...newest, ...measured("store-hunt", results)].map(({ options, hunts }) => [
+    `\`${options}\``,
+    `${(sum(hunts.map(({ seconds }) => seconds)) / 60).toFixed(1)}${hunts.map(markOf).find(Boolean) ?? ""}`,
+    String(sum(hunts.map(({ runs }) => runs))),
+    String(sum(hunts.map(({ valid }) => valid))),
+    counted(hunts.map(({ unknown }) => unknown)),
+    counted(hunts.map(({ finds }) => finds)),
+  ]);
+  if (cells.length === 0) return [];
+  const all = newest.flatMap(({ hunts }) => hunts);
+  return [
+    "## Hunts in the newest versions, and in our store",
+    "Each system has the newest version that we could install, and the settings that promise most. " +
+      `Of their ${sum(all.map(({ runs }) => runs))} runs, ${unknownIn(all)} are unknown.`,
+    table(["options of `minos hunt`", "minutes", "runs", "valid", "unknown", "violations"], cells),
+  ];
+}
+
+export function huntSections(results: readonly HuntResult[]): string {
+  return [
+    "## Published bugs that hunts find",
+    `We knew these bugs when we built the search, so they do not show how often it finds others. The earlier \`deep\` found 11 of the 11 bugs
+that it was built for, but only 1 of these 8, for which it was not built (etcd-19179).`,
+    `Each hunt has a fresh results folder and no hint, and lasts up to ten minutes. The yardstick ends it when a run shows the
+bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
+    ...ofBugs("hunted", results),
+    "## A stale read in Apache Ratis",
+    `We have found no public report of this bug of Ratis 3.3.0. It was first found by reading Ratis' source, and not by Minos, and we knew it
+when we built the search. [Our node](../test/ratis) keeps registers in Ratis, and reads them with the option \`LINEARIZABLE\`; \`sh test/ratis/install.sh\` builds it.`,
+    ...ofBugs("unreported", results),
+    ...ofSystems(results),
+  ].join("\n\n");
+}

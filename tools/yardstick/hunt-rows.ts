@@ -1,0 +1,67 @@
+// The rows that are hunts: bugs that `deep` was not built for, the newest version of each system, and our store.
+import * as symptoms from "./symptoms.js";
+
+export interface HuntRow {
+  readonly name: string;
+  readonly table: "hunted" | "unreported" | "newest" | "store-hunt";
+  /** All options of `minos hunt` but the results folder. */
+  readonly options: string;
+  readonly hunts: number;
+  readonly bug?: {
+    /** Null if we have found no public report. */
+    readonly report: string | null;
+    readonly symptom: symptoms.Symptom;
+    /** What the search lacks to reach it. The page shows this while no hunt has found it. */
+    readonly missing?: string;
+  };
+}
+
+function hunted(name: string, version: string, report: string, symptom: symptoms.Symptom, hunts = 1): HuntRow {
+  const options = `--system ${name.split("-")[0]} --system-version ${version}`;
+  const bug = {
+    report: `https://github.com/${report}`,
+    symptom,
+    ...(name in missing && { missing: missing[name] ?? "" }),
+  };
+  return { name, table: "hunted", options, hunts, bug };
+}
+
+/** For each bug that no hunt has found: a sentence on what the search lacks. */
+const missing: Readonly<Record<string, string>> = {};
+
+/** The newest version that we could install, and the settings that promise most. */
+const newest: readonly (readonly [system: string, version: string, settings?: string])[] = [
+  ["etcd", "3.7.4"],
+  ["galera", "10.11.19", "innodb_snapshot_isolation=on"],
+  ["kafka", "4.4.0", "flush=always"],
+  ["mongodb", "8.3.7"],
+  ["nats", "2.15.3", "sync_interval=always"],
+  ["patroni", "3.0.2"],
+  ["postgresql", "15.18"],
+  ["rabbitmq", "3.10.8"],
+  ["redis", "7.0.15", "wait=1,appendfsync=always"],
+  ["zookeeper", "3.9.6"],
+];
+
+export const huntRows: readonly HuntRow[] = [
+  hunted("etcd-20418", "3.5.16", "etcd-io/etcd/issues/20418", symptoms.readConfirmedLate, 3),
+  hunted("zookeeper-4925", "3.9.3", "apache/zookeeper/pull/2254", symptoms.gapPassedOn, 3),
+  hunted("etcd-19179", "3.5.16", "etcd-io/etcd/issues/19179", symptoms.deleteLostInRestart),
+  hunted("etcd-15247", "3.4.23", "etcd-io/etcd/issues/15247", symptoms.revokedByOldLeader),
+  hunted("etcd-20221", "3.5.16", "etcd-io/etcd/issues/20221", symptoms.eventBeforeStart),
+  hunted("nats-6944", "2.11.4", "nats-io/nats-server/pull/6944", symptoms.committedTruncated),
+  hunted("nats-6943", "2.11.4", "nats-io/nats-server/pull/6943", symptoms.partialCatchUp),
+  hunted("patroni-2787", "3.0.4", "patroni/patroni/pull/2787", symptoms.lockTakenBack),
+  {
+    name: "ratis",
+    table: "unreported",
+    options: "--system ./test/ratis/system.mjs",
+    hunts: 3,
+    bug: { report: null, symptom: symptoms.readAtCutOffLeader },
+  },
+  ...newest.map(([system, version, settings]): HuntRow => {
+    const options = `--system ${system} --system-version ${version}${settings === undefined ? "" : ` --set ${settings}`}`;
+    return { name: `${system}-hunt`, table: "newest", options, hunts: 1 };
+  }),
+  { name: "store-hunt", table: "store-hunt", options: "--on local", hunts: 1 },
+];

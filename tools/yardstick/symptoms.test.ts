@@ -1,0 +1,95 @@
+// Each bug of the hunts has a made-up run as its report describes it. Each symptom must accept its own run and no other.
+import { expect, test } from "vitest";
+import { systemViolation, type Violation } from "../../checker/index.js";
+import type { JsonValue } from "../../history/index.js";
+import { huntRows } from "./hunt-rows.js";
+import type { Evidence } from "./symptoms.js";
+
+const violation = (name: string, more: Partial<Violation> = {}): Violation => ({
+  ...systemViolation(name, "checker", "shape", 60e9, "A sentence."),
+  ...more,
+});
+const fault = (kind: string, target: string, spec: JsonValue = {}) => ({ kind, targets: [target], spec, time: 59e9 });
+const replaced = [{ node: "n1", timeNs: 58e9 }];
+
+function runWith(one: Violation, logs: readonly string[], more: Partial<Evidence> = {}): Evidence {
+  const nodes = ["n1", "n2"].map((name, at) => ({ name, log: logs[at] ?? "", samples: [] }));
+  return {
+    verdict: { violations: [one], errors: [] },
+    nodes,
+    faults: [],
+    replaced: [],
+    askedNodes: ["n1", "n2"],
+    ...more,
+  };
+}
+
+function ofWatcher(name: string): Violation {
+  const rows = [{ label: "a watcher on n1", cells: [{ title: "revision 7", text: "delete e1" }] }];
+  return violation(name, { sideBySide: { rows } as unknown as NonNullable<Violation["sideBySide"]> });
+}
+
+const staleAt = (culprit: number): Violation => violation("stale read", { culprit });
+const retry = "waiting for ReadIndex response took too long, retrying";
+const gap = "Got zxid 0x200000090 expected 0x200000010";
+const compacted = '"compact-revision":7}';
+
+const runs = {
+  "etcd-20418": runWith(staleAt(0), ["", retry], { replaced, faults: [fault("pause", "n1")] }),
+  "zookeeper-4925": runWith(violation("lost write"), [gap]),
+  "etcd-19179": runWith(ofWatcher("missed event"), [`restored last compact revision ${compacted}`]),
+  "etcd-15247": runWith(violation("lease ended early"), [], { replaced, faults: [fault("slow-call", "n1")] }),
+  "etcd-20221": runWith(ofWatcher("early event"), ['"applied snapshot"']),
+  "nats-6944": runWith(violation("lost write"), ["last sequence mismatch"], {
+    replaced: [...replaced, ...replaced, ...replaced],
+  }),
+  "nats-6943": runWith(violation("replica divergence"), ["last sequence mismatch"]),
+  "patroni-2787": runWith(
+    violation("incompatible orders"),
+    ["acquired session lock as a leader", "promoted self to leader"],
+    {
+      faults: [fault("pause-program", "n1")],
+    },
+  ),
+  ratis: runWith(staleAt(0), [], { replaced, faults: [fault("partition", "n1>n2")] }),
+};
+
+const bugsIn = (run: Evidence): readonly string[] =>
+  huntRows.flatMap(({ name, bug }) => (bug?.symptom.isReproduced(run) === true ? name : []));
+
+test("each bug of the hunts is told from all others", () => {
+  const names = huntRows.flatMap(({ name, bug }) => (bug === undefined ? [] : name));
+  expect(Object.values(runs).map(bugsIn)).toEqual(names.map((name) => [name]));
+});
+
+test.each<readonly [string, Evidence]>([
+  [
+    "a stale read long after a change of the leader",
+    { ...runs["etcd-20418"], replaced: [{ node: "n1", timeNs: 9e9 }] },
+  ],
+  ["a stale read after a kill", { ...runs["etcd-20418"], faults: [fault("kill", "n1")] }],
+  [
+    "a stale read beside a loss",
+    { ...runs.ratis, verdict: { violations: [staleAt(0), violation("lost write")], errors: [] } },
+  ],
+  [
+    "a stale read at another node than the old leader",
+    { ...runs.ratis, verdict: { violations: [staleAt(1)], errors: [] } },
+  ],
+  [
+    "a loss in which followers only join or begin an epoch",
+    runWith(violation("lost write"), [
+      "Got zxid 0x200000090 expected 0x1",
+      "Got zxid 0x300000001 expected 0x200000091",
+    ]),
+  ],
+  ["a gap after a failed write", { ...runs["zookeeper-4925"], faults: [fault("crash-point", "n1", { how: "EIO" })] }],
+  ["a gap that only ends a server", runWith(violation("crash"), [gap])],
+  ["a missed delete without a restart", runWith(ofWatcher("missed event"), [compacted])],
+  ["a lease that ends during a slow call of a follower", { ...runs["etcd-15247"], faults: [fault("slow-call", "n2")] }],
+  ["a watcher that goes back after a snapshot", runWith(ofWatcher("watch goes back"), ['"applied snapshot"'])],
+  ["a loss after a kill", { ...runs["nats-6944"], faults: [fault("kill", "n1")] }],
+  ["a lock that is taken back without a pause", { ...runs["patroni-2787"], faults: [] }],
+])("%s is none of them", (_, run) => {
+  expect(bugsIn(run)).toEqual([]);
+});
