@@ -288,6 +288,8 @@ export interface System extends Upgradable {
   readonly damagePromise?: Pick<DocumentedWeakness, "sentence" | "source">;
   /** With its settings, it promises that a power cut loses no acknowledged write. Default: false (`deep` cuts no power). */
   readonly claimsDurability?: boolean;
+  /** `put` stores any text of this many bytes. Paced runs then write values of many sizes. Default: only integers. */
+  readonly maxValueBytes?: number | undefined;
   /** What an administrator may ask of a running node, by name. The fault `operation` does that. */
   readonly adminActions?: Readonly<Record<string, AdminAction>>;
   /**

@@ -40,6 +40,7 @@ import { StatusWatch } from "./status-watch.js";
 import type { PreparedTest } from "./test.js";
 import { watchSnapshots } from "./thresholds/snapshots.js";
 import { watchPrefix } from "./watch-prefix.js";
+import type { WrittenOnce } from "./written-once/written-once.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   readonly signal: AbortSignal;
@@ -74,6 +75,7 @@ export class Execution {
   #heal: HealReport | null = null;
   #divergence: Checker | undefined;
   #seenLive: Violation | null = null;
+  #writtenOnce: WrittenOnce | undefined;
   #countSnapshots: ReturnType<typeof watchSnapshots> | null = null;
 
   constructor(
@@ -146,6 +148,7 @@ export class Execution {
       groups: this.#watch.groups(),
       samples: this.#watch.samples,
       workload: this.#run,
+      writtenOnce: this.#writtenOnce,
       decisions: this.#decisions,
       /** Only a run with thresholds counts them. */
       snapshots: await this.#countSnapshots?.(),
@@ -221,13 +224,18 @@ export class Execution {
     const [recording, runtime, freeze] = [this.#recording, this.#runtime, this.#freeze];
     const groups = this.#watch.groups();
     this.#run = createLoad(this.input, groups, recording.note);
-    const { run, pace } = pacing(this.input, this.#run, {
+    const { run, pace, writtenOnce } = pacing(this.input, this.#run, {
       leaders: this.#watch,
       runtime: freeze ?? runtime,
       recorder,
       recording,
       isViolated: () => this.#seenLive !== null,
+      driver,
+      firstThread: plan.concurrency + this.#readers,
+      writesRest: (): boolean => loop.clients.writesRest,
+      onViolation: (seen) => this.input.live !== false && this.#sawViolation(seen, driver),
     });
+    this.#writtenOnce = writtenOnce;
     const loop = new RunLoop({
       driver: system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
@@ -262,7 +270,9 @@ export class Execution {
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
       ...(freeze === null ? {} : { faultsOver: () => freeze.done() }),
       healed: (report) => this.#healed((this.#heal = report)),
+      writtenOnce,
     }).finally(() => {
+      writtenOnce?.over.abort();
       stopProgress();
       stopChecks?.();
     });
@@ -313,6 +323,7 @@ export class Execution {
   }
 
   #sawViolation(seen: Violation, driver: Driver): void {
+    if (this.#seenLive !== null) return;
     const { key, sentence } = (this.#seenLive = seen);
     this.#recording.note(`a violation was seen: ${sentence}`);
     this.#recording.record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });

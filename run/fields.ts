@@ -33,6 +33,7 @@ const systemSchema = {
   ...optional(method, "setUp", "digest", "decisions", "clientsAt", "wrapDriver", "deterministic"),
   ...optional(method, "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
+  ...optional(v.number("expected a number"), "maxValueBytes"),
   ...optional(anything, "checker"),
 } satisfies SchemaOf<System>;
 

@@ -22,6 +22,7 @@ export interface PhasesOptions {
   readonly run: WorkloadRun;
   /** Runs additional clients until the signal aborts. */
   readonly background?: (signal: AbortSignal) => Promise<void>;
+  readonly writtenOnce?: { readFinally(signal: AbortSignal): Promise<void> } | undefined;
   readonly nemesis: Executor;
   /** The clock that stamps events. */
   readonly nowNs: () => number;
@@ -51,7 +52,7 @@ const defaultAfterReturnMs = 10_000;
  * refusing nodes, and whether all replicas caught up.
  */
 export async function performPhases(options: PhasesOptions) {
-  const { recorder, recording, run, groups, statusOf, nowNs, interrupted } = options;
+  const { recorder, recording, run, groups, statusOf, nowNs, interrupted, writtenOnce } = options;
   const settling = new Settling({
     nodes: options.nodes,
     groups,
@@ -69,7 +70,7 @@ export async function performPhases(options: PhasesOptions) {
   // After a violation, the final reads still show which conflicting value survived.
   if (recording.brokenOff !== null || recording.decided.signal.aborted) return null;
   recording.record({ type: "phase", phase: "final-read" });
-  const silent = await readFinally(options, refused, corrupt);
+  const [silent] = await Promise.all([readFinally(options, refused, corrupt), writtenOnce?.readFinally(interrupted)]);
   const left = groups().map(({ group, members }) => ({
     group,
     members: members.filter((member) => !refused.has(member) && !silent.has(member)),

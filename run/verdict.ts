@@ -1,7 +1,7 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
 import { answersOfDownNodes, judge, showsWhomClientsReach, type JudgeInput, type Verdict } from "../checker/index.js";
 import type { History } from "../history/index.js";
-import { damageChecker } from "../nemesis/index.js";
+import { damageChecker, timingOf } from "../nemesis/index.js";
 import { signaturesOf } from "../workloads/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
@@ -11,16 +11,19 @@ import { servingIn } from "./prepare.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import type { PreparedTest } from "./test.js";
 import { snapshotFigures } from "./thresholds/snapshots.js";
+import { entriesOfStatuses } from "./not-tested/entries.js";
 import { testedIn } from "./not-tested/list.js";
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
-  const { plan, system } = test;
+  const { plan, system, workload } = test;
   const { samples, snapshots, untriedPoints } = run;
   const events = history.others;
   const faults = effectiveFaults(events);
   const reach = reachOf(test);
   const isVirtual = test.on.isVirtual === true;
+  // Logs and keys that retire keep their damage until the final reads.
+  const needsWrittenOnce = timingOf(plan.nemesis) === "paced" && !(workload.createsKeys ?? workload.hasOwnFinalReads);
   const { tested, notTested, unknown } = testedIn({
     history,
     system,
@@ -32,6 +35,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     samples,
     snapshots,
     untriedPoints,
+    further: run.writtenOnce?.notTested ?? (needsWrittenOnce ? [entriesOfStatuses.noWrittenOnce] : []),
     mayMissNodes: !isVirtual && !showsWhomClientsReach(history, reach, servingIn(test).answering),
     isVirtual,
     isOpaque: test.subject?.hasStatus === false,
@@ -49,6 +53,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
       system.checker,
       ...run.checkers,
       damageChecker(system, events),
+      run.writtenOnce?.evidence,
       snapshots && snapshotFigures(snapshots),
       witness,
     ],

@@ -108,7 +108,7 @@ export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
   },
 };
 
-/** The statuses, the logs or the history of a run decide which of these it lists. */
+/** The statuses, the logs or the reads of a run decide which of these it lists. */
 export const entriesOfStatuses = {
   replicas: {
     id: "lagging-replicas",
@@ -164,4 +164,11 @@ export const entriesOfStatuses = {
     id: "snapshot-transfer",
     sentence: "Catching up from another node's snapshot may not have been tested.",
   },
+  noWrittenOnce: {
+    id: "skipped-writes",
+    topic: "writes that a replica skips",
+    sentence: "No key could be written only once, so a later write may have hidden one that a replica skipped.",
+  },
+  unread: { id: "skipped-writes", sentence: "Some node did not answer all reads of the keys that were written once." },
+  sizes: { id: "large-values", sentence: "Large values were not tested: nothing says that the client can store them." },
 } as const satisfies Record<string, NotTested>;

@@ -18,6 +18,8 @@ export interface Evidence extends WitnessInput {
   readonly snapshots?: SnapshotCounts | undefined;
   /** The crash points that were observed, and got no fault. */
   readonly untriedPoints?: readonly string[];
+  /** What other parts of the run have not tested. */
+  readonly further?: readonly NotTested[];
   /** No fault could show that the clients talk to something else. */
   readonly mayMissNodes?: boolean;
   /** The nodes are programs that Minos sees only from outside. The terminal then shows only what was asked for. */
@@ -39,13 +41,13 @@ export function testedIn(evidence: Evidence) {
   // The terminal shows it only if the faults had to reach a client command, which dials by itself.
   const showsReach = system.clientCommand !== undefined && faults.length > 0;
   const reach = { ...entries.otherCopy, topic: showsReach ? "whether the clients reach these nodes" : undefined };
-  const ofReach = mayMissNodes && !isOpaque ? [reach] : [];
+  const ofRun = [...(mayMissNodes && !isOpaque ? [reach] : []), ...(evidence.further ?? [])];
   const always = Object.entries(entriesWithoutFault).map(([id, { after, topic, sentence }]) => {
     const isShown = after === undefined || tested.some((witness) => witness.id === after);
     return { id, topic: isShown ? topic : undefined, sentence };
   });
   const asked = new Set<string>(["partitions", ...faults.flatMap(testsOf)]);
-  const notTested = [...ofFaults, ...ofWorkload, ...ofReach, ...always, ...notTestedByStatuses(evidence)].map(
+  const notTested = [...ofFaults, ...ofWorkload, ...ofRun, ...always, ...notTestedByStatuses(evidence)].map(
     (entry): NotTested => (isOpaque && !asked.has(entry.id) ? { ...entry, topic: undefined } : entry),
   );
   return { tested, notTested, unknown: whyNothingTested(evidence, witnesses) };

@@ -8,10 +8,11 @@ import { withLoad } from "../listed-load.js";
 import { servingIn, workloadOptionsOf } from "../prepare.js";
 import type { Recording } from "../recording.js";
 import type { PreparedTest } from "../test.js";
+import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "../written-once/written-once.js";
 import { untilLeadersAreFresh, type Leaders } from "./fresh-leaders.js";
 import { PacedLoad } from "./paced-load.js";
 
-interface Surroundings {
+interface Surroundings extends WrittenOnceOptions {
   readonly leaders: Leaders;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly recorder: Pick<Recorder, "subscribe">;
@@ -27,8 +28,8 @@ const generations = 4;
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
-  { leaders, runtime, recorder, recording, isViolated }: Surroundings,
-): { readonly run: WorkloadRun; readonly pace?: Pace } {
+  { leaders, runtime, recorder, recording, isViolated, ...clients }: Surroundings,
+): { readonly run: WorkloadRun; readonly pace?: Pace; readonly writtenOnce?: WrittenOnce | undefined } {
   const { plan, workload } = test;
   if (timingOf(plan.nemesis) !== "paced") return { run };
   const groups = leaders.groups();
@@ -52,9 +53,11 @@ export function pacing(
       recording.record({ type: "runner", what: "not-settled", detail });
     },
   });
+  const writtenOnce = writeOnce(test, { ...clients, runtime });
   const endsAtViolation = plan.on_violation !== "continue";
   recorder.subscribe((event) => {
     load.see(event);
+    writtenOnce?.see(event);
     // Nothing restarts a node that has crashed, so all further waits would only run out.
     if (endsAtViolation && event.type === "node" && event.what === "exited" && isCrash(event))
       queueMicrotask(() => recording.decide(`${event.node} has ended`));
@@ -65,9 +68,10 @@ export function pacing(
     timeLimitMs: plan.time_limit_ms,
     async untilServed(signal) {
       if (!(await load.untilServed(signal))) return false;
+      if (writtenOnce !== undefined) await writtenOnce.sweep(signal);
       await untilLeadersAreFresh(leaders, runtime, signal);
       return goesOn();
     },
   };
-  return { run: withLoad(run, load), pace };
+  return { run: withLoad(run, load), pace, writtenOnce };
 }

@@ -66,6 +66,7 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
     version,
     buildHash: null,
     initialValue: null,
+    maxValueBytes: 2 ** 15,
     filesToCollect: [],
     wipedNodeMayRejoin: false,
     confined: "if-possible",

@@ -67,6 +67,7 @@ export async function storeSystem(
     },
     electsLeaders: true,
     claimsDurability: true,
+    maxValueBytes: 2 ** 15,
     snapshotLines: { taken: /"snapshot-done".*"installed":false/, received: /"snapshot-done".*"installed":true/ },
     repeatsRequests: true,
     reportsClock: true,

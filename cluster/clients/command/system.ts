@@ -23,6 +23,7 @@ export function withClient<Given extends System>(system: Given, described: Descr
     clientCommand: described.command,
     clientsRoute: routes,
     buffered: described.buffered ?? [],
+    maxValueBytes: undefined,
     repeatsRequests: false,
     ...(fixed === null
       ? {}

@@ -1,0 +1,154 @@
+// A load overwrites its keys within moments, and so repairs a replica that has skipped writes. So a paced run also
+// writes keys once, and reads them through each server after each fault. Two more clients of each server do that outside
+// of the history, so that neither a workload's checker nor the test strength depends on these keys.
+import type { NotTested, Violation } from "../../checker/index.js";
+import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index.js";
+import { createRandom, type HistoryEvent, type InvokeEvent, type JsonValue } from "../../history/index.js";
+import { entriesOfStatuses as entries } from "../not-tested/entries.js";
+import { keysChanged } from "../not-tested/operations.js";
+import { servingIn } from "../prepare.js";
+import type { PreparedTest } from "../test.js";
+import { Evidence, type Written } from "./evidence.js";
+
+export interface WrittenOnceOptions {
+  readonly driver: Pick<Driver, "now" | "invoke" | "retire">;
+  readonly runtime: Pick<Runtime, "delay">;
+  /** The run uses no thread from this one on. */
+  readonly firstThread: number;
+  readonly writesRest: () => boolean;
+  readonly onViolation: (violation: Violation) => void;
+}
+
+/** Nobody waits for a follower that refuses, or for a removed member, until it answers again. */
+type Client = { node: NodeName; thread: number; unread: Set<Written>; isWriteDue?: boolean; isAwaited: boolean };
+
+/** One key follows so many writes of the load. A gap of 50 entries then holds one, even if the log has reads too. */
+const writesPerKey = 8;
+const [pollMs, retryMs, staleMs] = [10, 100, 1_000];
+/** A sweep reads the new keys, and so many that were read before: a restart loses the newest, and a snapshot any. */
+const afterFault = { newest: 8, older: 16, waitMs: 1_000 };
+const atEnd = { newest: 32, older: 224, waitMs: 5_000 };
+const untimed = { called: () => undefined, returned: () => undefined };
+
+/** Begins to write such keys, unless the run can have none, or its workload does not tell what a `get` promises. */
+export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): WrittenOnce | undefined {
+  const { system, on, workload, plan } = test;
+  const { checker, functions, notTested = {} } = workload;
+  // Further clients would alter a simulated, a wrapped or a scripted run.
+  if (on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined) return undefined;
+  if (!system.functions.includes("get") || !system.functions.includes("put")) return undefined;
+  const mayLag = !["get,put", "get,put,cas"].includes(String(checker.functions));
+  const mayBeStale = "stale-reads" in (typeof notTested === "function" ? notTested(plan.isolation) : notTested);
+  const hasOwnMeaning = checker.model === undefined || functions.includes("get") || functions.includes("put");
+  if (mayLag && (mayBeStale || hasOwnMeaning || system.guaranteesRecovery === false)) return undefined;
+  return new WrittenOnce(test, new Evidence(mayLag, system.initialValue), options);
+}
+
+export class WrittenOnce {
+  readonly #clients: readonly Client[];
+  readonly #keys: Written[] = [];
+  readonly #calls = new Map<number, InvokeEvent>();
+  readonly #counts = { writes: 0, puts: 0, swept: 0 };
+  /** Abort it to send nothing more. */
+  readonly over = new AbortController();
+
+  constructor(
+    private readonly test: PreparedTest,
+    readonly evidence: Evidence,
+    private readonly options: WrittenOnceOptions,
+  ) {
+    const [nodes, first] = [servingIn(test).servers.flatMap((node) => [node, node]), options.firstThread];
+    this.#clients = nodes.map((node, at) => ({ node, thread: first + at, unread: new Set(), isAwaited: true }));
+    for (const client of this.#clients) void this.#work(client);
+  }
+
+  /** Takes each event of the history. A key goes to a server that has just taken a write, because others may hang. */
+  see(event: HistoryEvent): void {
+    if (event.type === "invoke") this.#calls.set(event.process, event);
+    const call = event.type === "ok" && { ...this.#calls.get(event.process), ...event };
+    if (call === false || call.phase !== "load") return;
+    const isWrite = keysChanged({ input: null, ...call }, this.test.workload).length > 0;
+    if (!isWrite || this.#counts.writes++ % writesPerKey !== 0) return;
+    const client = this.#clients.find(({ node, isWriteDue }) => isWriteDue !== true && node === (call.node ?? node));
+    if (client !== undefined) client.isWriteDue = true;
+  }
+
+  /** Begins to read keys through each server, and waits for that a while. Reads that take longer go on afterwards. */
+  async sweep(signal: AbortSignal, { newest, older, waitMs } = afterFault): Promise<void> {
+    const { driver, runtime } = this.options;
+    const from = Math.max(0, this.#counts.swept - newest);
+    const sample = createRandom(this.test.plan.seed, `sweep ${from}`).shuffle(this.#keys.slice(0, from));
+    const wanted = [...this.evidence.missing(), ...this.#keys.slice(from), ...sample.slice(0, older)];
+    this.#counts.swept = this.#keys.length;
+    for (const { thread, unread } of this.#clients)
+      for (const [place, key] of wanted.entries()) if (place % 2 === thread % 2) unread.add(key);
+    const giveUpNs = driver.now() + waitMs * 1e6;
+    while (this.#busy().some(({ isAwaited }) => isAwaited) && driver.now() < giveUpNs && !signal.aborted)
+      await runtime.delay(pollMs, signal);
+    for (const client of this.#busy()) client.isAwaited = false;
+  }
+
+  /** The final reads. They ask again for what a node lacks, to tell a lost write from a stale read. */
+  async readFinally(signal: AbortSignal): Promise<void> {
+    const [{ driver, runtime }, { evidence }] = [this.options, this];
+    evidence.lostFromNs = driver.now() + (evidence.mayLag ? this.test.plan.recovery_bound_ms : staleMs) * 1e6;
+    await this.sweep(signal, atEnd);
+    for (let isLast = false; !isLast && evidence.missing().length > 0 && !signal.aborted;) {
+      await runtime.delay(retryMs, signal);
+      isLast = driver.now() >= evidence.lostFromNs;
+      await this.sweep(signal, { ...atEnd, newest: 0, older: 0 });
+    }
+  }
+
+  get notTested(): readonly NotTested[] {
+    if (this.evidence.shown.size === 0) return [entries.noWrittenOnce];
+    const isRead = this.#busy().length < (servingIn(this.test).onlyLeaderServes ? this.#clients.length - 1 : 1);
+    return [isRead ? [] : entries.unread, this.test.system.maxValueBytes === undefined ? entries.sizes : []].flat();
+  }
+
+  readonly #busy = (): readonly Client[] => this.#clients.filter(({ unread }) => unread.size > 0);
+
+  async #work(client: Client): Promise<void> {
+    const [{ runtime, writesRest }, { signal }] = [this.options, this.over];
+    while (!signal.aborted) {
+      const [written] = client.unread;
+      if (client.isWriteDue === true && !writesRest()) await this.#write(client);
+      else if (written === undefined) await runtime.delay(pollMs, signal);
+      else if (!(await this.#read(client, written))) await runtime.delay(retryMs, signal);
+    }
+  }
+
+  /** An indeterminate write may or may not be there, so nobody reads it. */
+  async #write(client: Client): Promise<void> {
+    const [number, { system, plan }] = [++this.#counts.puts, this.test];
+    const [key, random] = [`once${number}`, createRandom(plan.seed, `size ${number}`)];
+    // Each doubling of the size is equally likely, and nine values of ten are short.
+    const bytes = Math.min(system.maxValueBytes ?? 0, random.chance(0.1) ? 2 ** 16 : 2 ** 8) ** random.unit();
+    const value = system.maxValueBytes === undefined ? number : `v${number}`.padEnd(bytes, `-${number}`);
+    client.isWriteDue = false;
+    const { outcome } = await this.#ask(client, "put", key, value);
+    if (outcome === "ok") this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now() });
+  }
+
+  async #read(client: Client, written: Written): Promise<boolean> {
+    const [{ driver, onViolation }, { clientsRoute, onlyLeaderServes }] = [this.options, servingIn(this.test)];
+    const [callNs, reader] = [driver.now(), clientsRoute ? "The system" : client.node];
+    const { outcome, output } = await this.#ask(client, "get", written.key, null);
+    if (this.over.signal.aborted) return false;
+    client.isAwaited = outcome === "ok" || (client.isAwaited && !onlyLeaderServes);
+    client.unread.delete(written);
+    if (outcome !== "ok") client.unread.add(written);
+    // During the final reads, no load is left to end.
+    else if (!this.evidence.take({ written, reader, callNs, output }) && this.evidence.lostFromNs === Infinity)
+      this.evidence.check({}).violations.slice(0, 1).forEach(onViolation);
+    return outcome === "ok";
+  }
+
+  async #ask({ node, thread }: Client, name: string, key: string, input: JsonValue): Promise<ClientReply> {
+    const [{ driver }, timeoutMs] = [this.options, this.test.plan.operation_timeout_ms];
+    const request = { thread, node, function: name, key, input, timeoutMs };
+    const reply = await new Promise<ClientReply>((done) => driver.invoke(request, { ...untimed, done }));
+    if (reply.outcome === "info") driver.retire(thread);
+    return reply;
+  }
+}
