@@ -13,11 +13,11 @@ export {
   type CampaignFile,
   type PlanFields,
 } from "./many-runs/campaign-file.js";
-export { campaignRunner } from "./many-runs/campaign-runs.js";
+export { argsOfOptions, campaignRunner } from "./many-runs/campaign-runs.js";
 export { estimatedRunMs, placesOf, slowFirst } from "./many-runs/slow-first.js";
 export { BatchFolder, headerFile, parseJobId, recordWorkerError } from "./record/folder.js";
 export { assertNoWorkerRejected } from "./record/refusals.js";
-export { cellOf, cellTitle, isJob, isCanaryRun } from "./record/header.js";
+export { cellFlags, cellOf, cellTitle, isJob, isCanaryRun, isSimulatedHunt } from "./record/header.js";
 export type { CampaignWork, Cell, HuntWork } from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
 export { assertSameBuild, folderToResume, isShardDone, openRuns, timeIsUp } from "./record/session.js";
@@ -39,8 +39,10 @@ export { againOf, bisectOf, unknownShareOfCi, whyOf, type CiResult } from "./rep
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { assertRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, argsOfLoad } from "./hunt/hunt.js";
+export { realHuntOf, type RealHunt } from "./real-hunt/choices.js";
+export { realHuntRunner } from "./real-hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
-export { cellFlags, cellOptions, matrixOf, parseSeeds } from "./many-runs/matrix.js";
+export { cellOptions, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation } from "./batch/parallel.js";
 export { readStatuses, rebuildReport } from "./rebuild-report.js";
 export { realPlan } from "./repro/real-replay.js";

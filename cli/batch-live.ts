@@ -2,7 +2,7 @@
 // line a minute. Programs get a JSON object for each event.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { figuresLine, runsAsked, labelOf, type Labelled, type Tally } from "../campaign/index.js";
+import { figuresLine, isSimulatedHunt, runsAsked, labelOf, type Labelled, type Tally } from "../campaign/index.js";
 import { maskedValue } from "../history/index.js";
 import { exitCodes, makeFolder, UsageError } from "../run/index.js";
 import { formatDuration } from "../cluster/index.js";
@@ -49,8 +49,8 @@ export class BatchLive {
       all === null ? `${tally.runs} runs` : `${tally.runs}/${all}`,
       counts.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" "),
       left === Infinity ? "" : `about ${seconds(left)} left`,
-      // The runs of a hunt end faster than anybody reads.
-      tally.header.work.kind === "hunt" ? figuresLine(tally.figures()) : named,
+      // The runs of a simulated hunt end faster than anybody reads.
+      isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : named,
     ]
       .filter(Boolean)
       .join("  ");
@@ -58,6 +58,7 @@ export class BatchLive {
 
   /** Estimates the remaining time from this session's runs, capped by the budget. Infinity: unknown. */
   #leftMs(now: number, open: number): number {
+    if (open === Infinity) return Math.max(0, this.untilMs - now);
     if (this.#ended.runs === 0 || open === 0) return Infinity;
     const meanMs = Math.max(1, this.#ended.ms / this.#ended.runs);
     // Subtract the progress of active runs. An overdue run counts as done.

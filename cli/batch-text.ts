@@ -22,7 +22,9 @@ const shownOfHunt = 10;
 const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
 /** If most runs are unknown, the first one says why. */
-function rowsOfHunt({ results, counts: { valid = 0, unknown = 0 } }: Summary): readonly SummaryRow[] {
+function rowsOfHunt({ results, finds, counts: { valid = 0, unknown = 0 } }: Summary): readonly SummaryRow[] {
+  // On real nodes, the groups of `finds` stand for the violations.
+  if (finds !== null) return results.filter(({ valid: verdict }) => verdict !== false).slice(0, shownOfHunt);
   const notable = results.filter(isNotable).slice(0, shownOfHunt);
   return notable.length === 0 && unknown > valid ? results.slice(0, 1) : notable;
 }

@@ -112,6 +112,7 @@ test.each([
   ["swarm hunt --workers 20 -- --seed 1 --runs 1000000", 200, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 50000", 50, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 5", 5, 5],
+  ["swarm hunt --workers 20 -- --seed 1 --runs 1000 --on local --workload set --nodes 3", 50, 20],
 ])("%s makes %i shards for %i workers", async (args, shards, workers) => {
   const { out } = await project().jobs("--json", ...args.split(" "));
   expect(JSON.parse(out)).toMatchObject({ shards, workers, text: expect.stringContaining(`/${shards}"`) as string });
@@ -133,7 +134,10 @@ test.each([
   ["swarm hunt -- --seed 1 --runs 9 --mutant bug.json", "lacks the patch"],
   ["swarm hunt -- --runs 9", "--seed 1"],
   ["swarm hunt -- --seed 4294967295 --runs 2", "the last seed"],
-  ["swarm hunt -- --seed 1 --runs 9 --nodes 3", '"--nodes" is no option of a hunt'],
+  ["swarm hunt -- --seed 1 --runs 9 --budgets 3", '"--budgets" is no option of a hunt'],
+  ["swarm hunt -- --seed 1 --runs 9 --nodes 3", "--nodes is for a hunt on real nodes"],
+  ["swarm hunt -- --seed 1 --runs 9 --system etcd", "lacks the system etcd"],
+  ["swarm hunt -- --seed 1 --runs 9 --on docker", "no Docker engine"],
   ["swarm hunt -- --seed 1 --runs 9 --mutant M999", "M999"],
   ["swarm night.yaml -- --nodes many", "--nodes"],
   ["swarm night.yaml -- --workload nothing", "unknown workload"],

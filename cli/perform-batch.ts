@@ -6,6 +6,7 @@ import {
   isJob,
   isCanaryRun,
   isShardDone,
+  isSimulatedHunt,
   openRuns,
   performRuns,
   performSession,
@@ -41,7 +42,7 @@ export interface BatchSession extends Session {
 /** A run without a leader is vacuous in dozens of ways. */
 const maxReasons = 2;
 
-const titleOf = ({ header }: BatchRecord, run: number): string => cellTitle(cellOf(header, run));
+const titleOf = ({ tally }: BatchRecord, run: number): string => cellTitle(tally.cellOf(run));
 
 /** Formats the result of one run. The report and the summary page list all its reasons. */
 function line(title: string, run: RunSummary): string {
@@ -136,8 +137,8 @@ async function performShown(session: Session, observer: SessionObserver, termina
     onEnd(run, result) {
       live.ended(titleOf(record, run));
       observer.onEnd?.(run, result);
-      // An error ends a hunt, and its summary names it.
-      if (header.work.kind === "hunt" && result.exit_code !== exitCodes.violation) return;
+      // An error ends a simulated hunt, and its summary names it.
+      if (isSimulatedHunt(header) && result.exit_code !== exitCodes.violation) return;
       const head = isCanaryRun(header, run)
         ? "canary   "
         : `${String(tally.runs).padStart(4)}${all === null ? "" : `/${all}`}`;

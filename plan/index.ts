@@ -30,13 +30,13 @@ export {
   withKnownBad,
   type BuildChoice,
 } from "./mutants.js";
-export { prepareRun, storedTest, type PreparedRun } from "./prepare.js";
+export { prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
 export { entryNamed, installClient, installDebian, installVersion } from "./sources/catalogue.js";
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { moduleAdvice, type SetupAdvice } from "./sources/advice.js";
-export { assertSimulable, sourceOf } from "./sources/index.js";
+export { huntsInSimulation, sourceOf } from "./sources/index.js";
 export {
   isModule,
   isPath,

@@ -93,8 +93,9 @@ export {
   type RunDirectory,
 } from "./stored-runs/results-folder.js";
 export type { Load, PreparedTest, Test } from "./test.js";
-export { sizeNames, sizesOf, type Sizes } from "./states.js";
+export { kindOfLine, sizeNames, sizesOf, type Sizes } from "./states.js";
 export { afterFirstWrite } from "./not-tested/during-run.js";
+export { trimData } from "./trim-data.js";
 export { verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";

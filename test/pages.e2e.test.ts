@@ -15,6 +15,7 @@ const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ bisect /, "needs a history of commits: bisect-command tests"],
   [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
   [/ --client "python3 client\.py" --nemesis none/, "needs the reader's system and client: client test"],
+  [/ hunt --system etcd/, "takes ten minutes: real-hunt test"],
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
   [/ serve\b/, "runs until Ctrl-C: serve test"],
   [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],

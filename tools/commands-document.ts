@@ -10,7 +10,7 @@ import { table } from "./table.js";
 const guides: Readonly<Record<string, string>> = {
   "minos run": "start.md",
   "minos campaign": "campaigns.md",
-  "minos hunt": "simulation.md",
+  "minos hunt": "hunt.md",
   "minos replay": "simulation.md#repeat-a-failing-run",
   "minos shrink": "debug.md#shrink-a-run",
   "minos bisect": "debug.md#find-the-commit",

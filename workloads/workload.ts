@@ -1,5 +1,5 @@
 // A workload: what clients do, and what makes its answers right or wrong.
-import type { Checker, FloorsBeyond, WorkloadSetup } from "../checker/index.js";
+import type { Checker, FloorsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import { transactionFunction, type JsonValue, type Operation } from "../history/index.js";
 import type { Generator } from "./generator.js";
@@ -76,6 +76,8 @@ export interface Workload {
   readonly hasOwnFinalReads?: true;
   /** A request is legal only after certain answers. So no list can replace its load: it could accuse a correct system. */
   readonly dependsOnAnswers?: true;
+  /** Its checker accuses a system with a weaker level. A hunt draws it only if the system claims this one. */
+  readonly needsIsolation?: IsolationLevel;
   /** Its own options: default and meaning of each. */
   readonly ownOptions: readonly { readonly name: string; readonly default: JsonValue; readonly meaning: string }[];
   /** Overrides the plan's defaults, but not the user's choices. */

@@ -33,6 +33,8 @@ export interface RunSummary {
   readonly states?: readonly string[];
   /** The names of the invariants that a simulated run in a thread broke. */
   readonly invariants?: readonly string[];
+  /** In a hunt on real nodes: equal for the runs that ended in the same failure. */
+  readonly find?: string;
   /** What its checkers find odd but allowed. */
   readonly warnings?: readonly string[];
   /** Only if its request asks for it. */
@@ -44,7 +46,10 @@ export interface RunSummary {
 
 export type Untested = Omit<NotTested, "sentence">;
 
-export type SeenViolation = Pick<Violation, "class" | "checker" | "fingerprint" | "sentence" | "documented" | "known">;
+export type SeenViolation = Pick<
+  Violation,
+  "class" | "checker" | "fingerprint" | "sentence" | "documented" | "known" | "logLine"
+>;
 
 /** A violation without its proof. */
 export function seenOf({ class: name, checker, fingerprint, sentence, documented, known }: SeenViolation) {

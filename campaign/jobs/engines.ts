@@ -31,8 +31,8 @@ export interface JobRequest {
 const hourMs = 3_600_000;
 /** A run that starts just before the deadline needs its time limit, and this for boot and verdict. */
 const lastRunMs = 1_800_000;
-/** About two minutes of one processor, which outweighs the start of a container. */
-const seedsOfShard = 1000;
+/** Two minutes of simulation outweigh the start of a container. On real nodes, a shard learns from its own runs. */
+const seedsOfShard = ({ on }: OptionValues): number => (isVirtualBackend(on) ? 1000 : 20);
 
 /** Throws UsageError. */
 export function jobOf(request: JobRequest): Job {
@@ -54,7 +54,7 @@ export function jobOf(request: JobRequest): Job {
   if (engine === "github" && endMs > githubLimits.jobMs)
     throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
   // A container may see all processors of its machine. A runner of GitHub has its machine alone.
-  const parallel = isHunt ? cpus : isSimulated ? Math.min(8, cpus) : 1;
+  const parallel = isSimulated ? Math.min(isHunt ? Infinity : 8, cpus) : 1;
   const setsWidth = engine !== "github" && !request.args.some((arg) => arg.split("=")[0] === "--parallel");
   return {
     kind: isHunt ? "hunt" : "campaign",
@@ -87,7 +87,7 @@ function fileOf(path: string): Job["file"] {
 
 /** The options of each run, without its seed. */
 function kindsOfRuns({ work, flags }: JobRequest): readonly OptionValues[] {
-  if ("seeds" in work) return [givenOptions({ flags: { ...flags, on: "simulation" }, file: null })];
+  if ("seeds" in work) return [givenOptions({ flags, file: null })];
   return requestsOf(work.campaign, flags).map((request) => givenOptions(request));
 }
 
@@ -135,13 +135,13 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
 }
 
 /** Many more than workers, so that none idles long at the end. A runner is slow to start. */
-function shardsOf({ engine, work, workers, shards }: JobRequest, runs: number): number {
+function shardsOf({ engine, work, flags, workers, shards }: JobRequest, runs: number): number {
   const isGithub = engine === "github";
   if (shards !== undefined && shards > runs)
     throw new UsageError(`--shards: ${runs} runs cannot be shared by ${shards}`);
   if (shards !== undefined && isGithub && shards > githubLimits.shards)
     throw new UsageError(`--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`);
   const many = isGithub ? Math.min(githubLimits.shards, 3 * workers) : 10 * workers;
-  const worthwhile = "seeds" in work ? Math.max(workers, Math.floor(runs / seedsOfShard)) : runs;
+  const worthwhile = "seeds" in work ? Math.max(workers, Math.floor(runs / seedsOfShard(flags))) : runs;
   return shards ?? Math.min(runs, many, worthwhile);
 }

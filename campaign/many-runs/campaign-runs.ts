@@ -1,4 +1,4 @@
-// How a campaign makes its runs: each is a `minos run` with a folder of its own, which a resume can find.
+// How a campaign, or a hunt on real nodes, makes its runs: each is a `minos run` with a folder that a resume can find.
 import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -9,10 +9,9 @@ import { isStarved } from "../batch/parallel.js";
 import { askMinos } from "../batch/process.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
-import { cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
+import { cellFlags, cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
 import { movedTo, runSchema, type BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
-import { cellFlags } from "./matrix.js";
 
 interface Surroundings {
   readonly record: BatchRecord;
@@ -21,24 +20,27 @@ interface Surroundings {
   note(text: string): void;
 }
 
-export function campaignRunner({ plans, words }: CampaignWork, around: Surroundings): Runner {
-  const { header, folder } = around.record;
+/** The arguments for options that are named in camel case. */
+export const argsOfOptions = (options: CampaignWork["words"]): readonly string[] =>
+  Object.entries(options).flatMap(([name, value]) => [
+    `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
+    value,
+  ]);
+
+export function campaignRunner({ plans, words }: Pick<CampaignWork, "plans" | "words">, around: Surroundings): Runner {
+  const { header, folder, tally } = around.record;
   const planFile = (entry: number): string => join(folder.directory, "plans", `${entry}.json`);
   // These files only repeat the header, so a resume repairs them.
   mkdirSync(join(folder.directory, "plans"), { recursive: true });
   plans.forEach((plan, entry) => writeJson(planFile(entry), plan));
-  const flags = Object.entries(words).flatMap(([name, value]) => [
-    `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
-    value,
-  ]);
   // The results folder of a job may be on a network. The nodes' syncs and the history must not wait for it,
   // so such a run works in a temporary folder, and moves to the results folder when it has ended.
   const resultsFolder = isJob(header) ? join(processFolder(), "runs") : folder.directory;
   return {
     requestOf(run) {
-      const cell = cellOf(header, run);
+      const cell = tally.cellOf(run);
       const place = ["--results", resultsFolder, "--name", runNameOf(header, run)];
-      return { args: ["--plan", planFile(cell.entry ?? 0), ...flags, ...place, ...cellFlags(cell)] };
+      return { args: ["--plan", planFile(cell.entry ?? 0), ...argsOfOptions(words), ...place, ...cellFlags(cell)] };
     },
     isFinal(run, result, interrupted) {
       const { canary } = cellOf(header, run);
@@ -90,7 +92,7 @@ function isData(path: string): boolean {
 /** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
 async function cleanUp({ record, executable, note }: Surroundings): Promise<void> {
   const { header, folder, tally } = record;
-  const begun = [...runsOf(header, record.shard)]
+  const begun = [...(header.work.kind === "hunt" ? tally.drawn.keys() : runsOf(header, record.shard))]
     .map((run) => ({ ...tally.state(run), run, name: runNameOf(header, run) }))
     .filter(({ attempts, name }) => attempts > 0 || existsSync(join(folder.directory, name)));
   if (begun.length === 0) return;

@@ -1,7 +1,8 @@
 // A campaign has exactly the requested combinations, and typos are refused.
 import { expect, test } from "vitest";
 import { cellTitle } from "../record/header.js";
-import { cellFlags, matrixOf, parseSeeds } from "./matrix.js";
+import { cellFlags } from "../record/header.js";
+import { matrixOf, parseSeeds } from "./matrix.js";
 
 test("seeds are numbers and ranges", () => {
   expect(parseSeeds("1,5,9..12")).toEqual([1, 5, 9, 10, 11, 12]);

@@ -1,5 +1,5 @@
 // A campaign: many runs of one request, over seeds, workloads, nemeses and settings.
-import { optionNamed, UsageError, type OptionValues } from "../../run/index.js";
+import { UsageError, type OptionValues } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
 
 export interface MatrixRequest {
@@ -38,11 +38,6 @@ export function parseSeeds(text: string, what = "--seeds"): readonly number[] {
     if (last - first >= maxRuns) throw new UsageError(`${what}: "${part}" are more than ${maxRuns} runs`);
     return Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
   });
-}
-
-export function cellFlags(cell: Cell): readonly string[] {
-  const names = ["workload", "nemesis", "settings", "seed", "on", "canary"] as const;
-  return names.flatMap((name) => (cell[name] == null ? [] : [`--${optionNamed(name).flag}`, String(cell[name])]));
 }
 
 /** The flags of a cell's run, without its seed. */

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { placeholder } from "../../history/index.js";
 import { canaryNames } from "../../run/canary/index.js";
+import { optionNamed } from "../../run/index.js";
 import { shardAt, maxShards, type Shard } from "./shards.js";
 
 const [text, number] = [v.string(), v.number()];
@@ -15,7 +16,9 @@ export const shardSchema = v.pipe(
   v.check(({ index, of }) => index <= of),
 );
 
-const cellSchema = v.object({
+const sizes = ["nodes", "replication", "concurrency", "rate_per_s", "time_limit_ms"] as const;
+
+export const cellSchema = v.object({
   workload: v.nullable(text),
   nemesis: v.nullable(text),
   /** Adds to the settings of the plan. */
@@ -27,17 +30,26 @@ const cellSchema = v.object({
   entry: v.exactOptional(runNumber),
   /** Which canary this run has. */
   canary: v.exactOptional(v.picklist(canaryNames)),
+  /** Only a hunt on real nodes varies the size and the load. */
+  ...v.entriesFromList(sizes, v.exactOptional(number)),
 });
 
-/** What varies from run to run of a campaign; each is given to `minos run` as flags. */
+/** What varies from run to run; each is given to `minos run` as flags. */
 export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
 
 /** `register standard bug=M14 seed 3`. */
-export function cellTitle({ workload, nemesis, settings, on, seed, canary }: Cell): string {
-  const named = Object.entries({ on, seed, canary }).flatMap(([name, value]) =>
+export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary }: Cell): string {
+  const named = Object.entries({ on, nodes, seed, canary }).flatMap(([name, value]) =>
     value == null ? [] : `${name} ${value}`,
   );
   return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
+}
+
+export function cellFlags(cell: Cell): readonly string[] {
+  return (["workload", "nemesis", ...sizes, "settings", "seed", "on", "canary"] as const).flatMap((name) => {
+    const [{ flag, type }, value] = [optionNamed(name), cell[name]];
+    return value == null ? [] : [`--${flag}`, type.format(value)];
+  });
 }
 
 const campaignSchema = v.object({
@@ -84,6 +96,8 @@ const huntSchema = v.object({
   load: loadSchema,
   /** The options that give a hunt this load. */
   load_words: list(text),
+  /** Only a hunt on real nodes has them: the options that every run gets, as in a campaign. */
+  words: v.exactOptional(v.record(text, text)),
   build: v.nullable(text),
 });
 
@@ -118,6 +132,9 @@ export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): strin
 /** Whether several workers share the folder. */
 export const isJob = ({ shards, shard }: Header): boolean => shards !== null && shard === null;
 
+/** Whether the runs are those of a hunt in virtual time: many, brief, and without folders. */
+export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words === undefined;
+
 /** Whether the run belongs to the canary. */
 export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
 
@@ -135,7 +152,7 @@ export function shardsOf(header: Header): (run: number) => number {
   return (run) => (isCanaryRun(header, run) ? 1 : shardAt(turns.get(run) ?? run, header.shards ?? 1));
 }
 
-/** What tells a run from the others. */
+/** What tells a run from the others, as far as that is known before the first one starts. */
 export function cellOf({ work }: Header, run: number): Cell {
   if (work.kind === "hunt") return { workload: null, nemesis: null, settings: null, seed: work.first_seed + run };
   const cell = work.cells[run];

@@ -18,7 +18,7 @@ import {
 import type { RunSummary, Untested } from "../batch/run-summary.js";
 import { untestedInBoth } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
-import { isJob, runNumber, type Header } from "./header.js";
+import { cellSchema, isJob, runNumber, type Cell, type Header } from "./header.js";
 import { keptOf } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
 import { bareRun, Tally } from "./tally.js";
@@ -59,6 +59,7 @@ const lineSchema = v.object({
   elapsed_ms: number,
   processor_ms: number,
   started: v.array(v.object({ run: runNumber, pid: v.pipe(number, v.integer(), v.minValue(1)) })),
+  drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /** The valid runs of a hunt: number, sizes, and the protocol states that were still rare. */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
@@ -97,6 +98,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
   for (const folder of folders)
     for (const path of folder.records(shard))
       for (const line of linesOf(path, tally.damaged)) {
+        for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
         for (const { run, pid } of line.started) tally.started(run, pid);
         for (const { run, final, result } of line.ended) tally.ended(run, movedTo(folder.directory, result), final);
         if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
@@ -150,6 +152,12 @@ export class BatchRecord {
   begin(): void {
     this.#counted = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.#write();
+  }
+
+  /** The draw reaches the disk with the start of its run. */
+  drew(run: number, cell: Cell): void {
+    this.tally.drawn.set(run, cell);
+    (this.#line.drawn ??= []).push({ run, cell });
   }
 
   started(run: number, pid: number): void {

@@ -6,12 +6,13 @@ import { isStarved } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
-import { cellOf, isCanaryRun, runsOf, type Header } from "./header.js";
+import { cellOf, isCanaryRun, isSimulatedHunt, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
 
 /** How a campaign or a hunt makes its runs. */
 export interface Runner {
-  requestOf(run: number): RunRequest;
+  /** Null: the time that is left has no room for a run that could show anything. */
+  requestOf(run: number, leftMs: number): RunRequest | null;
   /** Whether a result stays. If not, the next session repeats its run. */
   isFinal(run: number, result: RunSummary, interrupted: boolean): boolean;
   /** Called when a run has ended. Returns the result that counts. */
@@ -23,7 +24,7 @@ export interface Runner {
 export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
   readonly record: BatchRecord;
   readonly runner: Runner;
-  /** No run starts after this value of `performance.now()`, and a hunt ends then. The canary has no limit. */
+  /** No run starts after this value of `performance.now()`, and a simulated hunt ends then. The canary has no limit. */
   readonly untilMs: number;
 }
 
@@ -85,7 +86,7 @@ export async function performRuns(
   runs: Iterable<number>,
   { signal, onStart, onEnd, onFrozen }: SessionObserver,
 ): Promise<string | null> {
-  const isHunt = record.header.work.kind === "hunt";
+  const [isHunt, isSimulated] = [record.header.work.kind === "hunt", isSimulatedHunt(record.header)];
   const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
   let stopped: string | null = null;
   let failures = 0;
@@ -98,16 +99,21 @@ export async function performRuns(
     record.ended(run, result, final);
     onEnd?.(run, result);
     const hasFailed = result.error !== undefined || result.exit_code >= exitCodes.usage;
-    // A hunt would meet the same error in thousands of seeds. A real node may fail to boot just once.
-    if (isHunt ? hasFailed : isHopeless(result) && !works.has(kindOf(run))) works.set(kindOf(run), false);
+    // A simulation would meet the same error in thousands of seeds. A real node may fail to boot just once, and
+    // a hunt on real nodes draws another kind for its next run.
+    const givesUp = isHunt ? isSimulated && hasFailed : isHopeless(result) && !works.has(kindOf(run));
+    if (givesUp) works.set(kindOf(run), false);
     else if (!hasFailed && !isHopeless(result)) works.set(kindOf(run), true);
-    failures = !final && (hasFailed || isHopeless(result)) && !isGivenUp(run) ? failures + 1 : 0;
+    const isWasted = (!final || (isHunt && !isSimulated)) && (hasFailed || isHopeless(result));
+    failures = isWasted && !isGivenUp(run) ? failures + 1 : 0;
     if (failures >= failuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
   };
   /** A user's system takes part in drawing a plan. Its error costs only that run. */
   const requestOf = (run: number): readonly RunRequest[] => {
     try {
-      return [runner.requestOf(run)];
+      const request = runner.requestOf(run, untilMs - performance.now());
+      if (request === null) stopped ??= timeIsUp;
+      return request === null ? [] : [request];
     } catch (thrown) {
       take(run, { ...summaryOfError(thrown), duration_ms: 0 });
       return [];
@@ -122,8 +128,8 @@ export async function performRuns(
       else if (isHunt) return;
     }
   }
-  // A hunt does not wait for its runs at the end, so a seed that hangs cannot hold it.
-  const cutOff = isHunt ? AbortSignal.timeout(leftMs) : null;
+  // A simulated hunt does not wait for its runs at the end, so a seed that hangs cannot hold it.
+  const cutOff = isSimulated ? AbortSignal.timeout(leftMs) : null;
   cutOff?.addEventListener("abort", () => (stopped ??= timeIsUp));
   for await (const [{ run }, made] of batch(requests(), {
     ...options,

@@ -2,6 +2,7 @@
 import { topicsOf } from "../../checker/index.js";
 import { plural } from "../../history/index.js";
 import { coverageLines } from "./coverage.js";
+import { findLines } from "./finds.js";
 import { isMostlyBlind, type Summary } from "./summary.js";
 import type { Tally } from "./tally.js";
 
@@ -30,17 +31,20 @@ function damageLines({ damaged, kind }: Summary): readonly string[] {
 const whole = (number: number): string => Math.round(number).toLocaleString("en-US");
 
 /** How far a hunt has come, and whether it still finds new behaviour. */
-export function figuresLine(figures: ReturnType<Tally["figures"]>): string {
+export function figuresLine(figures: ReturnType<Tally["figures"]>, isSimulated = true): string {
   const {
     simulated_ms: simulatedMs,
     elapsed_ms: elapsedMs,
     processor_ms: processorMs,
     chance_of_news: chance,
   } = figures;
-  return [
-    ...(figures.void > 0 ? [`${figures.void} inconclusive`] : []),
+  const speed = [
     `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
     `${whole(simulatedMs / (elapsedMs || 1))} simulated s/s (${whole(simulatedMs / (processorMs || 1))} per CPU)`,
+  ];
+  return [
+    ...(figures.void > 0 ? [`${figures.void} inconclusive`] : []),
+    ...(isSimulated ? speed : [`${whole(figures.faults)} faults`]),
     ...(figures.states === 0 && simulatedMs > 0
       ? []
       : [
@@ -80,6 +84,7 @@ export function confidenceLines(summary: Summary): readonly string[] {
   const tooLittle = `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`;
   const covered = [
     ...summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`),
+    ...(summary.finds ?? []).flatMap(findLines),
     ...(untested === "" ? [] : [`untested ${untested}`]),
     ...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation),
     ...damageLines(summary),
@@ -89,10 +94,10 @@ export function confidenceLines(summary: Summary): readonly string[] {
   const { per_run: perRun } = hunt;
   const sizeLines = sizeTitles.map(([name, title, unit]) => {
     const sizes = Object.values(perRun[name]).map((size) => whole(size / unit));
-    return `  ${title}: ${sizes.join(" / ")}`;
+    return `  ${name === "simulated_ms" && summary.finds !== null ? "seconds" : title}: ${sizes.join(" / ")}`;
   });
   return [
-    `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
+    `from seed ${hunt.first_seed}: ${figuresLine(hunt, summary.finds === null)}`,
     ...growthLines(hunt.states_over_time),
     // The sizes say what silence is worth. Beside a violation they only hide it.
     ...(violation > 0 ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),

@@ -4,8 +4,9 @@ import { isStarved } from "../batch/parallel.js";
 import { exitLabels, labelOf, type RunSummary } from "../batch/run-summary.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "./canary-summary.js";
 import { sumCoverage } from "./coverage.js";
+import { findsOf } from "./finds.js";
 import type { BatchFolder } from "./folder.js";
-import { cellOf, cellTitle, isJob, isCanaryRun, runsOf, shardsOf, type Cell } from "./header.js";
+import { cellFlags, cellTitle, isJob, isCanaryRun, isSimulatedHunt, runsOf, shardsOf, type Cell } from "./header.js";
 import { combinationsOf, isLarge, listedOfLarge } from "./large-campaign.js";
 import { tallyOf } from "./record.js";
 import { timeIsUp } from "./session.js";
@@ -27,7 +28,7 @@ export interface SummaryRow
   readonly attempts: number;
   /** The result of an earlier attempt on a machine that was too busy. */
   readonly starved_before?: RunSummary;
-  /** The command that makes a run of a hunt again, and shrinks its violation. */
+  /** The command that makes a run of a hunt again. In simulation, it also shrinks the violation. */
   readonly again?: string;
   readonly [more: string]: unknown;
 }
@@ -36,9 +37,10 @@ export type Summary = Readonly<ReturnType<typeof summarise>>;
 
 function rowOf(tally: Tally, run: number): SummaryRow {
   const { work } = tally.header;
-  const cell = cellOf(tally.header, run);
+  const cell = tally.cellOf(run);
   const { workload, nemesis, settings, seed, on = null } = cell;
   const { last, attempts, starvedBefore } = tally.state(run);
+  const command = isSimulatedHunt(tally.header) ? `hunt --seed ${seed} --runs 1` : `run ${cellFlags(cell).join(" ")}`;
   return {
     ...last,
     run: run + 1,
@@ -52,7 +54,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     exit_code: last?.exit_code ?? null,
     ...(starvedBefore === undefined ? {} : { starved_before: starvedBefore }),
     ...(work.kind === "hunt"
-      ? { again: [`minos hunt --seed ${seed} --runs 1`, ...work.load_words.map((arg) => quoted(arg))].join(" ") }
+      ? { again: [`minos ${command}`, ...work.load_words.map((arg) => quoted(arg))].join(" ") }
       : {}),
   };
 }
@@ -142,6 +144,8 @@ export function summarise(tally: Tally, stopped: string | null) {
     canary,
     /** The working time of all sessions and workers together. */
     elapsed_ms: tally.spent.elapsedMs,
+    /** The violations of a hunt on real nodes, grouped by their signatures. Null for other work. */
+    finds: isHunt && work.words !== undefined ? findsOf(rows, work.words) : null,
     hunt: isHunt
       ? { first_seed: work.first_seed, ...tally.figures(), per_run: tally.perRun(), warnings: tally.warnings() }
       : null,

@@ -4,7 +4,7 @@ import { getOrCreate } from "../../checker/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
-import { shardsOf, type Header } from "./header.js";
+import { cellOf, shardsOf, type Cell, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
 
@@ -39,12 +39,16 @@ export class Tally {
   readonly damaged: string[] = [];
   /** What no valid run has tested. Null before the first. */
   notTested: readonly Untested[] | null = null;
+  /** What a hunt on real nodes has drawn for each run. It depends on earlier results, so no seed repeats it. */
+  readonly drawn = new Map<number, Cell>();
   readonly #states = new Map<number, RunState>();
   readonly #listed = new Map<string, number[]>();
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
   readonly #timesSeen = new Map<string, number>();
   /** For each state, the working time at which a run first reached it. */
   readonly #firstSeenMs: number[] = [];
+  /** The states that only one run has reached, each with that run. */
+  readonly #rare = new Map<string, number>();
   readonly #warnings = new Map<string, number>();
   readonly #shardOf: (run: number) => number;
 
@@ -58,6 +62,10 @@ export class Tally {
 
   state(run: number): RunState {
     return this.#states.get(run) ?? notBegun;
+  }
+
+  cellOf(run: number): Cell {
+    return this.drawn.get(run) ?? cellOf(this.header, run);
   }
 
   /** How many runs have a result. */
@@ -75,6 +83,11 @@ export class Tally {
     this.spent.elapsedMs += elapsedMs;
     this.spent.processorMs += processorMs;
     while (this.#firstSeenMs.length < this.#timesSeen.size) this.#firstSeenMs.push(this.spent.elapsedMs);
+  }
+
+  /** A run for each state that no other run has reached. */
+  runsOfRareStates(): readonly number[] {
+    return [...this.#rare.values()];
   }
 
   started(run: number, pid: number): void {
@@ -95,7 +108,7 @@ export class Tally {
     else this.#states.set(run, starvedBefore === null ? state : { ...state, starvedBefore });
     if (stays || !this.#isCounted(run)) return;
     this.#count(last, 1);
-    if (before.last === null) this.#measure(last, states);
+    if (before.last === null) this.#measure(run, last, states);
     else this.#count(before.last, -1);
     if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last);
   }
@@ -145,12 +158,12 @@ export class Tally {
 
   #count(result: RunSummary, step: number): void {
     this.counts[result.exit_code] += step;
+    if (result.error !== undefined) this.without.verdict += step;
     if (labelOf(result) === "known bug") this.accepted += step;
     for (const bug of knownBugsIn(result.violations)) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
   }
 
-  #measure({ exit_code: code, error, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
-    if (error !== undefined) this.without.verdict += 1;
+  #measure(run: number, { exit_code: code, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
     if (sizes === undefined) return;
     for (const warning of new Set(warnings))
       if (this.#warnings.has(warning) || this.#warnings.size < maxListed)
@@ -159,7 +172,11 @@ export class Tally {
       size.sum += sizes[size.name];
       size.all.push(sizes[size.name]);
     }
-    for (const state of states) this.#timesSeen.set(state, this.timesSeen(state) + 1);
+    for (const state of states) {
+      if (this.timesSeen(state) === 0) this.#rare.set(state, run);
+      else this.#rare.delete(state);
+      this.#timesSeen.set(state, this.timesSeen(state) + 1);
+    }
     const { work } = this.header;
     const isSmall =
       work.kind === "hunt" && (sizes.completed < work.least.completed || sizes.faults < work.least.faults);

@@ -34,7 +34,7 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
         what === "exited"
           ? `Node ${node} ${end}, which was not requested.${line && ` Its log says: ${line}`}`
           : `Node ${node} ${end}${line && `: ${line}`}.`;
-      violations.push(systemViolation("crash", "crash", what, time, sentence));
+      violations.push({ ...systemViolation("crash", "crash", what, time, sentence), ...(line && { logLine: line }) });
       continue;
     }
     const { cause, why } = unknownIn(detail);

@@ -215,6 +215,7 @@ test("crash: how it ended, or what it said", () => {
         checker: "crash",
         sentence:
           "Node n1 panicked at 1.500 s: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx.",
+        logLine: "x".repeat(200),
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -224,6 +225,7 @@ test("crash: how it ended, or what it said", () => {
         class: "crash",
         checker: "crash",
         sentence: "Node n1 panicked at 1.500 s: boom.",
+        logLine: "boom",
         key: null,
         operations: [],
         timeNs: 1500000000,

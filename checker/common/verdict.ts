@@ -110,6 +110,8 @@ export interface Violation {
   readonly documented?: { readonly sentence: string; readonly source: string };
   /** The listed bug that fits it. Only an accepted one lets a campaign or a hunt pass (docs/campaigns.md#known-bugs). */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
+  /** For a crash: the line of the node's log that most likely says why. */
+  readonly logLine?: string;
   /** When it became certain, for the report to jump to. */
   readonly timeNs: number | null;
   /** class, checker, shape: equal for repeats of one bug. */

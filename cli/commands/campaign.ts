@@ -162,7 +162,7 @@ async function performCampaign(read: Campaign | null, options: CampaignOptions, 
 }
 
 /** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
-async function performMany(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
+export async function performMany(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
   // Each run loads its module and reports its errors itself. The other runs still take place.
   const release = onModuleError(() => undefined);
   try {
@@ -321,10 +321,17 @@ export async function resume(options: CampaignOptions, path: string, terminal: T
   return sessionOf(options, record, { work, prepared, leftMs }, terminal);
 }
 
-async function sessionOf(
+/** What a session needs to know of its runs. */
+interface Runs {
+  readonly work: Pick<CampaignWork, "plans" | "words" | "cells">;
+  readonly prepared: Pick<PreparedRun, "on" | "plan">;
+  readonly leftMs: number;
+}
+
+export async function sessionOf(
   options: CampaignOptions,
   record: BatchRecord,
-  { work, prepared, leftMs }: { readonly work: CampaignWork; readonly prepared: PreparedRun; readonly leftMs: number },
+  { work, prepared, leftMs }: Runs,
   { err: note }: Terminal,
 ): Promise<BatchSession> {
   for (const text of await leftoverNotes(prepared.on)) note(text);
@@ -360,7 +367,7 @@ const ownOptions: ReadonlySet<string> = new Set(
 );
 
 /** The options that are passed on to each run. */
-function runOptionsOf(options: CampaignOptions): Readonly<Record<string, string>> {
+export function runOptionsOf(options: object): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(options).flatMap(([name, value]) =>
       ownOptions.has(name) || typeof value !== "string" ? [] : [[name, value] as const],

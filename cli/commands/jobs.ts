@@ -6,16 +6,17 @@ import {
   huntOf,
   jobOf,
   readCampaign,
+  realHuntOf,
   textFor,
   type EngineName,
   type JobRequest,
 } from "../../campaign/index.js";
-import { assertSimulable, givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
+import { givenOptions, huntsInSimulation, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { optionsFrom } from "../run-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";
-import { overridden, requestsFrom } from "./campaign.js";
+import { overridden, requestsFrom, runOptionsOf } from "./campaign.js";
 import { loadOf } from "./hunt.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
@@ -105,22 +106,12 @@ async function workOf(
   if (typeof seed !== "number" || typeof runs !== "number")
     throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
   if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
-  assertSimulable(command.opts());
-  const flags = optionsFrom({
-    ...sourceOf(command.opts()).options,
-    system,
-    mutant,
-    workload,
-    isolation,
-    set,
-    timeLimit,
-  });
-  const prepare = () => huntOf({ load: loadOf(command.opts()), first_seed: seed });
-  return {
-    work: { seeds: runs },
-    flags,
-    assertRunnable: () => assertWorkersCanRun({ flags: { ...flags, on: "simulation" }, file: null }, prepare),
-  };
+  // A module that only the workers have counts as one that can be simulated.
+  const isSimulated = await huntsInSimulation(command.opts()).catch(() => true);
+  const ofSimulation = { ...sourceOf(command.opts()).options, system, mutant, workload, isolation, set, timeLimit };
+  const flags = optionsFrom(isSimulated ? { ...ofSimulation, on: "simulation" } : runOptionsOf(command.opts()));
+  const prepare = () => (isSimulated ? huntOf({ load: loadOf(command.opts()), first_seed: seed }) : realHuntOf(flags));
+  return { work: { seeds: runs }, flags, assertRunnable: () => assertWorkersCanRun({ flags, file: null }, prepare) };
 }
 
 /** Throws the UsageError that every worker would meet. They may have files and abilities that this machine lacks. */

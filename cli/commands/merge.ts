@@ -115,7 +115,7 @@ async function finishJob(directory: string, options: MergeOptions, signal: Abort
 /** Returns why it stopped early, or null. */
 async function repeatStarved(directory: string, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
   const folder = BatchFolder.at(directory);
-  const runs = folder.header.work.kind === "hunt" ? [] : starvedRuns(new BatchRecord(folder), { skipRepeated: true });
+  const runs = starvedRuns(new BatchRecord(folder), { skipRepeated: true });
   if (runs.length === 0) return null;
   const session = await resume({ results: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;

@@ -37,7 +37,7 @@ export function registerShrink(program: Command, session: Session): void {
   });
 }
 
-async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
+export async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
   const prepared = await prepareShrink(readRepro(path), {
     allowCode: flags.allowCode === true,
     classes: flags.class?.split(",").map((name) => name.trim()),

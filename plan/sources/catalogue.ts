@@ -24,9 +24,9 @@ export async function entryNamed(name: string): Promise<CatalogueEntry> {
   return entry;
 }
 
-/** The refusal of a hunt or a simulated run. `flags` are the options that name the system. */
+/** The refusal of a simulation. `flags` are the options that name the system. */
 export const notSimulated = (name: string, flags: string): UsageError =>
-  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos campaign ${flags} --seeds 1..20`);
+  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos hunt ${flags}`);
 
 /** Throws UsageError for an unknown setting, or if the server or its client is missing. */
 export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): Promise<System> {

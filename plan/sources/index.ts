@@ -1,12 +1,11 @@
 // Finds the source of a system. `source.ts` has the interface.
 import { hideCommand, keepSecretsOf, unmasked } from "../../cluster/index.js";
-import { quoted, UsageError } from "../../run/index.js";
+import { UsageError } from "../../run/index.js";
 import { extensions } from "../checkers.js";
-import { notSimulated } from "./catalogue.js";
 import { clientSource, namesRunning, runningSource } from "./client.js";
 import { assertNoServices, composeSource } from "./compose.js";
 import { namedSource } from "./named.js";
-import type { SystemChoice, SystemSource } from "./source.js";
+import { isPath, type SystemChoice, type SystemSource } from "./source.js";
 
 /** The source of the system that a plan or a command names. It loads nothing, and so it never fails. */
 export const sourceOf = (choice: SystemChoice): SystemSource => ({
@@ -47,10 +46,11 @@ function kindOf(choice: SystemChoice): SystemSource {
   };
 }
 
-/** Throws UsageError if the options name a system that only real runs can test. */
-export function assertSimulable({ compose, client }: SystemChoice): void {
-  const real = Object.entries({ compose, client }).flatMap(([flag, value]) =>
-    value === undefined ? [] : [`--${flag} ${quoted(value)}`],
-  );
-  if (real.length > 0) throw notSimulated("a system with --compose or --client", real.join(" "));
+/** Whether a hunt simulates the system: it does if it can, unless `on` says otherwise. Rejects as `load` does. */
+export async function huntsInSimulation(choice: SystemChoice): Promise<boolean> {
+  const [{ on = "auto", compose, client }, source] = [choice, sourceOf(choice)];
+  if (on !== "auto") return on === "simulation";
+  if (source.drawsLoad) return true;
+  if ((compose ?? client) !== undefined) return false;
+  return isPath(source.name) ? (await source.load()).deterministic !== undefined : source.name === "store";
 }

@@ -18,6 +18,7 @@ export const bank = nativeWorkload({
   probe: { function: "balances", input: (own) => ({ accounts: own("accounts"), opening: own("opening") }) },
   readShare: 0.4,
   prefers: { keys: 2 },
+  needsIsolation: "snapshot-isolation",
   options: [
     wholeNumber("accounts", 8, [2, 1000], "number of accounts in a bank"),
     wholeNumber("opening", 10, [1, 1_000_000], "the first balance of each account"),

@@ -19,7 +19,7 @@ interface Context extends Beginning {
 
 interface Specification extends Pick<
   Workload,
-  "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys"
+  "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys" | "needsIsolation"
 > {
   readonly functions: DeclaredFunctions;
   /** Those of `functions` that a client may lack. */

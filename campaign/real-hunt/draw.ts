@@ -1,0 +1,60 @@
+// Draws the size, the workload and the families of faults of a real run, as in swarm testing. It prefers what is
+// untried, avoids what has led to a find, and sometimes repeats a draw that alone has reached some state.
+import { grouped } from "../../checker/index.js";
+import { createRandom, type Random } from "../../history/index.js";
+import { exitCodes } from "../../run/index.js";
+import type { Cell } from "../record/header.js";
+import type { Tally } from "../record/tally.js";
+import type { RealHunt } from "./choices.js";
+
+/** An earlier run. Its `blame` is 0 if it was valid, and null while it is under way. */
+type Earlier = { readonly cell: Cell; readonly blame: number | null };
+
+/** Each repeat of a find weighs more, up to this. More would also drive out what only happened to be drawn with it. */
+const maxBlame = 4;
+/** In the first runs, every state is rare. */
+const repeats = { chance: 0.2, afterRuns: 5 } as const;
+const familyCounts = [1, 1, 2, 2, 3];
+
+/** The draw of the next run, without its time limit. */
+export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, seed: number): Cell {
+  const random = createRandom(seed, "hunt");
+  const rare = tally.runsOfRareStates().filter((run) => tally.state(run).last?.exit_code === exitCodes.valid);
+  if (tally.runs >= repeats.afterRuns && rare.length > 0 && random.chance(repeats.chance))
+    return { ...tally.cellOf(random.pick(rare)), seed };
+  const finds = grouped(tally.listed(), (run) => tally.state(run).last?.find);
+  const earlier = [...tally.drawn].map(([run, cell]) => {
+    const { last } = tally.state(run);
+    const times = last?.valid === false ? (finds.get(last.find)?.length ?? 1) : 1;
+    return { cell, blame: last && (last.exit_code === exitCodes.valid ? 0 : Math.min(maxBlame, times)) };
+  });
+  const sizes = new Map(choices.map(({ size, sizeWeight }) => [size.nodes, sizeWeight]));
+  const nodes = pick(random, sizes, earlier, (cell) => [cell.nodes]);
+  const ofSize = choices.filter(({ size }) => size.nodes === nodes);
+  const workloads = new Map(ofSize.map(({ workload, workloadWeight }) => [workload, workloadWeight]));
+  const workload = pick(random, workloads, earlier, (cell) => [cell.workload]);
+  const { size, families = [] } = ofSize.find((one) => one.workload === workload) ?? {};
+  const left = new Map(families.map(({ name, weight }) => [name, weight]));
+  for (let count = Math.min(left.size, random.pick(familyCounts)); count > 0; count -= 1)
+    left.delete(pick(random, left, earlier, (cell) => cell.nemesis?.split(",") ?? []));
+  const names = families.flatMap(({ name }) => (left.has(name) ? [] : name));
+  return { ...size, workload, nemesis: names.length === 0 ? null : `explore,${names.join(",")}`, settings: null, seed };
+}
+
+/**
+ * Picks a value by its weight, which falls with the blame of the earlier runs that had the value. An untried
+ * value is four times as likely as one that has had its share, so even a short hunt keeps to the weights.
+ */
+function pick<T>(random: Random, weights: Map<T, number>, earlier: Earlier[], valuesOf: (cell: Cell) => unknown[]): T {
+  const rated = [...weights].map(([value, weight]) => {
+    const runs = earlier.filter(({ cell }) => valuesOf(cell).includes(value));
+    const credit = 1 + runs.filter(({ blame }) => blame === 0).length;
+    const creditAndBlame = runs.reduce((sum, { blame }) => sum + (blame ?? 0), credit);
+    return { value, weight: (weight * credit) / creditAndBlame, times: runs.length };
+  });
+  const draws = rated.reduce((sum, { times }) => sum + times, 1);
+  const total = rated.reduce((sum, { weight }) => sum + weight, 0);
+  return random.pickWeighted(
+    rated.map(({ value, weight, times }) => [value, weight / (1 + times / ((draws * weight) / total)) ** 2]),
+  );
+}

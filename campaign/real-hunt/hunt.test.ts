@@ -1,0 +1,160 @@
+// What a hunt on real nodes draws, and how it goes on. No node starts: the tests make up the results.
+import { describe, expect, test } from "vitest";
+import { SystemFailed } from "../../cluster/index.js";
+import type { RunSummary } from "../batch/run-summary.js";
+import type { Cell } from "../record/header.js";
+import { performSession } from "../record/session.js";
+import { confidenceLines } from "../record/summary-text.js";
+import { summarise } from "../record/summary.js";
+import { Tally } from "../record/tally.js";
+import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
+import { realHuntOf } from "./choices.js";
+import { drawRun } from "./draw.js";
+import { findOf, realHuntRunner } from "./runner.js";
+
+const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
+const ofStore = await realHuntOf({ on: "local" });
+const sizes = { operations: 9, completed: 9, faults: 9, skipped_faults: 0, simulated_ms: 0 };
+
+function violation(name: string, logLine = ""): RunSummary {
+  const violations = [{ class: name, checker: "c", fingerprint: `${name}/c`, sentence: "why", logLine }];
+  return resultOf(1, { violations, directory: "/runs/one", find: findOf({ violations }) });
+}
+
+/** The draws of a hunt whose runs end as `resultFor` says. */
+function drawsOf(runs: number, resultFor: (cell: Cell, run: number) => RunSummary): readonly Cell[] {
+  const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
+  for (let run = 0; run < runs; run += 1) {
+    tally.drawn.set(run, drawRun(ofStore, tally, run));
+    tally.ended(run, resultFor(tally.cellOf(run), run), true);
+  }
+  return [...tally.drawn.values()];
+}
+
+const shareOf = (cells: readonly Cell[], has: (cell: Cell) => boolean): number =>
+  cells.filter(has).length / cells.length;
+const hasChurn = ({ nemesis }: Cell): boolean => nemesis?.includes("churn") === true;
+
+describe("the choices", () => {
+  test("are the workloads that the system's functions allow, without those that bring faults", () => {
+    const names = ofStore.choices.map(({ workload }) => workload);
+    expect(names).toEqual(expect.arrayContaining(["register", "set", "list-append"]));
+    expect(names.filter((name) => ["watch", "bank", "scenario-1"].includes(name))).toEqual([]);
+  });
+
+  test("leave out the sizes that would be refused, and keep what the user gives", async () => {
+    const { choices, timeLimits } = await realHuntOf({
+      on: "local",
+      workload: "set",
+      nemesis: "explore,churn",
+      time_limit_ms: 5_000,
+    });
+    expect(choices.map(({ size, workload, families }) => [size.nodes, size.replication, workload, families])).toEqual([
+      [4, 4, "set", []],
+      [5, 5, "set", []],
+      [6, undefined, "set", []],
+    ]);
+    expect(timeLimits).toEqual({ minMs: 5_000, defaultMs: 5_000, maxMs: 5_000 });
+  });
+});
+
+describe("the draw", () => {
+  test("keeps to the weights, and tries each size and family in a short hunt", () => {
+    const cells = drawsOf(100, () => resultOf(0));
+    expect(shareOf(cells, ({ nodes }) => nodes === 5)).toBeCloseTo(0.4, 1);
+    expect(new Set(cells.slice(0, 20).map(({ nodes }) => nodes))).toEqual(new Set([1, 4, 5, 6]));
+    const families = new Set(ofStore.choices.flatMap((one) => one.families.map(({ name }) => name)));
+    expect(new Set(cells.slice(0, 20).flatMap(({ nemesis }) => nemesis?.split(",").slice(1)))).toEqual(families);
+  });
+
+  test("soon avoids the family whose runs all end in one bug", () => {
+    const before = shareOf(
+      drawsOf(40, () => resultOf(0)),
+      hasChurn,
+    );
+    const after = shareOf(
+      drawsOf(40, (cell) => (hasChurn(cell) ? violation("crash") : resultOf(0))),
+      hasChurn,
+    );
+    expect(after).toBeLessThan(before / 3);
+  });
+
+  test("repeats a run that alone has reached a state, with a new seed", () => {
+    const cells = drawsOf(60, (_, run) => resultOf(0, { sizes, states: run === 3 ? ["common", "rare"] : ["common"] }));
+    const isRepeat = (cell: Cell) => JSON.stringify({ ...cell, seed: 3 }) === JSON.stringify(cells[3]);
+    expect(shareOf(cells, isRepeat)).toBeGreaterThan(0.1);
+  });
+});
+
+describe("the runner", () => {
+  function started() {
+    const record = newRecord(newResultsFolder(), work);
+    const runner = realHuntRunner(ofStore, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
+    const lengthOf = (run: number, leftMs: number) =>
+      runner.requestOf(run, leftMs) && record.tally.cellOf(run).time_limit_ms;
+    return { record, runner, lengthOf };
+  }
+
+  test("shortens the last run, and starts none that is too short, unless it is the first", () => {
+    const { lengthOf } = started();
+    const overheadMs = 10_000 + 2 * ofStore.prepared.system.timing.electionTimeoutMs;
+    const lengths = [1_000, overheadMs + 25_000, overheadMs + 19_000].map((leftMs, run) => lengthOf(run, leftMs));
+    expect(lengths).toEqual([20_000, 25_000, null]);
+  });
+
+  test("makes longer runs after a slow boot, and after a run that was too small", () => {
+    const { record, runner, lengthOf } = started();
+    for (const run of [0, 1])
+      runner.collect?.(run, resultOf(0, { duration_ms: (lengthOf(run, Infinity) ?? 0) + 20_000 }));
+    expect(lengthOf(2, Infinity)).toBe(60_000);
+    record.ended(2, unknownFor("vacuous"), true);
+    expect(lengthOf(3, Infinity)).toBe(90_000);
+  });
+
+  test("leaves each draw in the record, and the summary groups the finds with their commands", () => {
+    const { record, lengthOf } = started();
+    const lines = ["gap at 0x1f", "cannot read the log", "gap at 0x2a"];
+    [violation("lost write"), ...lines.map((line) => violation("crash", line)), violation("stale read")].forEach(
+      (result, run) => {
+        lengthOf(run, Infinity);
+        record.ended(run, result, true);
+      },
+    );
+    const { tally } = reopened(record);
+    expect(tally.drawn).toEqual(record.tally.drawn);
+    const summary = summarise(tally, null);
+    expect(summary.finds?.map(({ classes, runs }) => [classes, runs])).toEqual([
+      [
+        ["lost write", "stale read"],
+        [1, 5],
+      ],
+      [["crash"], [2, 4]],
+      [["crash"], [3]],
+    ]);
+    expect(confidenceLines(summary).slice(0, 4)).toEqual([
+      "found    lost write, stale read in 2 runs, first in run 1",
+      "  why",
+      expect.stringMatching(
+        /^ {2}again {2}minos run --workload \S+ --nemesis explore,\S+ --nodes .* --seed 10 --on local$/,
+      ),
+      expect.stringMatching(/^ {2}shrink minos shrink .*runs\/one$/),
+    ]);
+  });
+});
+
+test("a known bug is a find of its own, and hides no other violation of its run", () => {
+  const [crash = [], loss = []] = ["crash", "lost write"].map((name) => violation(name).violations);
+  const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
+  const finds = [known, loss, crash, [...known, ...crash]].map((violations) => findOf({ violations }));
+  expect(finds.map((find) => finds.indexOf(find))).toEqual([0, 1, 2, 2]);
+});
+
+test("a hunt goes on after a node has failed to boot, but not after three in a row", async () => {
+  const record = newRecord(newResultsFolder(), work);
+  const requestOf = (): never => {
+    throw new SystemFailed("n1 ended while it booted");
+  };
+  const session = { record, runner: { requestOf, isFinal: () => false }, workers: 2, untilMs: Infinity };
+  const stopped = await performSession(session, { signal: new AbortController().signal });
+  expect([stopped, summarise(record.tally, stopped).exit_code]).toEqual(["3 runs in a row came to no verdict", 2]);
+});

@@ -1,0 +1,52 @@
+// Makes the runs of a hunt on real nodes. It draws each one and its length, and leaves the rest to a campaign's runner.
+import { exitCodes, kindOfLine, knownBugsIn, trimData } from "../../run/index.js";
+import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
+import type { BatchRecord } from "../record/record.js";
+import type { Runner } from "../record/session.js";
+import { distributionOf } from "../record/tally.js";
+import { signatureOf } from "../repro/signature.js";
+import type { RealHunt } from "./choices.js";
+import { drawRun } from "./draw.js";
+
+/** The nodes' data can take hundreds of megabytes. Only so many runs of each find, and unknown runs, keep it. */
+const maxKeptWhole = 3;
+
+/** Equal for runs that ended in the same failure, and empty without a violation. A known bug hides no other. */
+export function findOf({ violations }: Pick<RunSummary, "violations">): string {
+  const worst = violations?.find(({ known }) => known === undefined);
+  if (worst === undefined) return [...knownBugsIn(violations)].join();
+  const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
+  // All crashes have one signature, so their lines tell them apart.
+  return isLoss ? "loss" : `${fingerprints.join()} ${kindOfLine(worst.logLine ?? "")}`;
+}
+
+export function realHuntRunner(hunt: RealHunt, record: BatchRecord, ofCampaign: Runner): Runner {
+  const [{ tally }, { system }, { minMs, defaultMs, maxMs }] = [record, hunt.prepared, hunt.timeLimits];
+  const resultsWith = (find?: string) => tally.listed().filter((run) => tally.state(run).last?.find === find);
+  /** The time that each valid run has taken besides its load, after a first guess. */
+  const overheadsMs = [10_000 + 2 * system.timing.electionTimeoutMs];
+  let isFirst = true;
+  return {
+    ...ofCampaign,
+    requestOf(run, leftMs) {
+      const overheadMs = distributionOf(overheadsMs).median;
+      const small = tally.listed().filter((one) => isOnlySmall(tally.state(one).last ?? {})).length;
+      // Boot and end shall take a quarter of the time at most. If runs were too small to count, the next are longer.
+      const wantedMs = Math.max(defaultMs, 3 * overheadMs) * (1 + (2 * small) / Math.max(4, tally.runs));
+      const fittedMs = Math.min(maxMs, Math.floor(Math.min(wantedMs, leftMs - overheadMs) / 1000) * 1000);
+      if (leftMs - overheadMs < minMs && !isFirst) return null;
+      isFirst = false;
+      const cell = drawRun(hunt, tally, tally.cellOf(run).seed ?? run);
+      record.drew(run, { ...cell, time_limit_ms: Math.max(minMs, fittedMs) });
+      return ofCampaign.requestOf(run, leftMs);
+    },
+    collect(run, made) {
+      const result: RunSummary = { ...(ofCampaign.collect?.(run, made) ?? made), find: findOf(made) };
+      const { exit_code: code, duration_ms: tookMs, directory } = result;
+      if (code === exitCodes.valid) overheadsMs.push(Math.max(0, tookMs - (tally.cellOf(run).time_limit_ms ?? 0)));
+      else if (typeof directory === "string" && resultsWith(result.find).length >= maxKeptWhole)
+        void trimData(directory, system.filesToCollect);
+      return result;
+    },
+  };
+}
