@@ -88,7 +88,7 @@ class ConfirmingExecutor implements Executor {
   }
 
   active(): readonly ActiveFault[] {
-    const open = [...this.#open.values()];
+    const open = [...this.#open.values()].filter(({ fault }) => this.#claims.has(fault));
     return open.map(({ fault, spec, targets, stage }) => ({ fault, kind: spec.kind, targets, stage }));
   }
 
@@ -172,7 +172,7 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** Only the first step waits for its target. Bytes can show a step on links only while it lasts. */
+  /** Only the first step waits for its target. A step can show only while it lasts, but a stop must be complete before the start. */
   async #requestStep(spec: Fault, index: number, isFirst: boolean, signal: AbortSignal): Promise<Step | null> {
     const open = await this.#request(spec, index, signal, isFirst);
     if (open === null) return null;
@@ -182,7 +182,7 @@ class ConfirmingExecutor implements Executor {
       begin: (over) => {
         if (action.isRequest === true)
           over.addEventListener("abort", () => void action.end(this.#cluster, this.#control));
-        return this.#begin(open, "nodes" in action ? undefined : over);
+        return this.#begin(open, action.startsNodes === true ? undefined : over);
       },
       end: () => this.#end(open, signal),
     };

@@ -86,10 +86,11 @@ test("times scale with the elections that were seen, and the history keeps the s
   const { eventOf } = await perform(
     [
       { kind: "pause", target: leader, ...step(0, 3_000), election_ms: 1_000 },
-      { kind: "link-latency", links: ["n1>n2"], latency_ms: 300, ...step(0, 1_000, "b"), election_ms: 1_000 },
+      { kind: "pause", target: leader, ...step(0, 3_000, "b"), election_ms: 1_000 },
+      { kind: "link-latency", links: ["n1>n2"], latency_ms: 300, ...step(0, 1_000, "c"), election_ms: 1_000 },
     ],
-    { leaderOf: electedAt(2_000) },
+    { leaderOf: (_, nowMs) => (nowMs < warmUpMs + 2_000 || nowMs >= warmUpMs + 5_000 ? n1 : n2) },
   );
-  expect(eventOf(1, "requested")?.spec).toMatchObject({ latency_ms: 600, for_ms: 2_000 });
-  expect(eventOf(1, "requested")?.spec).not.toHaveProperty("election_ms");
+  expect(eventOf(2, "requested")?.spec).toMatchObject({ latency_ms: 600, for_ms: 2_000 });
+  expect(eventOf(2, "requested")?.spec).not.toHaveProperty("election_ms");
 });

@@ -43,6 +43,7 @@ const maxWaits = 2;
 export class Sequences {
   /** How long it took to replace a leader that had fallen silent. */
   readonly #electionsMs: number[] = [];
+  #expectedMs = Infinity;
 
   constructor(private readonly options: SequenceOptions) {}
 
@@ -79,9 +80,12 @@ export class Sequences {
 
   /** The step with its times for the median of the elections so far. The history keeps these, so a repeat has them too. */
   #scaled({ election_ms: plannedMs, ...spec }: Fault): Fault {
-    const seenMs = this.#electionsMs.toSorted((one, other) => one - other)[Math.floor(this.#electionsMs.length / 2)];
-    if (plannedMs === undefined || seenMs === undefined) return spec;
-    const scale = Math.min(scales.max, Math.max(scales.min, seenMs / plannedMs));
+    if (plannedMs === undefined) return spec;
+    // The statuses lag, so single elections look far too short or too long. The plan's length counts as one more.
+    const allMs = [plannedMs, ...this.#electionsMs].toSorted((one, other) => one - other);
+    const medianMs = allMs.length < 3 ? plannedMs : (allMs[Math.floor(allMs.length / 2)] ?? plannedMs);
+    const scale = Math.min(scales.max, Math.max(scales.min, medianMs / plannedMs));
+    this.#expectedMs = scale * plannedMs;
     const times = Object.entries(spec).filter(([name]) => ["start_ms", "for_ms", "latency_ms"].includes(name));
     const scaled = times.map(([name, ms]) => [name, Math.min(this.options.timeLimitMs, Math.ceil(scale * Number(ms)))]);
     return { ...spec, ...Object.fromEntries(scaled) };
@@ -92,9 +96,8 @@ export class Sequences {
     const [old, sinceMs] = [leader(), nowMs()];
     const isReplaced = (): boolean => (leader() ?? old) !== old;
     await control.untilSeen(() => over.aborted || isReplaced(), spec.for_ms);
-    // If a long silence brought no election, they take at least that long.
-    if (isReplaced() || this.#electionsMs.every((ms) => 2 * ms < spec.for_ms))
-      this.#electionsMs.push(nowMs() - sinceMs);
+    // If the expected election has not come, it takes at least this long.
+    if (isReplaced() || spec.for_ms > this.#expectedMs) this.#electionsMs.push(nowMs() - sinceMs);
   }
 
   /** Returns whether the node of the latest step that has ended gets bytes again, from the leader if there is one. */

@@ -8,8 +8,6 @@ import { defineKind, oneNode } from "./definition.js";
 import { optional, whole } from "./fields.js";
 import { planOnNodes } from "./planning.js";
 
-/** A node under load comes to its busy calls within this time. */
-const callMs = 700;
 const stopMs = 2_000;
 
 export const standstillFaults = [
@@ -48,10 +46,10 @@ export const standstillFaults = [
   ),
 ] as const;
 
-/** The calls of these actions wait for their effect, so they have the evidence. */
+/** The actions gather their evidence by themselves. */
 const seenBy = (nodes: readonly NodeName[], seen: ReadonlyMap<NodeName, JsonValue>) => (): Confirmation => ({
   probes: () => ({}),
-  see: () => ({ confirmed: seen.size === nodes.length, evidence: Object.fromEntries(seen), isFinal: true }),
+  see: () => ({ confirmed: seen.size === nodes.length, evidence: Object.fromEntries(seen) }),
 });
 
 function pauseProgram(nodes: readonly NodeName[], place: number): Action {
@@ -82,17 +80,17 @@ function pauseProgram(nodes: readonly NodeName[], place: number): Action {
 
 function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
   const [held, released] = [new Map<NodeName, JsonValue>(), new Map<NodeName, JsonValue>()];
+  let stopListening = (): void => undefined;
   return {
-    async begin(cluster, control) {
+    async begin(cluster) {
       const interceptors = partOf(cluster, "interceptors");
-      const stopListening = interceptors.listen(({ type, node, point: at }) => {
+      stopListening = interceptors.listen(({ type, node, point: at }) => {
         if (type === "reached" && nodes.includes(node)) held.set(node, { point: at });
       });
-      await allOrFirstError(nodes.map((node) => interceptors.arm(node, { point: pattern, skip: 0, act: "hold" })))
-        .then(() => control.untilSeen(() => held.size === nodes.length, callMs))
-        .finally(stopListening);
+      await allOrFirstError(nodes.map((node) => interceptors.arm(node, { point: pattern, skip: 0, act: "hold" })));
     },
     async end(cluster) {
+      stopListening();
       await allOrFirstError(nodes.map((node) => partOf(cluster, "interceptors").release(node)));
       for (const node of nodes) released.set(node, "released");
     },

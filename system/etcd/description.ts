@@ -41,6 +41,7 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
       electionTimeoutMs: 1_000,
       bootTimeoutMs: 30_000,
       stopTimeoutMs: 30_000,
+      loadAfterReturnMs: 3_000,
       statusEveryMs: 300,
     },
     defaults: {

@@ -13,15 +13,22 @@ type Move<F = BuiltInFault> = F extends unknown ? Omit<F, "at_ms" | "for_ms"> : 
 
 const cuts = ["reset", "stall", "drop"] as const;
 /** The ways for a node to stand still or to stop, with their weights. A restart is slow, and `deep` has many. */
-const halts = [
-  ["pause", 6],
-  ["pause-program", 2],
+const partialHalts = [
+  ["pause", 0.1],
+  ["pause-program", 1],
   ["slow-call", 2],
+] as const;
+const halts = [
+  ["pause", 8],
+  ["pause-program", 2],
+  ["slow-call", 1],
   ["terminate", 1],
 ] as const;
-const ways = [["reset", 8], ["stall", 2], ["drop", 2], ["one-way", 1], ["kill", 1], ...halts] as const;
+const ways = [["reset", 12], ["stall", 3], ["drop", 2], ["one-way", 2], ["kill", 1], ...halts] as const;
 type Way = (typeof ways)[number][0];
 
+/** Until a run has seen an election, it expects the time-out, and half as much for the votes. */
+const timeoutsPerElection = 1.5;
 /** A shorter step ends before it can be confirmed. */
 const minStepMs = 200;
 
@@ -47,8 +54,13 @@ export class Sequence {
   absence(): readonly Fault[] {
     const { random } = this;
     const [node = "", ...peers] = random.chance(0.85) ? this.#roles : this.#roles.toReversed();
-    const haltsAt = this.#between(0.3, 0.8);
-    const backAt = haltsAt + (random.chance(0.9) ? this.#between(1.2, 2) : logUniform(random, 0.2, 1.2));
+    if (random.chance(0.2)) {
+      // With its links intact, a leader whose disk or agent stands still goes on talking.
+      this.#add(0, this.#between(1.5, 4), this.#away(random.pickWeighted<Way>(this.#able(partialHalts)), node));
+      return this.#steps;
+    }
+    const haltsAt = this.#between(0.3, 0.65);
+    const backAt = haltsAt + (random.chance(0.9) ? this.#between(1.3, 1.9) : logUniform(random, 0.2, 1.2));
     const sent = peers.map((peer) => `${node}>${peer}`);
     const out = random.pickWeighted([
       ["held", 4],
@@ -59,7 +71,7 @@ export class Sequence {
     if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
     if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
     if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cuts)));
-    const [isLate, deafAt, spread] = [random.chance(0.6), this.#between(0.02, 0.15), this.#between(0.05, 0.4)];
+    const [isLate, deafAt, spread] = [random.chance(0.6), this.#between(0.02, 0.1), this.#between(0.05, 0.3)];
     const mode = random.pick([...cuts, "stall", null] as const);
     for (const [place, peer] of random.shuffle(peers).entries()) {
       const [links, silence] = [[`${peer}>${node}`], backAt - deafAt + (place - 0.5) * spread];
@@ -82,8 +94,9 @@ export class Sequence {
     // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
     const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles;
     const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
-    const [pace, leaderShare] = [random.pick([0.3, 0.5, 1]), isFragile ? 0 : random.pick([0.3, 0.5])];
+    const [pace, leaderShare] = [random.pick([0.2, 0.35, 0.7]), isFragile ? 0 : random.pick([0.3, 0.5])];
     let away: (readonly [node: string | null, until: number])[] = [];
+    let hasDeposed = false;
     for (let [at, end] = [0, 2 + 3 * pace]; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
       const backAt = Math.min(...away.map(([, until]) => until));
       const wasFull = away.filter(([, until]) => until > at).length >= maxAway;
@@ -94,7 +107,10 @@ export class Sequence {
       const [node, way] = [isLeader ? null : random.pick(free), random.pick(chosen)];
       // Only closed connections end a leadership at once.
       const lasts = isLeader && way !== "reset" ? this.#between(1.1, 2) : pace * logUniform(random, 0.3, 2);
-      const when = backAt <= at && random.chance(0.4) ? this.#event() : {};
+      // No step waits for what no earlier one brings about.
+      const event = hasDeposed ? "new-leader" : backAt <= at ? "catch-up" : null;
+      const when = event !== null && random.chance(0.5) ? ({ when: event } as const) : {};
+      hasDeposed = isLeader && limits.system.electsLeaders !== false;
       this.#add(at, lasts, { ...this.#away(way, node), ...when });
       away.push([node, at + lasts]);
       if (random.chance(0.3)) this.#addAdminAction(at + this.#between(0, 0.2));
@@ -113,10 +129,6 @@ export class Sequence {
     if (this.limits.system.needsSurvivor !== true)
       this.#add(at * this.#between(0, 2), this.#between(0.5, 2), this.#away(way, other));
     return this.#inOrder();
-  }
-
-  #event(): Pick<Fault, "when"> {
-    return { when: this.limits.system.electsLeaders !== false && this.random.chance(0.4) ? "new-leader" : "catch-up" };
   }
 
   #addAdminAction(at: number): void {
@@ -154,11 +166,16 @@ export class Sequence {
   });
   readonly #between = (low: number, high: number): number => low + (high - low) * this.random.unit();
   readonly #ms = (elections: number): number =>
-    Math.min(this.limits.timeLimitMs, Math.ceil(elections * this.limits.electionTimeoutMs));
+    Math.min(this.limits.timeLimitMs, Math.ceil(elections * timeoutsPerElection * this.limits.electionTimeoutMs));
 
   #add(at: number, lasts: number, move: Move): void {
     const times = { ...pacedFor(Math.max(minStepMs, this.#ms(lasts))), start_ms: this.#ms(at) };
-    const step = { ...move, ...times, series: this.series, election_ms: this.limits.electionTimeoutMs };
+    const step = {
+      ...move,
+      ...times,
+      series: this.series,
+      election_ms: timeoutsPerElection * this.limits.electionTimeoutMs,
+    };
     if (canDo(step, this.limits)) this.#steps.push(step);
   }
 
