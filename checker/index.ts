@@ -13,6 +13,7 @@ export { endOf, nodeOf, seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
 export { growingRun, sequencesOf } from "./common/packed-run.js";
 export { isCalledIn, startOfPhase, unhealedFault } from "./common/events.js";
+export * from "./checkers/assertions.js";
 export { isCrash } from "./checkers/crash.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { answers as describeAnswers } from "./explain/describe-claims.js";

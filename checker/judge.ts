@@ -2,6 +2,7 @@
 import { History, MalformedHistory, messageOf, plural, type HistoryEvent } from "../history/index.js";
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
+import { assertionChecker, assertionsIn } from "./checkers/assertions.js";
 import { checkAvailability } from "./checkers/availability.js";
 import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
@@ -91,6 +92,7 @@ export function judge({
   const whole = all(
     endingBy(deadline, checker),
     { name: "crash", check: () => checkCrashes(events) },
+    ...(assertionsIn(events).length > 0 ? [assertionChecker] : []),
     ...(mode === "run" ? checkersOfReplicas(run, logs) : []),
     ...others.flatMap((one) => (one === undefined ? [] : endingBy(deadline, one))),
     { name: "stats", check: () => checkStats(history) },

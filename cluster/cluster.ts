@@ -90,6 +90,8 @@ export interface Panic {
   readonly isException: boolean;
 }
 
+type AssertionState = "declared" | "unmet" | "reached" | "failed" | "excused";
+
 /** Things that a cluster reports while it runs. */
 export type ClusterEvent =
   | { readonly type: "started"; readonly node: NodeName; readonly pid: number | null; readonly incarnation: string }
@@ -130,6 +132,8 @@ export type ClusterEvent =
       readonly isException?: true;
       readonly unknown?: UnknownEnd;
     }
+  /** `unmet`: it should hold at some time. A failure has a `line`, and is `excused` where a panic would be no crash. */
+  | Readonly<{ type: "assertion"; node: NodeName; id: string; state: AssertionState; line?: string }>
   /** A supervisor in the node has replaced a server that ended by itself. Only the supervisor knows the exit code. */
   | { readonly type: "server-replaced"; readonly node: NodeName; readonly server: string }
   | { readonly type: "proxy-died"; readonly detail: string }

@@ -72,3 +72,16 @@ test("a replaced server is reported only if Minos gave it no reason to end", () 
   expect(judged(replaced, { cause: "interceptor" })).toEqual([]);
   expect(judged(replaced, { cause: "interceptor", until: () => true })).toEqual([replaced]);
 });
+
+test("a failed assertion is excused where a panic would be no crash, and only there", () => {
+  const failed = { type: "assertion", node, id: "a", state: "failed", line: '"a"' } as const;
+  const excused = { ...failed, state: "excused" };
+  const rule = { cause: "interceptor", report: panicAsNotice("after EIO") } as const;
+  expect(judged(failed)).toEqual([failed]);
+  expect(judged(failed, { ...rule, until: () => true })).toEqual([failed]);
+  expect(judged(failed, rule)).toEqual([excused, { type: "notice", detail: 'n1 after EIO: failed assertion "a"' }]);
+  expect(judged({ ...failed, line: "no space left on device" })).toMatchObject([
+    { state: "excused" },
+    { type: "panic", unknown: { cause: "disk-full" } },
+  ]);
+});

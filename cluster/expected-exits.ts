@@ -60,6 +60,12 @@ export class ExpectedExits {
     if (event.type === "proxy-died" || (event.type === "error" && event.endsRun === true && event.cause === undefined))
       this.#run.failure ??= { cause: "test-failed", why: `the test itself had failed: ${event.detail.split("\n")[0]}` };
     if (event.type === "server-replaced" && this.#rulesInForce(event.node).length > 0) return [];
+    if (event.type === "assertion" && event.state === "failed") {
+      // Many assertions forbid the very errors that Minos injects, so a failure is judged as a panic is.
+      const panic = { type: "panic", node: event.node, line: `failed assertion ${event.line}` } as const;
+      const reasons = this.judge(panic);
+      return reasons.includes(panic) ? [event] : [{ ...event, state: "excused" }, ...reasons];
+    }
     if (event.type !== "panic" && (event.type !== "exited" || event.expected)) return [event];
     const { node } = event;
     const rule = this.#rulesInForce(node).find((one) => one.allows?.(event) !== false);

@@ -8,6 +8,7 @@ export * from "./clients/ask-status.js";
 export * from "./clients/asking/asker.js";
 export * from "./clients/asking/get-json.js";
 export * from "./clients/asking/open-socket.js";
+export * from "./real/assertion-file.js";
 export * from "./backend.js";
 export * from "./capabilities.js";
 export * from "./client.js";

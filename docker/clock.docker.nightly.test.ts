@@ -40,7 +40,7 @@ await describeWithDocker("clocks in containers", () => {
     const { cluster, runId } = await bootTiny();
     const { inspection } = await containerOf(runId, "n1");
     expect(inspection.Config.Env.join()).not.toContain("FAKETIME");
-    expect(inspection.HostConfig.Binds ?? []).toEqual([]);
+    expect(inspection.HostConfig.Binds).toEqual([expect.stringMatching(/minos-assertions\.jsonl$/)]);
     const reason = findFaketime() === null ? "libfaketime is not installed" : "not been booted with clocks";
     await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
   });

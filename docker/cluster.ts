@@ -172,7 +172,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         const clock = this.clockFor(node);
         const volume = this.#disks === null ? (this.loopDisks.get(node) ?? null) : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
-        const plan = { ...run, node, stopSignal, layout, limits, clock, disk };
+        const { log: follower, assertions } = this.watchOf(node);
+        const plan = { ...run, node, stopSignal, layout, limits, clock, disk, assertionsFile: assertions.path };
         const container = new NodeContainer({
           ...plan,
           async blueprint(anew) {
@@ -182,7 +183,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
             return { launch, container: containerOptions({ ...plan, launch }, reference) };
           },
           interceptor: this.interceptors.of(node),
-          follower: this.followLog(node),
+          follower,
           volume,
           filledPath: volume === "limited" ? dataDirectory : undefined,
           emit: (event) => this.emit(event),
@@ -297,7 +298,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       await closed;
     }
     this.#proxy?.close();
-    await Promise.all([...this.realNodes.values()].map((container) => container.close()));
+    for (const container of this.realNodes.values()) container.close();
     return leftBehind;
   }
 

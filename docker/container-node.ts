@@ -295,10 +295,9 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     this.#closed = true;
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.#closed = true;
     this.log.close();
-    await this.options.follower.stop();
   }
 
   protected get hasContainer(): boolean {

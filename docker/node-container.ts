@@ -121,10 +121,10 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
     return this.attachLineFor(this.#blueprint?.launch.program.kind === "image" ? "sh" : "node", dataDirectory);
   }
 
-  override async close(): Promise<void> {
+  override close(): void {
     this.clock?.stop();
     this.#tools?.close();
-    await super.close();
+    super.close();
   }
 
   #disk(): NodeDisk {

@@ -1,6 +1,6 @@
 // Computes each node's container options, without I/O.
 import type Docker from "dockerode";
-import type { Launch, NodeClock, NodeName } from "../cluster/index.js";
+import { assertionsInside, assertionsVariable, type Launch, type NodeClock, type NodeName } from "../cluster/index.js";
 import { commandOf, containerCommand } from "./companions.js";
 import type { EngineInfo } from "./engine.js";
 import { containerUser, dataDirectory } from "./host-files.js";
@@ -20,6 +20,7 @@ export interface NodePlan {
   readonly clock: NodeClock | null;
   /** The volume that is its data directory; null: a part of the container. */
   readonly disk: string | null;
+  readonly assertionsFile: string;
 }
 
 /** The directory of libfaketime and its offset inside a container. */
@@ -27,8 +28,8 @@ const clockInside = "/clock";
 
 /** What the engine is asked to create for a node. */
 export function containerOptions(plan: NodePlan, image: string): Docker.ContainerCreateOptions {
-  const { node, launch, stopSignal, identity, layout, limits, engine, clock, disk } = plan;
-  const { program, environment } = launch;
+  const { node, launch, stopSignal, identity, layout, limits, engine, clock, disk, assertionsFile } = plan;
+  const [{ program }, environment] = [launch, { [assertionsVariable]: assertionsInside, ...launch.environment }];
   const { nodeAddress, proxyAddress } = nodeLayout(layout, node);
   const names = layout.nodes.map(({ name }) => name);
   const network = nameOf(identity, node);
@@ -49,7 +50,7 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
     HostConfig: {
       ...hostConfig(limits, engine),
       NetworkMode: network,
-      ...(clock === null ? {} : { Binds: [`${clock.directory}:${clockInside}:ro`] }),
+      Binds: [`${assertionsFile}:${assertionsInside}`, ...(clock ? [`${clock.directory}:${clockInside}:ro`] : [])],
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
       // Toxiproxy also has these aliases, but the engine's DNS blocks for seconds once it is gone.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),

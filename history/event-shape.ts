@@ -70,7 +70,7 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
   node: {
     time: isTime,
     node: isString,
-    what: oneOf("started", "exited", "panic", "leader-change", "refused", "protocol-error"),
+    what: oneOf("started", "exited", "panic", "leader-change", "refused", "protocol-error", "assertion"),
     expected: isBoolean,
     detail: isPresent,
   },

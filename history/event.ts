@@ -96,7 +96,7 @@ export interface FaultEvent {
 }
 
 /**
- * An observation of a node, such as a start, an exit or a panic in its log.
+ * An observation of a node, such as a start, an exit, a panic in its log or an assertion in its code.
  * `protocol-error`: a node broke the protocol that it speaks with its cluster.
  * `refused`: the node found its disk damaged, and correctly refuses to serve from now on.
  */
@@ -104,7 +104,7 @@ export interface NodeEvent {
   readonly type: "node";
   readonly time: TimeNs;
   readonly node: string;
-  readonly what: "started" | "exited" | "panic" | "leader-change" | "refused" | "protocol-error";
+  readonly what: "started" | "exited" | "panic" | "leader-change" | "refused" | "protocol-error" | "assertion";
   /** For `exited`: did the nemesis ask for it? */
   readonly expected: boolean;
   readonly detail: JsonValue;

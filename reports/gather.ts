@@ -65,6 +65,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
   const marks: MarkRecord[] = [];
   for (const event of events) {
     if (event.type !== "node" && event.type !== "runner") continue;
+    if (event.what === "assertion" && event.expected) continue;
     if (marks.length === marksLimit) {
       marks.push({
         timeNs: event.time,

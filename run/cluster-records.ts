@@ -48,6 +48,8 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       const { node, mistake, sentence, thread } = event;
       return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, sentence, thread } };
     }
+    case "assertion":
+      return { type: "node", node: event.node, what: "assertion", expected: event.state !== "failed", detail: event };
     case "output":
       return { type: "runner", what: "note", detail: event.line };
     case "server-replaced":

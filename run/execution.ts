@@ -1,6 +1,6 @@
 // The one execution of a test: boots the cluster, loads it under faults, and takes it down again.
 // Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
-import type { Checker, NodeDecisions, Violation } from "../checker/index.js";
+import { assertionChecker, type Checker, type NodeDecisions, type Violation } from "../checker/index.js";
 import {
   lacksRoom,
   DescriptionError,
@@ -288,7 +288,7 @@ export class Execution {
   #checkPrefixes(recorder: Recorder, driver: Driver, { setup }: WorkloadRun): () => void {
     const { plan, system, on, workload } = this.input;
     return watchPrefix({
-      checkers: [workload.checker, system.checker],
+      checkers: [workload.checker, system.checker, this.#isVirtual ? undefined : assertionChecker],
       known: { initial: system.initialValue, isolation: plan.isolation, setup },
       recorder,
       clock: driver,

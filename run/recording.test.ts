@@ -126,3 +126,11 @@ test("the error's class or the event's cause says that a client ended the run, w
     causeAfter((recording) => recording.cutByError(new Error("a client is not to blame"))),
   ]).toEqual(["client", "client", "infrastructure"]);
 });
+
+test("an assertion of the boot is recorded when the history begins", () => {
+  const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
+  const recording = new Recording(() => undefined);
+  recording.see({ type: "assertion", node: nodeName("n1"), id: "a", state: "failed", line: '"a"' });
+  recording.begin(recorder);
+  expect(recorder.history.others.at(-1)).toMatchObject({ what: "assertion", expected: false, detail: { id: "a" } });
+});

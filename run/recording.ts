@@ -23,6 +23,8 @@ export class Recording {
   #recorder: Recorder | null = null;
   #cutShort: CutShort | null = null;
   #diskFull: string | null = null;
+  /** An SDK reports an assertion only once, so those of the boot wait here for the history. */
+  readonly #early: ClusterEvent[] = [];
 
   constructor(readonly note: (text: string) => void) {
     // All faults may wait on it at once.
@@ -50,6 +52,7 @@ export class Recording {
 
   begin(recorder: Recorder): void {
     this.#recorder = recorder;
+    for (const event of this.#early.splice(0)) this.see(event);
   }
 
   end(): void {
@@ -90,6 +93,7 @@ export class Recording {
   /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
+    if (event.type === "assertion" && !this.isOn) this.#early.push(event);
     this.record(recordOfClusterEvent(event));
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
     if (event.type === "error" && event.endsRun === true)

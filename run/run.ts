@@ -1,5 +1,5 @@
 // Runs a test. All results go to its directory, so it can be judged even if this process dies.
-import type { Verdict } from "../checker/index.js";
+import { reachedAssertions, type Verdict } from "../checker/index.js";
 import { nodesOn, steadyUnixMs, type BootReport, type Plan } from "../cluster/index.js";
 import { FileSink, messageOf, plural, type Recorder } from "../history/index.js";
 import { kindsWith, needsOf, PointMemory } from "../nemesis/index.js";
@@ -148,7 +148,7 @@ async function perform(input: RunInput, around: AroundJudging): Promise<Run> {
   const { verdict, coverage } = await around(() => judgeRun({ ...input, bugs }, folder, executed));
   const machine = loadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
-  const states = [...pointMemory.states];
+  const states = [...pointMemory.states, ...reachedAssertions(executed.history.others).map((id) => `assertion ${id}`)];
   try {
     if (inside === undefined) states.push(...(await statesOfLogs(directory)));
     writeJson(directory.machineFile, machine, { durable: false });

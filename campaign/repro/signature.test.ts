@@ -34,3 +34,9 @@ test("a loss has the time at which it was seen, not that of its write", () => {
   expect(firstSeenMs([written, { checker: "linearizability", timeNs: 4e9 }])).toBe(4000);
   expect(firstSeenMs([written, { checker: "agreement", timeNs: null }])).toBe(Infinity);
 });
+
+test("a failed assertion is the same failure only under its own id", () => {
+  const [one, other] = ["a", "b"].map((id) => ({ class: "assertion", fingerprint: `assertion/assertions/${id}` }));
+  const symptoms = [one, other, seen("crash")].flatMap((symptom) => symptom ?? []);
+  expect(symptoms.map(isOf(signatureOf(symptoms)))).toEqual([true, false, false]);
+});

@@ -49,6 +49,8 @@ export function signatureOf(violations: readonly Symptom[], asked?: readonly str
     isLoss: asked === undefined && mayBeLoss(worst),
     // A bug must not shrink to what the system's documentation allows.
     excludesDocumented: worst.documented === undefined,
+    // Each assertion is a bug of its own.
+    ...(worst.class === "assertion" && worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
 }
 

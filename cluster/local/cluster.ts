@@ -140,7 +140,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         launch,
         confined: system.confined,
         directory,
-        log: this.followLog(node),
+        log: this.watchOf(node).log,
         registration: this.#registration,
         clock: this.clockFor(node),
         interceptor: this.interceptors.of(node),

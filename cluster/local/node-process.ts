@@ -273,7 +273,6 @@ export class NodeProcess {
       this.#requestEnd(current, "SIGKILL", observation.living);
       await endsWithin(current, signalGraceMs);
     }
-    await this.log.stop();
   }
 
   #running({ state }: NodeObservation): Incarnation {

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { ClusterError, isProgram, withCompanions, withoutImage, type Launch, type NodeName } from "../index.js";
-import type { NodeInterceptor } from "../index.js";
+import { assertionsFileIn, assertionsVariable, type NodeInterceptor } from "../index.js";
 import type { Confinement } from "./confine.js";
 import { markedCommand, type Mark } from "./marks.js";
 
@@ -32,6 +32,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   const main = commandOf(node, launch);
   const companions = (launch.companions ?? []).map((companion) => commandOf(node, companion));
   const environment: NodeJS.ProcessEnv = { ...confinement?.environment, ...launch.environment, ...options.environment };
+  environment[assertionsVariable] ??= assertionsFileIn(directory);
   for (const name of inherited) if (!(name in environment)) environment[name] = process.env[name];
   // The wrapping shell would report a missing program only in the log.
   for (const [file] of [main, ...companions])

@@ -4,6 +4,7 @@ import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import type { NodeName } from "../names.js";
+import { assertionsFileIn, followAssertions } from "./assertion-file.js";
 import { lacksRoom } from "./disk-room.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
@@ -31,6 +32,7 @@ export interface NodeWatchOptions {
 
 export class NodeWatch {
   readonly log: LogFollower;
+  readonly assertions: ReturnType<typeof followAssertions>;
   /** The programs of the processes that listen on a TCP port, by pid. */
   readonly #servers = new Map<number, string>();
   #ended: { readonly program: string; readonly atMs: number }[] = [];
@@ -46,6 +48,7 @@ export class NodeWatch {
 
   constructor(private readonly options: NodeWatchOptions) {
     const { node, directory, crashPatterns, emit } = options;
+    this.assertions = followAssertions(node, assertionsFileIn(directory), emit);
     this.log = new LogFollower(
       join(directory, logFile),
       crashPatterns,
@@ -65,6 +68,8 @@ export class NodeWatch {
   /** Takes the judged events of its node. */
   see(event: ClusterEvent): void {
     if (event.type !== "started" && event.type !== "exited") return;
+    // The next start may empty the file, and ends the rules of this life.
+    this.assertions.read(event.type === "exited");
     this.#stopPolling();
     this.#servers.clear();
     this.#missing.clear();

@@ -18,7 +18,6 @@ import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { withLimit } from "../common/limit.js";
 import type { LinkProxies, Recreated } from "./link-proxies.js";
-import type { LogFollower } from "./log-follower.js";
 import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
 import type { LoopDisk } from "./loop-disk.js";
@@ -76,8 +75,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
     this.nodes = nodes;
-    this.exits.addEvidence((node) => this.#watches.get(node)?.evidence() ?? {});
-    this.exits.addEvidence((node) => (this.damaged.has(node) ? {} : this.designOf(node)));
+    this.exits.addEvidence((node) => (this.realNodes.has(node) ? this.watchOf(node).evidence() : {}));
+    this.exits.addEvidence((node) => (this.realNodes.has(node) && !this.damaged.has(node) ? this.designOf(node) : {}));
     this.adminActions = adminActionsOf(this, shared);
     this.members = new SystemMembers(system, this, this.#contexts);
     this.versions = new RealVersions(this, shared, emit);
@@ -138,6 +137,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async readLogs(): Promise<void> {
     await Promise.all([...this.#watches.values()].map(({ log }) => log.catchUp().then(() => log.reportPanic())));
+    for (const { assertions } of this.#watches.values()) assertions.read(true);
   }
 
   async teardown(): Promise<TeardownReport> {
@@ -148,6 +148,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
+    for (const { log, assertions } of this.#watches.values()) await log.stop().finally(assertions.close);
     return { teardownMs: performance.now() - began, leftBehind };
   }
 
@@ -277,13 +278,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return join(resolve(this.shared.directory), "nodes", node);
   }
 
-  /** Watches a node for evidence about its ends. Returns the follower of its log. */
-  protected followLog(node: NodeName): LogFollower {
+  /** Watches a node for evidence about its ends and for its assertions, from the first call on. */
+  protected watchOf(node: NodeName): NodeWatch {
     const [directory, { crashPatterns }] = [this.directoryOf(node), this.shared.system];
-    const emit = (event: ClusterEvent): void => this.emit(event);
-    const watch = new NodeWatch({ node, directory, crashPatterns, emit, member: () => this.member(node) });
+    const [emit, member] = [(event: ClusterEvent): void => this.emit(event), () => this.member(node)];
+    const watch = this.#watches.get(node) ?? new NodeWatch({ node, directory, crashPatterns, emit, member });
     this.#watches.set(node, watch);
-    return watch.log;
+    return watch;
   }
 
   /** What the user has declared about the ends of a node. */

@@ -5,6 +5,7 @@
 
 # Minos writes files before each start.
 [ -z "$2" ] || chown -hR "$2:$2" "$1/data/."
+[ -z "$2" ] || [ ! -d "$1/assertions" ] || chown -h "$2:$2" "$1/assertions"
 [ "$3" = -- ] || (
   shift 2
   umask 022

@@ -110,6 +110,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       filter: { image, command: filterCommand() },
       clientCommand,
       hasLoopDisks,
+      // The watch begins now, because a restart policy may let a node empty this file during the boot.
+      assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
     const withInterceptors = (model: Model) =>
       behindInterceptors(model, (node) => this.interceptors.of(node), { docker, project, signal, tell });
@@ -182,7 +184,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       disk: this.loopDisks.get(node) ?? null,
       data: dataMountOf(this.options.project.model, node),
       interceptor: this.interceptors.of(node),
-      follower: this.followLog(node),
+      follower: this.watchOf(node).log,
       emit: (event) => this.emit(event),
       isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
     });
@@ -284,7 +286,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
         ? []
         : await removeCluster(this.#docker, this.#identity.cluster, () => this.closeLoopDisks());
     for (const log of this.#logs) log.close();
-    await Promise.all([...this.realNodes.values()].map((member) => member.close()));
+    for (const member of this.realNodes.values()) member.close();
     return leftBehind;
   }
 

@@ -4,6 +4,7 @@ import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import {
+  assertionsInside,
   ClusterError,
   messageOf,
   type SystemFailed,
@@ -180,15 +181,16 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   /** Copies the content of its volumes, each to a folder with its path. */
   async copyVolumes(directory: string): Promise<void> {
     for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
+      if (path === assertionsInside) continue;
       const what = `copy ${path} of ${this.node}`;
       const archive = await ask(what, () => this.container().getArchive({ path }));
       await ask(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
     }
   }
 
-  override async close(): Promise<void> {
+  override close(): void {
     clearTimeout(this.#timer);
-    await super.close();
+    super.close();
   }
 
   #files(): NodeDisk {

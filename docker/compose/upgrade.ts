@@ -65,9 +65,9 @@ export class ServiceVersions extends RealVersions {
   override async booted(): Promise<void> {
     if (this.steps.length === 0) return;
     const { member } = made(this.#site, "images");
-    const bare = this.cluster.nodes.find(
-      (node) => !member(node).inspection.Mounts.some(({ RW, Type }) => RW && Type !== "tmpfs"),
-    );
+    // The file for assertions is mounted below /dev.
+    const kept = (node: NodeName) => member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
+    const bare = this.cluster.nodes.find((node) => kept(node).every((one) => one.Destination.startsWith("/dev/")));
     if (bare !== undefined)
       throw new UsageError(
         `--upgrade-to: ${bare} has no volume, so a new container would begin without its data`,

@@ -170,6 +170,8 @@ function troubleOf(event: ClusterEvent): readonly string[] {
       return [event.detail];
     case "protocol-error":
       return [event.sentence];
+    case "assertion":
+      return event.state === "failed" ? [`${event.node} failed the assertion ${event.line}`] : [];
     case "output":
     case "started":
     case "server-replaced":

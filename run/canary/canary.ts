@@ -64,6 +64,7 @@ export function canaryOf({ checkers, violations }: Pick<Verdict, "checkers" | "v
 /** These checkers use more than the clients' history, so their findings do not count. */
 const notFromHistory: ReadonlySet<string> = new Set([
   "crash",
+  "assertions",
   "availability",
   "agreement",
   "ballots",

@@ -1,5 +1,5 @@
 // What a run has tested, and what it has not. Everything starts as not tested, and leaves that list only with a witness.
-import { unknownReason, withCommonestError } from "../../checker/index.js";
+import { unknownReason, unmetAssertions, withCommonestError } from "../../checker/index.js";
 import type { FaultSpan, NotTested, UnknownReason, Witness } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import type { Operation } from "../../history/index.js";
@@ -50,6 +50,7 @@ export function testedIn(evidence: Evidence) {
   const notTested = [...ofFaults, ...ofWorkload, ...ofRun, ...always, ...notTestedByStatuses(evidence)].map(
     (entry): NotTested => (isOpaque && !asked.has(entry.id) ? { ...entry, topic: undefined } : entry),
   );
+  notTested.push(...unmetAssertions(evidence.history.others));
   return { tested, notTested, unknown: whyNothingTested(evidence, witnesses) };
 }
 

@@ -1,7 +1,7 @@
 // Derives the project of one run from the user's. It has names and volumes of its own, and each node
 // joins the network namespace of a filter. That container outlives the node's kills, and so do the
 // node's address, its names and the faults of its links.
-import type { NodeName } from "../../../cluster/index.js";
+import { assertionsInside, assertionsVariable, type NodeName } from "../../../cluster/index.js";
 import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
 import { literal, mapValues, without, type Model, type Mount, type Resource, type Service } from "./model.js";
 import type { Project } from "./project.js";
@@ -14,6 +14,7 @@ export interface Derivation {
   readonly clientCommand: readonly string[] | null;
   /** Whether the nodes keep their data on disks that can lose power. */
   readonly hasLoopDisks: boolean;
+  readonly assertionsFileOf: (node: NodeName) => string;
 }
 
 /** What belongs to a network namespace, and so moves to its filter. */
@@ -88,7 +89,7 @@ export function deriveLoneClient({
   project,
   identity,
   clientCommand,
-}: Omit<Derivation, "filter" | "hasLoopDisks">): Model {
+}: Omit<Derivation, "filter" | "hasLoopDisks" | "assertionsFileOf">): Model {
   const { model, roles } = project;
   const name = roles.client ?? "";
   const { volumes = [], ...given } = model.services[name] ?? {};
@@ -127,27 +128,31 @@ const asClient = (command: readonly string[] | null): Service =>
 const dormant = (check: Service["healthcheck"] = {}) =>
   check["disable"] === true ? check : { ...without(check, "start_period", "start_interval"), interval: "240h" };
 
+function asNode(node: NodeName, given: Service, { project, identity, hasLoopDisks, assertionsFileOf }: Derivation) {
+  const data = hasLoopDisks ? dataMountOf(project.model, node) : null;
+  const own = (given.volumes ?? []).map((one) => (one === data ? { ...one, source: volumeOf(identity, node) } : one));
+  // An engine that does not see the file must not refuse the container.
+  const file = { source: literal(assertionsFileOf(node)), target: assertionsInside, bind: { create_host_path: true } };
+  const environment = { [assertionsVariable]: assertionsInside, ...given.environment };
+  return { environment, volumes: [...own, { type: "bind", ...file }], healthcheck: dormant(given.healthcheck) };
+}
+
 function ownService(name: string, given: Service, derivation: Derivation): Service {
-  const { project, identity, clientCommand, hasLoopDisks } = derivation;
-  const { model, roles } = project;
-  const node = roles.nodes.find((one) => one === name);
-  const data = node === undefined || !hasLoopDisks ? null : dataMountOf(model, node);
+  const { project, identity, clientCommand } = derivation;
+  const node = project.roles.nodes.find((one) => one === name);
   const lender = /^service:(.*)/.exec(given.network_mode ?? "")?.[1];
   const isLenderFiltered = filteredOf(project).some((one) => one === lender);
   return {
     // Fixed ports of the host would collide with the user's own project, and with other runs.
-    ...without(given, ...(roles.allowed.includes("published-ports") ? [] : ["ports"])),
+    ...without(given, ...(project.roles.allowed.includes("published-ports") ? [] : ["ports"])),
     container_name: shortNameOf(identity, `service-${name}`),
     labels: { ...given.labels, ...labelsOf(identity, node === undefined ? "service" : "node", name) },
     logging,
     // A terminal would merge the two outputs. Its open input keeps a shell alive.
     ...(given["tty"] === true ? { tty: false, stdin_open: true } : {}),
     ...(lender !== undefined && isLenderFiltered ? { network_mode: `service:${filterOf(lender)}` } : {}),
-    volumes: (given.volumes ?? []).map((mount) =>
-      mount === data && node !== undefined ? { ...mount, source: volumeOf(identity, node) } : mount,
-    ),
-    ...(node === undefined ? {} : { healthcheck: dormant(given.healthcheck) }),
-    ...(name === roles.client ? asClient(clientCommand) : {}),
+    ...(node === undefined ? {} : asNode(node, given, derivation)),
+    ...(name === project.roles.client ? asClient(clientCommand) : {}),
   };
 }
 

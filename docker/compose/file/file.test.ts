@@ -27,6 +27,7 @@ const derived = (model: Model, hasLoopDisks = false) =>
     filter: { image: "f", command: ["$x"] },
     clientCommand: null,
     hasLoopDisks,
+    assertionsFileOf: (node) => `/run/$/${node}.jsonl`,
   });
 const data = (source: string) => ({ volumes: [{ type: "volume", source, target: "/data" }] });
 
@@ -175,6 +176,16 @@ describe("the derived project", () => {
     expect(wave(["db", "log"], 0)).toEqual([]);
     expect(wave(["db", "log"], 1)).toEqual(["job"]);
     expect(wave(["db", "log", "job"], 2)).toEqual(["ui", "app"]);
+  });
+
+  test("only a node gets a file for assertions, and its own choice of one stays", () => {
+    const [variable, target] = ["ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/minos-assertions.jsonl"];
+    const own = { environment: { [variable]: "/mine" } };
+    const { services } = derived(modelOf({ db: {}, own, ui: {} }, { "x-minos": { exclude: ["ui"] } }));
+    const mount = { type: "bind", source: "/run/$$/db.jsonl", target };
+    expect(services["db"]).toMatchObject({ environment: { [variable]: target }, volumes: [mount] });
+    expect(services["own"]).toMatchObject(own);
+    expect(JSON.stringify(services["ui"])).not.toContain(target);
   });
 
   test("for power cuts, a node's volume is its loop disk", () => {

@@ -1,0 +1,43 @@
+// Judges the assertions in a system's own code. cluster/real/assertion-file.ts has read them into the history.
+import type { HistoryEvent } from "../../history/index.js";
+import type { Checker } from "../common/checker.js";
+import { sequencesOf } from "../common/packed-run.js";
+import { fieldOf, grouped } from "../common/values.js";
+import { resultOf, systemViolation, withWarnings, type NotTested } from "../common/verdict.js";
+import { seconds } from "../explain/moments.js";
+
+/** The first event of each assertion that has one of these states, or any. Those with one id are one, over all nodes. */
+export function assertionsIn(events: readonly HistoryEvent[], ...states: readonly string[]) {
+  const found = events.flatMap((event) => {
+    if (event.type !== "node" || event.what !== "assertion") return [];
+    const [state = "", id = "", line] = ["state", "id", "line"].map((name) => String(fieldOf(event.detail, name)));
+    return states.length === 0 || states.includes(state) ? { ...event, id, line } : [];
+  });
+  return [...grouped(found, ({ id }) => id).values()].flatMap((same) => same.slice(0, 1));
+}
+
+/** The ids of the assertions that have held or failed. */
+export const reachedAssertions = (events: readonly HistoryEvent[]): readonly string[] =>
+  assertionsIn(events, "reached", "failed", "excused").map(({ id }) => id);
+
+/** A `Sometimes` or a `Reachable` is meant for hours of search, so an unmet one makes no run unknown. */
+export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTested[] {
+  const [reached, topic] = [new Set(reachedAssertions(events)), "unmet assertions"];
+  const unmet = assertionsIn(events, "unmet").filter(({ id }) => !reached.has(id));
+  return unmet.map(({ id }) => ({ id: `assertion ${id}`, topic, sentence: `The assertion "${id}" was never met.` }));
+}
+
+const check: Checker["check"] = (run) => {
+  const { others: events } = sequencesOf(run);
+  const violations = assertionsIn(events, "failed").map(({ node, id, line, time }) => {
+    const on = run.faults.filter((one) => (one.requested ?? Infinity) <= time && time <= (one.confirmedOff ?? time));
+    const faults = on.map(({ fault, kind }) => `fault ${fault} (${kind})`).join(" and ") || "no fault";
+    const sentence = `At ${seconds(time)}, during ${faults}, node ${node} failed the assertion ${line}.`;
+    return systemViolation("assertion", "assertions", id, time, sentence);
+  });
+  const excused = assertionsIn(events, "excused").map(({ node, line }) => `${node} had a reason to fail ${line}`);
+  const sentence = `Assertions: ${reachedAssertions(events).length} reached, ${violations.length} failed.`;
+  return withWarnings({ ...resultOf("assertions", violations), sentence }, excused);
+};
+
+export const assertionChecker: Checker = { name: "assertions", check, checkPrefix: check };
