@@ -29,7 +29,13 @@ export async function realHuntOf(given: OptionValues, cluster: ClusterSettings =
       const load = { ...test.load, concurrency, timeLimitMs: minMs };
       const limits = await scheduleLimits(await prepare({ ...test, workload, nodes, replication, load }));
       const families = given.nemesis === undefined ? exploredFamilies(limits) : [];
-      return { size, sizeWeight, workload: workload.name, workloadWeight, families };
+      return {
+        size,
+        sizeWeight,
+        workload: given.workload === undefined ? workload.name : null,
+        workloadWeight,
+        families,
+      };
     }),
   );
   const choices = (await Promise.allSettled(attempts)).flatMap((one) => (one.status === "fulfilled" ? one.value : []));
@@ -38,22 +44,22 @@ export async function realHuntOf(given: OptionValues, cluster: ClusterSettings =
   return { prepared, choices, timeLimits, build: plan.build ?? plan.system_version ?? null };
 }
 
-/** Half of the weight goes to the default workload and to those that read like it, or with `get`. */
+/** At least half of the weight goes to the default workload and to those that read like it, or with `get`. */
 function workloadsFor({ system, workload: first }: PreparedTest, given: OptionValues) {
   const others = promisedBy(system, first, given).filter(({ name }) => name !== first.name);
   const alike = others.filter(({ functions }) => functions.includes("get") || `${functions}` === `${first.functions}`);
   const rest = others.filter((one) => !alike.includes(one));
-  // A workload with more functions reaches more code.
-  const functions = rest.flatMap((one) => one.functions).length;
+  // A workload with more functions reaches more code. The limit keeps a lone one, such as `bank`, from taking all.
+  const perFunction = Math.min(0.08, 0.5 / rest.flatMap((one) => one.functions).length);
   return [
     [first, 0.3] as const,
     ...alike.map((one) => [one, 0.2 / alike.length] as const),
-    ...rest.map((one) => [one, (0.5 * one.functions.length) / functions] as const),
+    ...rest.map((one) => [one, perFunction * one.functions.length] as const),
   ];
 }
 
 /** The workloads that call only the system's functions, and require no more than it claims. */
-function promisedBy(system: System, first: Workload, { isolation }: OptionValues): readonly Workload[] {
+export function promisedBy(system: System, first: Workload, { isolation }: OptionValues): readonly Workload[] {
   const claimed = isolationLevelNamed(isolation ?? system.defaults?.isolation ?? "") ?? defaultIsolation;
   const [all, shipped] = [workloadsOf(system), workloadsOf()];
   // A system whose default workload is its own may promise less than ours require of the same functions.

@@ -8,7 +8,7 @@ import { confidenceLines } from "../record/summary-text.js";
 import { summarise } from "../record/summary.js";
 import { Tally } from "../record/tally.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
-import { realHuntOf } from "./choices.js";
+import { promisedBy, realHuntOf } from "./choices.js";
 import { drawRun } from "./draw.js";
 import { findOf, realHuntRunner } from "./runner.js";
 
@@ -39,7 +39,20 @@ describe("the choices", () => {
   test("are the workloads that the system's functions allow, without those that bring faults", () => {
     const names = ofStore.choices.map(({ workload }) => workload);
     expect(names).toEqual(expect.arrayContaining(["register", "set", "list-append"]));
-    expect(names.filter((name) => ["watch", "bank", "scenario-1"].includes(name))).toEqual([]);
+    expect(names.filter((name) => ["watch", "bank", "scenario-1"].includes(name ?? ""))).toEqual([]);
+  });
+
+  test("require no more than the system claims, by its isolation level or by a default workload of its own", () => {
+    const { system, workload } = ofStore.prepared;
+    const namesAt = (isolation: string) => {
+      const database = { ...system, functions: ["transaction", "transfer", "balances"], defaults: { isolation } };
+      return promisedBy(database, workload, {}).map(({ name }) => name);
+    };
+    expect(namesAt("serializable")).toEqual(["list-append", "rw-register", "bank"]);
+    expect(namesAt("read-committed")).toEqual(["list-append", "rw-register"]);
+    const own = { ...workload, name: "eventual" };
+    const module = { ...system, parts: { workloads: [own] } };
+    expect(promisedBy(module, own, {})).toEqual([own]);
   });
 
   test("leave out the sizes that would be refused, and keep what the user gives", async () => {
@@ -50,9 +63,9 @@ describe("the choices", () => {
       time_limit_ms: 5_000,
     });
     expect(choices.map(({ size, workload, families }) => [size.nodes, size.replication, workload, families])).toEqual([
-      [4, 4, "set", []],
-      [5, 5, "set", []],
-      [6, undefined, "set", []],
+      [4, 4, null, []],
+      [5, 5, null, []],
+      [6, undefined, null, []],
     ]);
     expect(timeLimits).toEqual({ minMs: 5_000, defaultMs: 5_000, maxMs: 5_000 });
   });

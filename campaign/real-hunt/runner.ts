@@ -9,7 +9,7 @@ import type { RealHunt } from "./choices.js";
 import { drawRun } from "./draw.js";
 
 /** The nodes' data can take hundreds of megabytes. Only so many runs of each find, and unknown runs, keep it. */
-const maxKeptWhole = 3;
+const maxKeptWhole = 2;
 
 /** Equal for runs that ended in the same failure, and empty without a violation. A known bug hides no other. */
 export function findOf({ violations }: Pick<RunSummary, "violations">): string {

@@ -20,6 +20,6 @@ export function formatDuration(milliseconds: number): string {
   if (milliseconds < 1000) return `${Math.round(milliseconds)} ms`;
   if (milliseconds < 120_000) return `${Number((milliseconds / 1000).toFixed(1))} s`;
   if (milliseconds >= unitMs.h) return `${Number((milliseconds / unitMs.h).toFixed(1))} h`;
-  const seconds = Math.round((milliseconds % 60_000) / 1000);
-  return `${Math.floor(milliseconds / 60_000)} min${seconds === 0 ? "" : ` ${seconds} s`}`;
+  const seconds = Math.round(milliseconds / 1000);
+  return `${Math.floor(seconds / 60)} min${seconds % 60 === 0 ? "" : ` ${seconds % 60} s`}`;
 }
