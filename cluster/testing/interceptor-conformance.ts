@@ -79,13 +79,11 @@ export function interceptorConformance(name: string, create: CreateCluster): voi
       expect(alarms()).toEqual([]);
     });
 
-    test("calls at points that an order refuses run, and do not fail", async () => {
-      await interceptors().arm(node, { point: "* *", skip: 0, act: "hang", accepts: (point) => point === rename });
+    test("an order with several points takes the first of them that comes", async () => {
+      const others = ["write registers.json", rename, "sync *"];
+      await interceptors().arm(node, { point: "unlink *", others, skip: 0, act: "hold" });
       void bench.operate(node, "put", "k", 2);
       expect(await untilReached()).toBe(rename);
-      await interceptors().arm(node, { point: "* *", skip: 0, act: "EIO", accepts: () => false });
-      await put(3);
-      expect([await get(), pointsOf("reached"), alarms()]).toEqual([3, [rename], []]);
     });
 
     test("a paused node takes an order", async () => {

@@ -40,7 +40,7 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   function come(node: NodeName, point: string): void {
     tell({ type: "seen", node, point });
     const order = orders.get(node);
-    const isAwaited = order?.accepts === undefined ? order?.point === point : order.accepts(point);
+    const isAwaited = [order?.point, ...(order?.others ?? [])].includes(point);
     if (isAwaited && orders.delete(node)) tell({ type: "reached", node, point });
   }
   let killedMs = 0;
@@ -156,7 +156,7 @@ test("a fault repeats the occasion of an untried point, and its record repeats i
   const [atLock, missed, atSnapshot] = specs;
   expect(atLock).toMatchObject({ starting: true, point: "create lock" });
   expect([missed, pointMemory.misses]).toMatchObject([{ starting: true }, ["missed start: rename snapshot"]]);
-  expect(atSnapshot).toMatchObject({ starting: true, absent_ms: 1_500, point: "rename snapshot" });
+  expect(atSnapshot).toMatchObject({ starting: true, absent_ms: 2_000, point: "rename snapshot" });
   const again = await play([JSON.parse(JSON.stringify(atSnapshot)) as Record<string, JsonValue>], world);
   expect(specsOf(again)).toEqual([atSnapshot]);
 });

@@ -25,8 +25,8 @@ export type Point = string;
 export interface InterceptorOrder {
   /** `*` matches any text. */
   readonly point: Point;
-  /** A call at a point that this refuses waits only until Minos has answered, and the order then begins anew. */
-  readonly accepts?: ((point: Point) => boolean) | undefined;
+  /** The order takes these points too, and the first to come is reached. Those beyond 4 kB of names are left out. */
+  readonly others?: readonly Point[];
   /** So many calls at the point pass first. */
   readonly skip: number;
   /**

@@ -33,7 +33,7 @@ interface Session {
   readonly socket: Socket;
   /** By the number of a request. Each learns whether the interceptor has obeyed before its end. */
   readonly waiting: Map<number, (hasObeyed: boolean) => void>;
-  order: (InterceptorOrder & { readonly number: number }) | null;
+  order: { readonly number: number; readonly act: InterceptorOrder["act"] } | null;
   /** It pauses with its node, and cannot answer then. */
   isPaused: boolean;
   hasEnded: boolean;
@@ -87,8 +87,13 @@ export class NodeInterceptor {
   }
 
   async arm(order: InterceptorOrder): Promise<void> {
-    const { point, skip } = order;
-    if (/\p{Cc}/u.test(point) || point.length > maxLineLength || !Number.isSafeInteger(skip) || skip < 0)
+    const { point, others = [], skip } = order;
+    if (
+      /\p{Cc}/u.test(point + others.join()) ||
+      point.length > maxLineLength ||
+      !Number.isSafeInteger(skip) ||
+      skip < 0
+    )
       throw new ClusterError(`an interceptor cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
     this.#forNextStart = order;
     const session = this.#session;
@@ -211,7 +216,7 @@ export class NodeInterceptor {
     const [, event, digits, point = ""] = /^(\w+) (\d+) ([ -~]{0,200})$/.exec(line) ?? [];
     const number = Number(digits);
     if (event === "seen") report({ type: "seen", node, point });
-    else if (event === "reached" && session.order?.number === number) this.#reach(session, session.order, point);
+    else if (event === "reached" && session.order?.number === number) this.#reach(session, session.order.act, point);
     else if (event === "handlers") this.#interruptions.canFail = number > 0;
     else if (event === "interrupted" && this.#interruptions.note(point) && !this.#isEndExpected) {
       const detail = `a signal interrupted a call of ${node} that waited for the interceptor`;
@@ -230,9 +235,7 @@ export class NodeInterceptor {
   }
 
   /** The call fails only now, so that the rule for its node's end comes before any panic. */
-  #reach(session: Session, order: InterceptorOrder, point: Point): void {
-    if (order.accepts?.(point) === false) return void this.#give(session, order);
-    const { act } = order;
+  #reach(session: Session, act: InterceptorOrder["act"], point: Point): void {
     if (act === "EIO" || act === "ENOSPC") {
       this.#expectExitAfter(`${act} at ${point}`);
       void this.#ask(session, `fail ${constants.errno[act]}`);
@@ -241,10 +244,10 @@ export class NodeInterceptor {
   }
 
   #give(session: Session, order: InterceptorOrder | null): Promise<boolean> {
-    const request =
-      order === null ? "release" : `${order.act === "hang" ? "hang" : "hold"} ${order.skip} ${order.point}`;
+    const points = [order?.point, ...(order?.others ?? [])].join("\t");
+    const request = order === null ? "release" : `${order.act === "hang" ? "hang" : "hold"} ${order.skip} ${points}`;
     const obeyed = this.#ask(session, request);
-    session.order = order && { ...order, number: this.#requests };
+    session.order = order && { number: this.#requests, act: order.act };
     return obeyed;
   }
 

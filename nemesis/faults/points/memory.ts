@@ -4,9 +4,11 @@ import { isOfLog, matches, type Occasion } from "./coverage.js";
 import { isNamed, occasionOf, type PointSpec } from "./wait-at-point.js";
 
 /** After so many waits in vain, no fault waits for a point. The thresholds of one run may never lead to it. */
-const maxMisses = { inRun: 2, inAll: 6 } as const;
+const maxMisses = { inRun: 2, inAll: 10 } as const;
 /** After each of its first two misses, a point gets this much more time. */
-const extraStepMs = 1_500;
+const extraStepMs = 2_000;
+/** An occasion promises most if it has many untried points that have seldom been missed. */
+const chanceOf = ({ untried, extraMs }: ReturnType<PointMemory["awaited"]>) => untried.length / (extraMs + extraStepMs);
 
 export class PointMemory {
   /** The points that this run has seen on each occasion, and those that have had its faults. */
@@ -25,22 +27,22 @@ export class PointMemory {
   /** How many earlier runs have injected a fault at the point. */
   readonly runsAt = (point: Point): number => this.earlier?.get(`fault: ${point}`) ?? 0;
 
-  isUntried(point: Point, pattern: PointSpec["point"]): boolean {
-    return matches(point, pattern) && this.runsAt(point) === 0 && !this.states.has(`fault: ${point}`);
-  }
-
-  /** For each untried point that is worth a wait on the fault's occasion, the entry that counts a miss. */
-  awaited(spec: PointSpec): { readonly misses: readonly string[]; readonly extraMs: number } {
+  /** The untried points that are worth a wait on the fault's occasion, their entries of a miss, and the extra time. */
+  awaited(spec: PointSpec) {
     const [{ earlier }, prefix] = [this, `${occasionOf(spec)}: `];
     // A sequence with the whole group keeps to the files that hold the data, unless it is about a catch-up.
     const isFixed = isNamed(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
-    const inRun = (miss: string): number => this.misses.filter((one) => one === miss).length;
-    const inAll = (miss: string): number => inRun(miss) + (earlier?.get(miss) ?? 0);
-    const misses = [...new Set(earlier === undefined || isFixed ? [] : [...earlier.keys(), ...this.states])]
-      .filter((state) => state.startsWith(prefix) && this.isUntried(state.slice(prefix.length), spec.point))
-      .map((state) => `missed ${state}`)
-      .filter((miss) => inRun(miss) < maxMisses.inRun && inAll(miss) < maxMisses.inAll);
-    return { misses, extraMs: Math.min(...misses.map((miss) => Math.min(2, inAll(miss)) * extraStepMs)) };
+    const known = new Set(earlier === undefined || isFixed ? [] : [...this.states, ...earlier.keys()]);
+    const missOf = (point: Point): string => `missed ${prefix}${point}`;
+    const inRun = (point: Point): number => this.misses.filter((one) => one === missOf(point)).length;
+    const inAll = (point: Point): number => inRun(point) + (earlier?.get(missOf(point)) ?? 0);
+    const untried = [...known]
+      .flatMap((state) => (state.startsWith(prefix) ? state.slice(prefix.length) : []))
+      .filter((point) => matches(point, spec.point) && !known.has(`fault: ${point}`))
+      // Such a point came during the admin action only by chance.
+      .filter((one) => spec.operation === undefined || !(known.has(`serving: ${one}`) || known.has(`start: ${one}`)))
+      .filter((point) => inRun(point) < maxMisses.inRun && inAll(point) < maxMisses.inAll);
+    return { untried, misses: untried.map(missOf), extraMs: Math.min(2, ...untried.map(inAll)) * extraStepMs };
   }
 
   /**
@@ -49,12 +51,12 @@ export class PointMemory {
    */
   steer(spec: PointSpec, { adminActions }: Cluster): PointSpec {
     const actions = adminActions?.offered.filter(({ on }) => !needsLeader[on]) ?? [];
-    const isPlain = ["hang", "hold"].includes(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
+    const isPlain = !["EIO", "ENOSPC"].includes(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
     const moves = isPlain ? [{}, { starting: true }, ...actions.map(({ name }) => ({ operation: name }))] : [];
     const [best] = [spec, ...moves.map((move) => ({ ...spec, starting: undefined, operation: undefined, ...move }))]
       .map((moved) => ({ moved, ...this.awaited(moved) }))
-      .filter(({ misses }) => misses.length > 0)
-      .toSorted((one, other) => one.extraMs - other.extraMs);
+      .filter(({ untried }) => untried.length > 0)
+      .toSorted((one, other) => chanceOf(other) - chanceOf(one));
     if (best === undefined) return spec;
     const absence = best.moved.starting === true && best.extraMs > 0 ? { absent_ms: best.extraMs } : {};
     // A rare point may come only once, so no call may pass.

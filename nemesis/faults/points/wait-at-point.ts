@@ -68,11 +68,10 @@ export class PointWait {
     if (isNamed(pattern)) return this.#waitAt(pattern, timeoutMs.named);
     if (isNew) await this.control.withTimeout(timeoutMs.named, () => this.#operate());
     const anywhere = pattern ?? "write *";
-    const { misses, extraMs } = points.memory.awaited(this.spec);
-    if (misses.length > 0) {
-      const isUntried = (point: Point): boolean => points.memory.isUntried(point, pattern);
-      const untried = await this.#waitAt(pattern ?? "* *", timeoutMs.chosen + extraMs, isUntried);
-      if (untried !== null) return untried;
+    const { untried, misses, extraMs } = points.memory.awaited(this.spec);
+    if (untried[0] !== undefined) {
+      const first = await this.#waitAt(untried[0], timeoutMs.chosen + extraMs, untried.slice(1));
+      if (first !== null) return first;
       points.memory.misses.push(...misses);
       if (occasion === "start") return this.#waitAt(anywhere, timeoutMs.chosen);
     }
@@ -86,7 +85,7 @@ export class PointWait {
     return occasion === "start" ? null : this.#waitAt(anywhere, timeoutMs.chosen);
   }
 
-  async #waitAt(point: Point, forMs: number, accepts?: InterceptorOrder["accepts"]): Promise<Point | null> {
+  async #waitAt(point: Point, forMs: number, others: readonly Point[] = []): Promise<Point | null> {
     const { cluster, control, node } = this;
     const { how, skip = 0 } = this.spec;
     const interceptors = partOf(cluster, "interceptors");
@@ -97,7 +96,7 @@ export class PointWait {
       });
     });
     try {
-      await interceptors.arm(node, { point, skip, act: how === "release" ? "hold" : how, accepts });
+      await interceptors.arm(node, { point, others, skip, act: how === "release" ? "hold" : how });
       if (this.#isStopped) {
         this.#isStopped = false;
         await cluster.processes.start(node);

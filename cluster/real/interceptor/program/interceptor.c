@@ -3,7 +3,7 @@
 // because many kernels let only an ancestor read the memory of a process.
 //
 // It exchanges lines with ../node-interceptor.ts on the socket FOLDER/orders:
-//   Minos:       "N hold SKIP PATTERN", "N hang SKIP PATTERN", "N fail ERRNO", "N release", "N rest", "N work"
+//   Minos:       "N hold SKIP PATTERNS", "N hang SKIP PATTERNS", "N fail ERRNO", "N release", "N rest", "N work"
 //   interceptor: "done N", "reached N POINT", "seen 0 POINT", "denied 0", "handlers COUNT",
 //                "interrupted 0 WHEN", "ended 0"
 #include "base.h"

@@ -91,8 +91,8 @@ static bool add_log_words(Text *point, const char *line) {
   return words > 0;
 }
 
-// `*` matches any text.
-static bool matches(const char *pattern, const char *text) {
+// `*` matches any text. The pattern ends at a tab, which no point has.
+static bool matches_first(const char *pattern, const char *text) {
   const char *after_star = NULL, *retry = NULL;
   while (*text) {
     if (*pattern == '*') after_star = ++pattern, retry = text;
@@ -101,5 +101,11 @@ static bool matches(const char *pattern, const char *text) {
     else return false;
   }
   while (*pattern == '*') pattern++;
-  return !*pattern;
+  return !*pattern || *pattern == '\t';
+}
+
+// Tabs separate the patterns.
+static bool matches(const char *patterns, const char *text) {
+  while (patterns && !matches_first(patterns, text)) patterns = after_first(patterns, "\t");
+  return patterns;
 }
