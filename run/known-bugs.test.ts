@@ -39,7 +39,7 @@ describe("a crash", () => {
     expect(verdict.violations.map(({ known }) => known)).toEqual([undefined, { title: "gap", link, isAccepted: true }]);
     expect(verdict).toMatchObject({
       valid: false,
-      summary: `Violation. Known bug: gap (${link}). No known bug explains: lost write.`,
+      summary: `Known bug: gap (${link}). No known bug explains: lost write. Violation.`,
     });
   });
 

@@ -84,7 +84,7 @@ export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], event
     const { title, link, isAccepted } = certain ?? { ...bug, title: `possibly ${bug.title}`, isAccepted: false };
     return { ...violation, known: { title, link, isAccepted } };
   });
-  return { ...verdict, violations, summary: [verdict.summary, ...describeKnown(violations)].join(" ") };
+  return { ...verdict, violations, summary: [...describeKnown(violations), verdict.summary].join(" ") };
 }
 
 /** Minos may read a line, or see a panic, so long after the node has written it. */

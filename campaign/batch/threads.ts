@@ -71,7 +71,7 @@ export class Threads {
   ) {}
 
   /** Null: the signal ended the run before it had a verdict. */
-  async run({ plan, build, isHashed = false }: ThreadRequest): Promise<RunSummary | null> {
+  async run({ plan, build, isHashed = false, knownBugs }: ThreadRequest): Promise<RunSummary | null> {
     const { signal, hangMs } = this;
     const idle = this.#idleFor(plan);
     const thread = idle.pop() ?? this.#start(idle);
@@ -111,7 +111,7 @@ export class Threads {
         worker.off("message", onMessage).off("error", onError).off("exit", onExit);
         signal.removeEventListener("abort", onAbort);
       };
-      send({ plan, build, isHashed });
+      send({ plan, build, isHashed, knownBugs });
     });
     release();
     this.#busy -= 1;

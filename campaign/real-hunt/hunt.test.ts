@@ -162,6 +162,13 @@ test("a known bug is a find of its own, and hides no other violation of its run"
   expect(finds.map((find) => finds.indexOf(find))).toEqual([0, 1, 2, 2]);
 });
 
+test("a violation that the system documents is a find of its own, and hides no other", () => {
+  const { violations: loss = [] } = violation("lost write");
+  const documented = loss.map((one) => ({ ...one, documented: { sentence: "It syncs later.", source: "https://x" } }));
+  const finds = [documented, loss, [...documented, ...loss]].map((violations) => findOf({ violations }));
+  expect(finds).toEqual(["It syncs later.", "loss", "loss"]);
+});
+
 test("a hunt goes on after a node has failed to boot, but not after three in a row", async () => {
   const record = newRecord(newResultsFolder(), work);
   const requestOf = (): never => {

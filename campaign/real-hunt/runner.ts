@@ -11,10 +11,10 @@ import { drawRun } from "./draw.js";
 /** The nodes' data can take hundreds of megabytes. Only so many runs of each find, and unknown runs, keep it. */
 const maxKeptWhole = 2;
 
-/** Equal for runs that ended in the same failure, and empty without a violation. A known bug hides no other. */
-export function findOf({ violations }: Pick<RunSummary, "violations">): string {
-  const worst = violations?.find(({ known }) => known === undefined);
-  if (worst === undefined) return [...knownBugsIn(violations)].join();
+/** Equal for runs with the same failure, and empty without one. A known or documented one hides no other. */
+export function findOf({ violations = [] }: Pick<RunSummary, "violations">): string {
+  const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
+  if (worst === undefined) return [...knownBugsIn(violations)].join() || (violations[0]?.documented?.sentence ?? "");
   const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
   // All crashes have one signature, so their lines tell them apart.
   return isLoss ? "loss" : `${fingerprints.join()} ${kindOfLine(worst.logLine ?? "")}`;

@@ -10,11 +10,13 @@ import type { SummaryRow } from "./summary.js";
 export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<string, string>>) {
   const violated = rows.filter(({ valid }) => valid === false);
   return [...grouped(violated, (row) => row.find ?? classesOf(row).join()).values()].flatMap((same) =>
-    same.slice(0, 1).map(({ summary = "", directory, report, again }) => {
+    same.slice(0, 1).map(({ summary = "", directory, report, again, find, violations = [] }) => {
       const folder = typeof directory === "string" ? directory : undefined;
       const shrink = folder && allowingCode(`minos shrink ${quoted(folder)}`, { ...options, settings: options["set"] });
       const classes = [...new Set(same.flatMap(classesOf))];
-      return { classes, runs: same.map(({ run }) => run), summary, directory: folder, report, again, shrink };
+      const { source } = violations.find((one) => one.documented?.sentence === find)?.documented ?? {};
+      const text = source === undefined ? summary : `The system documents this (${source}). ${summary}`;
+      return { classes, runs: same.map(({ run }) => run), summary: text, directory: folder, report, again, shrink };
     }),
   );
 }

@@ -109,7 +109,8 @@ async function workOf(
   // A module that only the workers have counts as one that can be simulated.
   const isSimulated = await huntsInSimulation(command.opts()).catch(() => true);
   const ofSimulation = { ...sourceOf(command.opts()).options, system, mutant, workload, isolation, set, timeLimit };
-  const flags = optionsFrom(isSimulated ? { ...ofSimulation, on: "simulation" } : runOptionsOf(command.opts()));
+  const fixed = { on: "simulation", knownBugs: command.opts<Record<string, unknown>>()["knownBugs"] };
+  const flags = optionsFrom(isSimulated ? { ...ofSimulation, ...fixed } : runOptionsOf(command.opts()));
   const prepare = () => (isSimulated ? huntOf({ load: loadOf(command.opts()), first_seed: seed }) : realHuntOf(flags));
   return { work: { seeds: runs }, flags, assertRunnable: () => assertWorkersCanRun({ flags, file: null }, prepare) };
 }
