@@ -1,12 +1,13 @@
 // `minos hunt` on real nodes, as a user runs it.
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, isolateCleaning, minos, temporaryFolder } from "./testing/minos.js";
 
 test(
   "a hunt on real nodes goes on after a violation, groups its finds, and resumes",
   { timeout: 240_000 },
   async () => {
+    isolateCleaning();
     const cwd = temporaryFolder();
     const pinned = "--on local --mutant M14 --nodes 6 --workload register --nemesis standard --runs 2 --seed 22".split(
       " ",
