@@ -78,6 +78,11 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof ofLinks>>>
     // Such a delay may be longer than an election, and a proof that it is over would take as long.
     return planLinkFault(links, view, { ...action, confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal) });
   },
+  onlyByName: true,
+  draw({ members, random, between }) {
+    const [node, ...peers] = random.shuffle(members);
+    return { links: peers.map((peer) => `${node}>${peer}`), latency_ms: between(140, 600) };
+  },
 };
 
 export const delaying = (delay: Delay): Action => ({

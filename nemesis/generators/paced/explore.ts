@@ -3,7 +3,6 @@
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
-import { isStep } from "../../faults/definition.js";
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { maxFaults } from "../../parse.js";
@@ -12,22 +11,28 @@ import { droppableAfter, floorsBeyondPace } from "./common.js";
 import { fitToSystem, Round } from "./deep.js";
 import { Sequence } from "./sequences.js";
 
-type Draw = (limits: ScheduleLimits, group: GroupLayout, number: number, random: Random) => readonly Fault[];
+/** Draws one round of a family. Each inner list is one fault, or the steps of one sequence. */
+type Draw = (limits: ScheduleLimits, group: GroupLayout, number: number, random: Random) => (readonly Fault[])[];
 
 const ofDeep =
   (part: "whileServing" | "inAdminActions" | "inRecovery"): Draw =>
   (limits, group, number, random) =>
     limits.system.needsSurvivor === true && group.members.length < 3
       ? []
-      : fitToSystem(new Round(limits, group, number, random)[part](), limits, group, random);
+      : fitToSystem(new Round(limits, group, number, random)[part](), limits, group, random).map((fault) => [fault]);
+
+/** These take about as long as a round of one of the other families. */
+const sequencesPerRound = 3;
 
 const ofSteps =
   (part: "absence" | "churn" | "change"): Draw =>
   (limits, group, number, random) => {
     // Two members serve only together, so neither can be away while the other goes on.
     if (group.members.length < 3 || (part === "change" && !limits.capabilities["change-members"].able)) return [];
-    const steps = new Sequence(limits, group, `${part} ${number} of ${group.group}`, random)[part]();
-    return limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps;
+    return Array.from({ length: sequencesPerRound }, (_, at) => {
+      const steps = new Sequence(limits, group, `${part} ${number}.${at} of ${group.group}`, random)[part]();
+      return limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps;
+    }).filter(({ length }) => length > 0);
   };
 
 const families = [
@@ -65,21 +70,20 @@ export const explore = (...names: readonly string[]): Nemesis => ({
       );
     const drawn = () => random.pickWeighted(able.map(({ name, weight }) => [name, weight] as const));
     const chosen = names.length > 0 ? names : [drawn(), drawn()];
-    const faults: Fault[] = [];
-    for (let [round, leftMs] = [0, limits.timeLimitMs]; leftMs > 0 && faults.length < maxFaults / 2; round += 1)
-      for (const { name, draw } of families.toReversed().filter((one) => chosen.includes(one.name))) {
-        const group = limits.groups[round % limits.groups.length];
-        const lap = Math.floor(round / limits.groups.length);
-        const more = group === undefined ? [] : draw(limits, group, lap, random.fork(`${name} ${round}`));
-        faults.push(...more);
-        leftMs -= minMs * Math.max(1, more.filter((one) => !isStep(one)).length);
-      }
-    return {
-      timing: "paced",
-      faults: droppableAfter(
-        requiredFaults,
-        faults.map(({ droppable: _, ...one }) => one),
-      ),
-    };
+    const taken = families.filter(({ name }) => chosen.includes(name));
+    const units: (readonly Fault[])[] = [];
+    for (let round = 0; units.length * minMs < limits.timeLimitMs && units.flat().length < maxFaults / 2; round += 1) {
+      const [group, lap] = [limits.groups[round % limits.groups.length], Math.floor(round / limits.groups.length)];
+      if (group === undefined) break;
+      // The families take turns within a round, because a slow system may not get through one.
+      const placed = taken
+        .map(({ name, draw }) => draw(limits, group, lap, random.fork(`${name} ${round}`)))
+        .flatMap((all) => all.map((unit, at) => ({ unit, place: at / all.length })));
+      units.push(...placed.toSorted((one, other) => one.place - other.place).map(({ unit }) => unit));
+    }
+    const faults = units.flat().map(({ droppable: _, ...one }) => one);
+    // A run that was to test crash points is unknown without one.
+    const required = Math.max(requiredFaults, 1 + faults.findIndex(({ kind }) => kind === "crash-point"));
+    return { timing: "paced", faults: droppableAfter(required, faults) };
   },
 });

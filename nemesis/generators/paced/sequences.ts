@@ -48,37 +48,38 @@ export class Sequence {
   }
 
   /**
-   * One node is away, mostly until it is replaced. What it sends, what it gets and its process each fail in a way of
+   * One node is away until it is replaced. What it sends, what it gets and its process each fail in a way of
    * their own, at a time of their own. So the node may lose touch before it stands still, and wake up in its own past.
+   * Its messages are mostly late and not lost, because `churn` has many cuts.
    */
   absence(): readonly Fault[] {
     const { random } = this;
-    const [node = "", ...peers] = random.chance(0.85) ? this.#roles : this.#roles.toReversed();
+    const [node = "", ...peers] = random.chance(0.9) ? this.#roles : this.#roles.toReversed();
     if (random.chance(0.2)) {
       // With its links intact, a leader whose disk or agent stands still goes on talking.
       this.#add(0, this.#between(1.5, 4), this.#away(random.pickWeighted<Way>(this.#able(partialHalts)), node));
       return this.#steps;
     }
-    const haltsAt = this.#between(0.3, 0.65);
-    const backAt = haltsAt + (random.chance(0.9) ? this.#between(1.3, 1.9) : logUniform(random, 0.2, 1.2));
+    const haltsAt = this.#between(0.35, 0.65);
+    const backAt = haltsAt + this.#between(1.3, 1.9);
     const sent = peers.map((peer) => `${node}>${peer}`);
     const out = random.pickWeighted([
-      ["held", 4],
+      ["held", 7],
       ["late", 2],
-      ["cut", 2],
+      ["cut", 1],
       ["intact", 1],
     ] as const);
     if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
     if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
     if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cuts)));
-    const [isLate, deafAt, spread] = [random.chance(0.6), this.#between(0.02, 0.1), this.#between(0.05, 0.3)];
+    const [isLate, deafAt, spread] = [random.chance(0.8), this.#between(0.02, 0.1), this.#between(0.08, 0.25)];
     const mode = random.pick([...cuts, "stall", null] as const);
     for (const [place, peer] of random.shuffle(peers).entries()) {
       const [links, silence] = [[`${peer}>${node}`], backAt - deafAt + (place - 0.5) * spread];
       if (isLate) this.#add(deafAt, silence + haltsAt, { kind: "link-latency", links, latency_ms: this.#ms(silence) });
       else if (mode !== null) this.#add(deafAt, silence, this.#cut(links, mode));
     }
-    if (this.#steps.length === 0 || random.chance(0.85))
+    if (this.#steps.length === 0 || random.chance(0.9))
       this.#add(haltsAt, backAt - haltsAt, this.#away(random.pickWeighted<Way>(this.#able(halts)), node));
     return this.#inOrder();
   }
