@@ -55,15 +55,13 @@ export function figuresLine(figures: ReturnType<Tally["figures"]>, isSimulated =
 }
 
 const bars = "▁▂▃▄▅▆▇█";
-
 /** Plots the distinct states. The last third of the time shows whether more of it would help. */
 function growthLines(series: readonly number[]): readonly string[] {
-  const all = series.at(-1) ?? 0;
+  const [all = 0, before = 0] = [series.at(-1), series.at(-1 - series.length / 3)];
   if (all === 0) return [];
-  const late = all - (series.at(-1 - series.length / 3) ?? 0);
   const plot = series.map((count) => bars.charAt(Math.floor((count / all) * (bars.length - 1)))).join("");
-  const advice = late > all / 50 ? "more time would reach more" : "more time would add few";
-  return [`  states over time ${plot}  ${whole(late)} came in the last third: ${advice}`];
+  const advice = all - before > all / 50 ? "more time would reach more" : "more time would add few";
+  return [`  states over time ${plot}  ${whole(all - before)} came in the last third: ${advice}`];
 }
 
 const sizeTitles = [

@@ -151,24 +151,26 @@ test("a point that no earlier run has tried comes before the busy ones", async (
 
 test("a fault repeats the occasion of an untried point, and its record repeats it without the memory", async () => {
   const world = { points: ["write wal"], atStart: { "create lock": 0, "rename snapshot": 1_000 } };
-  const pointMemory = memoryOf("fault: write wal", "start: create lock", "start: rename snapshot");
-  const specs = specsOf(await play([{ how: "hang" }, { how: "hold" }, { how: "hang" }], { ...world, pointMemory }));
-  const [atLock, missed, atSnapshot] = specs;
+  const earlier = ["fault: write wal", "start: create lock", "start: rename snapshot", "serving: rename snapshot"];
+  const first = memoryOf(...earlier);
+  const [atLock, missed] = specsOf(await play([{ how: "hang" }, { how: "hold" }], { ...world, pointMemory: first }));
   expect(atLock).toMatchObject({ starting: true, point: "create lock" });
-  expect([missed, pointMemory.misses]).toMatchObject([{ starting: true }, ["missed start: rename snapshot"]]);
+  expect([missed, first.misses]).toMatchObject([{ starting: true }, ["missed start: rename snapshot"]]);
+  const pointMemory = memoryOf(...earlier, ...first.states, ...first.misses);
+  const [atSnapshot] = specsOf(await play([{ how: "hang" }], { ...world, pointMemory }));
   expect(atSnapshot).toMatchObject({ starting: true, absent_ms: 2_000, point: "rename snapshot" });
   const again = await play([JSON.parse(JSON.stringify(atSnapshot)) as Record<string, JsonValue>], world);
   expect(specsOf(again)).toEqual([atSnapshot]);
 });
 
-test("a run waits only twice for a point that does not come, and those faults still meet another", async () => {
+test("a run waits only once for a point that does not come, and that fault still meets another", async () => {
   const pointMemory = memoryOf("fault: write wal", "serving: rename gone");
   const played = await play([{ how: "hang" }, { how: "hang" }, { how: "hang" }], {
     points: ["write wal"],
     pointMemory,
   });
   expect([pointMemory.misses.length, played.result?.sentence]).toEqual([
-    2,
+    1,
     "3 faults were injected at 1 of 1 observed crash points.",
   ]);
 });

@@ -3,8 +3,8 @@ import { needsLeader, type Cluster, type Point } from "../../../cluster/index.js
 import { isOfLog, matches, type Occasion } from "./coverage.js";
 import { isNamed, occasionOf, type PointSpec } from "./wait-at-point.js";
 
-/** After so many waits in vain, no fault waits for a point. The thresholds of one run may never lead to it. */
-const maxMisses = { inRun: 2, inAll: 10 } as const;
+/** So many runs wait in vain for a point, each only once. The thresholds of one run may never lead to it. */
+const maxMisses = 10;
 /** After each of its first two misses, a point gets this much more time. */
 const extraStepMs = 2_000;
 /** An occasion promises most if it has many untried points that have seldom been missed. */
@@ -13,7 +13,7 @@ const chanceOf = ({ untried, extraMs }: ReturnType<PointMemory["awaited"]>) => u
 export class PointMemory {
   /** The points that this run has seen on each occasion, and those that have had its faults. */
   readonly states = new Set<string>();
-  /** An entry for each time that this run has waited in vain for an untried point. */
+  /** An entry for each untried point and occasion that this run has awaited in vain. */
   readonly misses: string[] = [];
 
   /** `earlier` counts the states and misses of earlier runs. Without it, this only takes notes. */
@@ -34,15 +34,17 @@ export class PointMemory {
     const isFixed = isNamed(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
     const known = new Set(earlier === undefined || isFixed ? [] : [...this.states, ...earlier.keys()]);
     const missOf = (point: Point): string => `missed ${prefix}${point}`;
-    const inRun = (point: Point): number => this.misses.filter((one) => one === missOf(point)).length;
-    const inAll = (point: Point): number => inRun(point) + (earlier?.get(missOf(point)) ?? 0);
+    const missesOf = (point: Point): number => earlier?.get(missOf(point)) ?? 0;
+    // A catch-up can outlast its start, and the load goes on during an admin action. So points also come by chance.
+    const isElsewhere = (point: Point): boolean =>
+      spec.operation === undefined
+        ? known.has(`start: ${point}`) && spec.starting !== true && !this.states.has(prefix + point)
+        : known.has(`start: ${point}`) || known.has(`serving: ${point}`);
     const untried = [...known]
       .flatMap((state) => (state.startsWith(prefix) ? state.slice(prefix.length) : []))
-      .filter((point) => matches(point, spec.point) && !known.has(`fault: ${point}`))
-      // Such a point came during the admin action only by chance.
-      .filter((one) => spec.operation === undefined || !(known.has(`serving: ${one}`) || known.has(`start: ${one}`)))
-      .filter((point) => inRun(point) < maxMisses.inRun && inAll(point) < maxMisses.inAll);
-    return { untried, misses: untried.map(missOf), extraMs: Math.min(2, ...untried.map(inAll)) * extraStepMs };
+      .filter((point) => matches(point, spec.point) && !known.has(`fault: ${point}`) && !isElsewhere(point))
+      .filter((point) => !this.misses.includes(missOf(point)) && missesOf(point) < maxMisses);
+    return { untried, misses: untried.map(missOf), extraMs: Math.min(2, ...untried.map(missesOf)) * extraStepMs };
   }
 
   /**
@@ -58,8 +60,8 @@ export class PointMemory {
       .filter(({ untried }) => untried.length > 0)
       .toSorted((one, other) => chanceOf(other) - chanceOf(one));
     if (best === undefined) return spec;
-    const absence = best.moved.starting === true && best.extraMs > 0 ? { absent_ms: best.extraMs } : {};
+    const { moved, extraMs } = best;
     // A rare point may come only once, so no call may pass.
-    return { ...best.moved, ...absence, skip: 0 };
+    return { ...moved, ...(moved.starting === true && extraMs > 0 && { absent_ms: extraMs }), skip: 0 };
   }
 }

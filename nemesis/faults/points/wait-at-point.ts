@@ -61,7 +61,7 @@ export class PointWait {
   }
 
   async #reach(): Promise<Point | null> {
-    const { point: pattern, how, behind_ms: behindMs, power_cut: cutsPower } = this.spec;
+    const { point: pattern, how, behind_ms: behindMs, power_cut: cutsPower, starting: isStart = false } = this.spec;
     const [{ points }, occasion] = [this.control, occasionOf(this.spec)];
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
@@ -70,10 +70,10 @@ export class PointWait {
     const anywhere = pattern ?? "write *";
     const { untried, misses, extraMs } = points.memory.awaited(this.spec);
     if (untried[0] !== undefined) {
-      const first = await this.#waitAt(untried[0], timeoutMs.chosen + extraMs, untried.slice(1));
+      const first = await this.#waitAt(untried[0], timeoutMs.chosen + (isStart ? 0 : extraMs), untried.slice(1));
       if (first !== null) return first;
       points.memory.misses.push(...misses);
-      if (occasion === "start") return this.#waitAt(anywhere, timeoutMs.chosen);
+      if (isStart) return this.#waitAt(anywhere, timeoutMs.chosen);
     }
     // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
     const prefersFresh = behindMs === undefined && !occasion.startsWith("operation");
@@ -82,7 +82,7 @@ export class PointWait {
     const reached = await this.#waitAt(chosen, timeoutMs.chosen);
     if (reached !== null || chosen === anywhere) return reached;
     points.missed(chosen, occasion);
-    return occasion === "start" ? null : this.#waitAt(anywhere, timeoutMs.chosen);
+    return isStart ? null : this.#waitAt(anywhere, timeoutMs.chosen);
   }
 
   async #waitAt(point: Point, forMs: number, others: readonly Point[] = []): Promise<Point | null> {
