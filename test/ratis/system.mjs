@@ -61,7 +61,7 @@ export default ({ version }) => {
     timing: { electionTimeoutMs: 2_000, bootTimeoutMs: 60_000 },
     defaults: {
       nodes: 3,
-      rate_per_s: 200,
+      rate_per_s: 100,
       concurrency: 15,
       keys: 8,
       operation_timeout_ms: 1_000,

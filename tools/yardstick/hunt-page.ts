@@ -79,7 +79,7 @@ function ofSystems(results: readonly HuntResult[]): readonly string[] {
   const all = newest.flatMap(({ hunts }) => hunts);
   return [
     "## Hunts in the newest versions, and in our store",
-    "Each system has the newest version that we could install, and the settings that promise most. " +
+    "Each system has the newest version that we could run, and the settings that promise most. " +
       `Of their ${sum(all.map(({ runs }) => runs))} runs, ${unknownIn(all)} are unknown.`,
     table(["options of `minos hunt`", "minutes", "runs", "valid", "unknown", "violations"], cells),
   ];

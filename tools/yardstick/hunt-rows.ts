@@ -29,17 +29,20 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
 const missing: Readonly<Record<string, string>> = {};
 
-/** The newest version that we could install, and the settings that promise most. */
+/**
+ * The newest version that Minos can start here, and the settings that promise most. Redis is from conda-forge.
+ * Its PostgreSQL 18.6 does not boot, because a confined node sees only the folders of Debian's layout.
+ */
 const newest: readonly (readonly [system: string, version: string, settings?: string])[] = [
   ["etcd", "3.7.4"],
   ["galera", "10.11.19", "innodb_snapshot_isolation=on"],
   ["kafka", "4.4.0", "flush=always"],
   ["mongodb", "8.3.7"],
   ["nats", "2.15.3", "sync_interval=always"],
-  ["patroni", "3.0.2"],
+  ["patroni", "4.1.5"],
   ["postgresql", "15.18"],
   ["rabbitmq", "3.10.8"],
-  ["redis", "7.0.15", "wait=1,appendfsync=always"],
+  ["redis", "8.8.0", "wait=1,appendfsync=always"],
   ["zookeeper", "3.9.6"],
 ];
 

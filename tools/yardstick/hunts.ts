@@ -4,7 +4,6 @@ import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, statSync } 
 import { dirname } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { grouped, type Verdict } from "../../checker/index.js";
-import { fieldOf, type JsonValue } from "../../history/index.js";
 import { exitCodes, jsonLines, readJsonLines, readStoredVerdict, type RunDirectory } from "../../run/index.js";
 import { runsBelow } from "./runs-below.js";
 import type { HuntRow } from "./hunt-rows.js";
@@ -46,8 +45,7 @@ const withoutVerdict: HuntRun = { valid: "unknown", label: "no verdict", isTheBu
 
 function labelOf({ violations: [worst], unknown: [first] }: Verdict): string {
   if (worst === undefined) return first?.cause ?? first?.code ?? "";
-  const title = fieldOf(fieldOf(worst as unknown as JsonValue, "known"), "title");
-  if (typeof title === "string") return `known: ${title}`;
+  if (worst.known !== undefined) return `known: ${worst.known.title}`;
   return worst.documented === undefined ? worst.class : `documented: ${worst.class}`;
 }
 

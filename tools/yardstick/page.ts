@@ -106,7 +106,7 @@ export function yardstickPage(results = readResults(), hunts = readHunts()): str
   const where = [...new Set([...results, ...hunts].map(({ date, machine }) => `${date} (${machine})`))].join(", ");
   return `# The yardstick
 
-See which published bugs \`minos hunt\` and [\`deep\`](deep.md) find in unmodified systems, and measure that again in a clone:
+See which published bugs [\`minos hunt\`](hunt.md) and [\`deep\`](deep.md) find in unmodified systems, and measure that again in a clone:
 
 \`\`\`sh
 npm run yardstick -- --list

@@ -32,6 +32,7 @@ function ofWatcher(name: string): Violation {
 const staleAt = (culprit: number): Violation => violation("stale read", { culprit });
 const retry = "waiting for ReadIndex response took too long, retrying";
 const gap = "Got zxid 0x200000090 expected 0x200000010";
+const mismatch = ["Catchup for stream 'a' complete", "Error applying entries to 'a': last sequence mismatch"];
 const compacted = '"compact-revision":7}';
 
 const runs = {
@@ -40,10 +41,10 @@ const runs = {
   "etcd-19179": runWith(ofWatcher("missed event"), [`restored last compact revision ${compacted}`]),
   "etcd-15247": runWith(violation("lease ended early"), [], { replaced, faults: [fault("slow-call", "n1")] }),
   "etcd-20221": runWith(ofWatcher("early event"), ['"applied snapshot"']),
-  "nats-6944": runWith(violation("lost write"), ["last sequence mismatch"], {
+  "nats-6944": runWith(violation("lost write"), mismatch, {
     replaced: [...replaced, ...replaced, ...replaced],
   }),
-  "nats-6943": runWith(violation("replica divergence"), ["last sequence mismatch"]),
+  "nats-6943": runWith(violation("replica divergence"), mismatch),
   "patroni-2787": runWith(
     violation("incompatible orders"),
     ["acquired session lock as a leader", "promoted self to leader"],
@@ -60,6 +61,11 @@ const bugsIn = (run: Evidence): readonly string[] =>
 test("each bug of the hunts is told from all others", () => {
   const names = huntRows.flatMap(({ name, bug }) => (bug === undefined ? [] : name));
   expect(Object.values(runs).map(bugsIn)).toEqual(names.map((name) => [name]));
+});
+
+test("wrong answers beside a stale read do not hide its bug", () => {
+  const verdict = { violations: [staleAt(0), violation("wrong answer")], errors: [] };
+  expect(bugsIn({ ...runs.ratis, verdict })).toEqual(["ratis"]);
 });
 
 test.each<readonly [string, Evidence]>([

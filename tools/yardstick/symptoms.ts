@@ -159,9 +159,14 @@ const hadFault = ({ faults }: Evidence, kinds: RegExp, node: string, { timeNs }:
       time >= (timeNs ?? NaN) - afterChangeNs.max,
   );
 
-/** The stale reads of a run in which nothing else is wrong. A replica that has lost data shows other violations too. */
+/**
+ * The violations of a run in which only reads are stale. A replica that has lost data shows others too.
+ * On a key whose values repeat, a stale read may show as a wrong answer.
+ */
 const onlyStaleReads = ({ verdict: { violations } }: Evidence): readonly Violation[] =>
-  violations.every((one) => one.class === "stale read") ? violations : [];
+  violations.every((one) => ["stale read", "wrong answer"].includes(one.class))
+    ? violations.filter((one) => one.class === "stale read")
+    : [];
 
 /** The node that gave the wrong answer. A read that is not in the history is known only by its sentence. */
 const readerOf = ({ askedNodes }: Evidence, { culprit, sentence }: Violation): string | undefined =>
@@ -251,11 +256,12 @@ export const committedTruncated: Symptom = {
 
 export const partialCatchUp: Symptom = {
   description:
-    'a server logs "last sequence mismatch", and its replica differs, though no acknowledged write is lost and no server has died',
+    'after the catch-up of a stream, a server logs "last sequence mismatch", and its replica differs, though no acknowledged write is lost and no server has died',
   isReproduced: (seen) =>
     has(seen, /^(?:replica divergence|stale read|missed event)$/) &&
     !has(seen, acknowledgedLoss) &&
-    logs(seen, /last sequence mismatch/) &&
+    logs(seen, /Catchup for stream .* complete/) &&
+    logs(seen, /Error applying entries .*: last sequence mismatch/) &&
     !hadDeath(seen),
 };
 
