@@ -36,7 +36,7 @@ export interface Processes {
 export interface Programs {
   /** Without shells and other wrappers. A program is paused if one of its processes is. */
   observe(node: NodeName): Promise<readonly { readonly name: string; readonly isPaused: boolean }[]>;
-  /** Stops or resumes all processes of the program. */
+  /** Stops or resumes all processes of the program. Whatever else has stopped in the node resumes with it. */
   setPaused(node: NodeName, name: string, isPaused: boolean): Promise<void>;
 }
 

@@ -1,5 +1,6 @@
 // When the digests at the end of a run accuse a system, and what the run notes about them. The clock is a counter.
 import { expect, test } from "vitest";
+import type { CheckerResult } from "../checker/index.js";
 import { nodeNames, type DigestSite } from "../cluster/index.js";
 import { History, type HistoryEvent } from "../history/index.js";
 import { compareReplicas, type ComparisonInput } from "./compare-replicas.js";
@@ -23,8 +24,9 @@ async function compare(digest?: (node: string, atS: number) => unknown, more: ob
     heal: whole,
     ...more,
   } as unknown as ComparisonInput);
-  const result = checker?.check({} as never) as { violations: { class: string; sentence: string }[] } | undefined;
-  return { violations: result?.violations.map((one) => `${one.class}: ${one.sentence}`), notes, tookS: nowMs / 1000 };
+  const result = checker?.check({} as never) as CheckerResult | undefined;
+  const violations = result?.violations.map((one) => `${one.class}: ${one.sentence}`);
+  return { violations, isBoundByTime: result?.isBoundByTime, notes, tookS: nowMs / 1000 };
 }
 
 const allCompared = [{ compared_replicas: nodes }];
@@ -39,6 +41,7 @@ test("a difference that outlasts the recovery bound names the nodes and the firs
     violations: [
       "replica divergence: Replicas differ in 2 keys, and still did after 20 s without faults and load: `k9` is 1 on n1 and n3, but absent on n2.",
     ],
+    isBoundByTime: true,
     notes: allCompared,
     tookS: 20,
   });
@@ -47,6 +50,7 @@ test("a difference that outlasts the recovery bound names the nodes and the firs
 test("a difference at one position is a violation sooner, also while the position moves", async () => {
   expect(await compare((node, atS) => ({ ...withWrongN2(node), position: atS }))).toMatchObject({
     violations: [expect.stringContaining("2 keys at position 5, and still did after 5 s")],
+    isBoundByTime: undefined,
   });
 });
 

@@ -53,7 +53,10 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
     const violations = lasting.map(({ sentence }) =>
       systemViolation("replica divergence", "digests", "data", history.endNs, sentence),
     );
-    return lasting.length === 0 ? undefined : { name: "digests", check: () => resultOf("digests", violations) };
+    // Without a position, a replica that a busy machine has slowed down looks like one that differs.
+    const bound = lasting.every(({ position }) => position === null) && ({ isBoundByTime: true } as const);
+    const check = () => ({ ...resultOf("digests", violations), ...bound });
+    return lasting.length === 0 ? undefined : { name: "digests", check };
   }
 }
 
@@ -98,5 +101,5 @@ function differenceIn(set: readonly Replica[], boundMs: number) {
   const position = set[0]?.position ?? null;
   const [forMs, at] = position === null ? [boundMs, ""] : [confirmMs, ` at position ${position}`];
   const sentence = `Replicas differ in ${plural(keys.length, "key")}${at}, and still did after ${forMs / 1000} s without faults and load: ${what}.`;
-  return { what, forMs, sentence };
+  return { what, position, forMs, sentence };
 }

@@ -13,20 +13,25 @@ export function programsOf(
   pidsOf: (node: NodeName) => Promise<readonly number[]>,
   interceptors: RealInterceptors,
 ): Programs {
-  async function byName(node: NodeName) {
+  async function processesOf(node: NodeName) {
     const pids = await pidsOf(node);
     const table = await operatingSystem.processes(pids);
     const living = pids.flatMap((pid) => table.factsOf(pid) ?? []).filter(({ state }) => state !== "exited");
     // A server may write its role behind its name, as in "postgres: walsender".
     const nameOf = ({ pid }: ProcessFacts): string => basename(table.commandOf(pid).split(/[ :]/)[0] ?? "");
     const names = living.map(nameOf).filter((name) => name !== "" && !wrapper.test(name));
-    return new Map(names.map((name) => [name, living.filter((one) => nameOf(one) === name)]));
+    return { living, byName: new Map(names.map((name) => [name, living.filter((one) => nameOf(one) === name)])) };
   }
   return {
-    observe: async (node) =>
-      [...(await byName(node))].map(([name, all]) => ({ name, isPaused: all.some(({ state }) => state === "paused") })),
+    async observe(node) {
+      const { byName } = await processesOf(node);
+      return [...byName].map(([name, all]) => ({ name, isPaused: all.some(({ state }) => state === "paused") }));
+    },
     async setPaused(node, name, isPaused) {
-      const all = (await byName(node)).get(name) ?? [];
+      const { living, byName } = await processesOf(node);
+      const own = byName.get(name) ?? [];
+      // `su` and `runuser` stop themselves when their child stops, and a new child may have changed its name meanwhile.
+      const all = isPaused ? own : living.filter((one) => own.includes(one) || one.state === "paused");
       const signalAll = async () => all.forEach((one) => sendSignal(one, isPaused ? "SIGSTOP" : "SIGCONT"));
       if (isPaused) return interceptors.pausing(node, signalAll);
       interceptors.of(node)?.beforeResume(all.map(({ pid }) => pid));

@@ -190,3 +190,8 @@ test("only real nodes with get and put get such keys, under a workload whose pro
     undefined,
   ]);
 });
+
+test("a put that the client only buffers promises nothing, unless the workload requires it", () => {
+  expect(begin(formOf(set, { functions: [] }, { form: "native" }), { buffered: ["put"] }).keys).toBeUndefined();
+  expect(begin(register, { buffered: ["put"] }).keys).toBeDefined();
+});

@@ -40,7 +40,8 @@ export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): Writ
   const mayLag = !["get,put", "get,put,cas"].includes(String(checker.functions));
   const mayBeStale = "stale-reads" in (typeof notTested === "function" ? notTested(plan.isolation) : notTested);
   const hasOwnMeaning = checker.model === undefined || functions.includes("get") || functions.includes("put");
-  if (mayLag && (mayBeStale || hasOwnMeaning || system.guaranteesRecovery === false)) return undefined;
+  const mayLose = system.guaranteesRecovery === false || system.buffered?.includes("put") === true;
+  if (mayLag && (mayBeStale || hasOwnMeaning || mayLose)) return undefined;
   return new WrittenOnce(test, new Evidence(mayLag, system.initialValue), options);
 }
 

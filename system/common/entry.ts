@@ -75,7 +75,16 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
   }) satisfies Partial<System>;
 
 /** The kinds of faults after which a failover explains a loss. */
-export const failoverFaults: readonly string[] = ["partition", "kill", "terminate", "pause", "power-cut"];
+export const failoverFaults: readonly string[] = [
+  "partition",
+  "link-latency",
+  "kill",
+  "terminate",
+  "pause",
+  "pause-program",
+  "slow-call",
+  "power-cut",
+];
 
 /** The classes as which a lost write can show, depending on what clients do next. */
 export const lossClasses: readonly string[] = [

@@ -1,6 +1,6 @@
 // The settings of NATS, and what its makers say about each.
 import type { DocumentedWeakness } from "../../cluster/index.js";
-import { lossClasses, lostMessageClasses, type Chosen, type Settings } from "../common/entry.js";
+import { failoverFaults, lossClasses, lostMessageClasses, type Chosen, type Settings } from "../common/entry.js";
 
 export const manual = "https://docs.nats.io/nats-concepts/jetstream#persistent-and-consistent-distributed-storage";
 
@@ -31,7 +31,7 @@ const staleReads: Readonly<Record<Reads, readonly DocumentedWeakness[]>> = {
   leader: [
     {
       classes: ["stale read"],
-      afterFaults: ["partition", "pause", "kill", "terminate", "operation step-down"],
+      afterFaults: [...failoverFaults, "operation step-down"],
       withinMs: 10_000,
       sentence: "A maintainer of NATS explains that a replaced leader may still answer a get with an old value.",
       source: "https://github.com/nats-io/nats-server/pull/7146",

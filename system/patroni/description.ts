@@ -9,6 +9,7 @@ import {
   type System,
 } from "../../cluster/index.js";
 import {
+  failoverFaults,
   logOfEtcd,
   lostTransactionClasses,
   untriedClock,
@@ -134,7 +135,7 @@ async function createAtPrimary(
 
 const lostCommits = ({ claim }: CatalogueEntry): DocumentedWeakness => ({
   classes: lostTransactionClasses,
-  afterFaults: ["partition", "kill", "terminate", "pause", "power-cut"],
+  afterFaults: failoverFaults,
   sentence: "In asynchronous mode, a failover loses the transactions that the new primary has not received.",
   source: claim.source,
 });

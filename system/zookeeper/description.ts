@@ -86,7 +86,7 @@ function weaknessesOf({ claim }: Entry, { reads, forceSync }: ZooKeeperSettings)
     weaknesses.push({
       ...stale,
       // A lost write can look like a stale read, so this covers only the case that we know.
-      afterFaults: ["pause"],
+      afterFaults: ["pause", "pause-program"],
       withinMs: 3_000,
       sentence: "A sync does not ask a majority, so a deposed leader may answer it and then serve an old value.",
     });
