@@ -101,8 +101,8 @@ runs:
         if [ -z "$regressions" ] && [ ${#hunt_args[@]} -eq 0 ] && [ ${#run_args[@]} -eq 0 ]; then
           refuse 'nothing names a system to test. Under "with", write "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'
         fi
-        if [ ${#hunt_args[@]} -gt 0 ] && [[ " ${hunt_args[*]}" != *" --system"[\ =]* ]]; then
-          refuse 'the input hunt names no system to test. Add "--system ./system.mts", or remove the input (docs/ci.md)'
+        if [ ${#hunt_args[@]} -gt 0 ] && [[ ! " ${hunt_args[*]}" =~ \ --(system|compose|client|program)[\ =] ]]; then
+          refuse 'the input hunt names no system to test. Add --system, --compose with --client, or --program to it, or remove the input (docs/ci.md)'
         fi
         worst=0
 

@@ -54,6 +54,8 @@ interface Combination extends Pick<CampaignPageRun, "row" | "column"> {
 export interface CampaignPage {
   readonly name: string;
   readonly valid: boolean | "unknown";
+  /** Replaces the name of the verdict. */
+  readonly heading?: string | null;
   /** The result in one sentence. */
   readonly headline: string;
   readonly runs: readonly CampaignPageRun[];
@@ -75,7 +77,7 @@ const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknow
 export function campaignPage(given: CampaignPage): string {
   const page = maskedValue(given);
   const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
-  const verdict = verdictTitles[`${valid}`];
+  const verdict = page.heading ?? verdictTitles[`${valid}`];
   const items = lines.map((line) => markup`<li>${line}</li>`);
   const confidence = section("Coverage and confidence", markup`<ul class="lines">${items}</ul>`);
   const top = {

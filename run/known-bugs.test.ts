@@ -56,6 +56,16 @@ describe("a crash", () => {
     expect(accepted({}, [violation("crash", 29.9), crash], events)).toEqual([true, true]);
   });
 
+  test("explains an unavailable system only while it keeps every node down", () => {
+    const [both, down] = [
+      [crash, violation("unavailable", 45)],
+      [event("n1", "started", 0), exit("n1", 30, said)],
+    ];
+    expect(accepted({}, both, down, [29.9])).toEqual([true, true]);
+    for (const running of [event("n2", "started", 31), event("n1", "started", 31)])
+      expect(accepted({}, both, [...down, running], [29.9])).toEqual([true, false]);
+  });
+
   test("is not known if the line also came without harm", () => {
     expect(accepted({}, [crash], [exit("n1", 30, said)], [5, 29.9])).toEqual([false]);
   });

@@ -99,9 +99,18 @@ function explainedBy(bug: KnownBug, violations: readonly Violation[], events: re
     if (checker === "crash") return explainsCrash(bug, timeNs, events);
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + lagNs);
   });
+  const crashesNs = caused.flatMap(({ checker, timeNs }) => (checker === "crash" ? (timeNs ?? []) : []));
+  const outages = violations.filter((one) => one.class === "unavailable" && areAllDown(crashesNs, one, events));
   // A line that came during the boot, or without harm, also belongs to a healthy system.
   const firstNs = caused.reduce((minNs, { timeNs }) => Math.min(minNs, timeNs ?? minNs), Infinity);
-  return loggedNs.some((atNs) => atNs < Math.max(0, firstNs - withinNs)) ? failed : [...failed, ...caused];
+  return loggedNs.some((atNs) => atNs < Math.max(0, firstNs - withinNs)) ? failed : [...failed, ...caused, ...outages];
+}
+
+/** Whether these crashes had ended every node by then. While one runs, another bug may keep it from serving. */
+function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events: readonly HistoryEvent[]): boolean {
+  const before = events.filter((event) => event.type === "node").filter(({ time }) => time <= (timeNs ?? -Infinity));
+  const last = new Map(before.flatMap((one) => (["started", "exited"].includes(one.what) ? [[one.node, one]] : [])));
+  return last.size > 0 && [...last.values()].every(({ what, time }) => what === "exited" && crashesNs.includes(time));
 }
 
 /** Whether each node that crashed at this time had just logged the bug's line, or failed its assertion. */

@@ -91,6 +91,11 @@ test.each([{}, { hunt: "--search-time 1s" }])(
   },
 );
 
+test.each(["--compose compose.yml --client ./client", "--program=node.js"])("a hunt takes %s", (hunt) => {
+  const cwd = temporaryFolder();
+  expect(runAction({ hunt, minos: endingAs({}, cwd) }, cwd).code).toBe(0);
+});
+
 test.each(["\n", "\r\n"])("arguments after the line break %j reach the command", (end) => {
   const cwd = temporaryFolder();
   const args = `--system a${end}--nodes 3${end}`;

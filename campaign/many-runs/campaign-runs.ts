@@ -8,6 +8,7 @@ import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson } 
 import { isStarved } from "../batch/parallel.js";
 import { askMinos } from "../batch/process.js";
 import type { RunSummary } from "../batch/run-summary.js";
+import { findOf } from "../real-hunt/runner.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
 import { movedTo, runSchema, type BatchRecord } from "../record/record.js";
@@ -113,8 +114,9 @@ async function cleanUp({ record, executable, note }: Surroundings): Promise<void
             : "failed"
           : "is missing from the record";
     note(`run ${run + 1} ${what}: ${left === null ? "it is made again" : "it had recorded a violation, which stands"}`);
-    if (left !== null)
-      record.ended(run, { summary: "", ...left, exit_code: exitCodes.violation, duration_ms: 0 }, true);
+    if (left === null) continue;
+    const find = header.work.kind === "hunt" && { find: findOf(left) };
+    record.ended(run, { summary: "", ...left, ...find, exit_code: exitCodes.violation, duration_ms: 0 }, true);
   }
 }
 

@@ -1,16 +1,23 @@
 // What a hunt on real nodes draws, and how it goes on. No node starts: the tests make up the results.
-import { describe, expect, test } from "vitest";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test, vi } from "vitest";
 import { SystemFailed } from "../../cluster/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
+import { campaignRunner } from "../many-runs/campaign-runs.js";
 import type { Cell } from "../record/header.js";
-import { performSession } from "../record/session.js";
+import { performSession, timeIsUp } from "../record/session.js";
 import { confidenceLines } from "../record/summary-text.js";
 import { summarise } from "../record/summary.js";
 import { Tally } from "../record/tally.js";
+import { resultsOfSummary } from "../results/of-runs.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { promisedBy, realHuntOf } from "./choices.js";
 import { drawRun } from "./draw.js";
 import { findOf, realHuntRunner } from "./runner.js";
+
+// A resume asks `minos clean` to clean the machine.
+vi.mock("../batch/process.js", () => ({ askMinos: () => Promise.resolve({}) }));
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
 const ofStore = await realHuntOf({ on: "local" });
@@ -177,4 +184,41 @@ test("a hunt goes on after a node has failed to boot, but not after three in a r
   const session = { record, runner: { requestOf, isFinal: () => false }, workers: 2, untilMs: Infinity };
   const stopped = await performSession(session, { signal: new AbortController().signal });
   expect([stopped, summarise(record.tally, stopped).exit_code]).toEqual(["3 runs in a row came to no verdict", 2]);
+});
+
+test("a documented violation is not counted to the known bug beside it", () => {
+  const { violations: loss = [] } = violation("lost write");
+  const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
+  const documented = loss.map((one) => ({ ...one, documented: { sentence: "It syncs later.", source: "https://x" } }));
+  expect(findOf({ violations: [...known, ...documented] })).toBe("It syncs later.");
+});
+
+function tallyOf(results: readonly RunSummary[]): Tally {
+  const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
+  for (const [run, result] of results.entries()) tally.ended(run, result, true);
+  return tally;
+}
+
+test("a violation that a resume has recovered joins the runs with the same failure", async () => {
+  const record = newRecord(newResultsFolder(), work);
+  record.ended(0, violation("crash", "the log has a gap"), true);
+  record.drew(1, record.tally.cellOf(1));
+  const folder = join(record.folder.directory, "run-0002", "20260101T000000.000Z");
+  mkdirSync(folder, { recursive: true });
+  const { violations } = violation("crash", "the log has a gap");
+  writeFileSync(join(folder, "verdict.json"), JSON.stringify({ valid: false, violations }));
+  await campaignRunner({ plans: [], words: {} }, { record, executable: "", note: () => undefined }).cleanUp?.();
+  expect(summarise(record.tally, null).finds?.map(({ runs }) => runs)).toEqual([[1, 2]]);
+});
+
+test.each([
+  ["system", timeIsUp, 0],
+  ["system", "3 runs in a row came to no verdict", 2],
+  ["killed", timeIsUp, 2],
+  ["module", timeIsUp, 2],
+] as const)("two valid runs and an error of the kind %s, until %s, end with %i", (code, stopped, exitCode) => {
+  const failed = resultOf(2, { error: { code, message: "n1 ended while it booted" } });
+  const summary = summarise(tallyOf([resultOf(0), failed, resultOf(0)]), stopped);
+  const hasFailedCase = resultsOfSummary(summary, null).cases.some(({ state }) => state === "failed");
+  expect([summary.exit_code, hasFailedCase]).toEqual([exitCode, exitCode !== 0]);
 });

@@ -14,7 +14,8 @@ const maxKeptWhole = 2;
 /** Equal for runs with the same failure, and empty without one. A known or documented one hides no other. */
 export function findOf({ violations = [] }: Pick<RunSummary, "violations">): string {
   const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
-  if (worst === undefined) return [...knownBugsIn(violations)].join() || (violations[0]?.documented?.sentence ?? "");
+  const allowed = violations.find(({ known }) => known === undefined)?.documented?.sentence;
+  if (worst === undefined) return allowed ?? [...knownBugsIn(violations)].join();
   const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
   // All crashes have one signature, so their lines tell them apart.
   return isLoss ? "loss" : `${fingerprints.join()} ${kindOfLine(worst.logLine ?? "")}`;

@@ -6,6 +6,7 @@ import { campaignWork, huntWork, newRecord, newResultsFolder, resultOf } from ".
 import type { Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import { openRuns } from "./session.js";
+import { summaryPage } from "./summary-page.js";
 import { confidenceLines, describeSummary } from "./summary-text.js";
 import { summarise, summaryOfFolders } from "./summary.js";
 
@@ -66,4 +67,10 @@ test("known bugs hide no other violation: neither of the same run, nor after tho
   for (const run of [0, 2500]) tally.ended(run, results.mixed, true);
   tally.ended(0, results.known, true);
   expect([tally.counts[1] - tally.accepted, tally.listed().includes(2500)]).toEqual([2, true]);
+});
+
+test("a campaign that passes with a known bug is not headed as valid", () => {
+  const summary = summarise(recordOf(["valid", "known"], campaignWork(2)).tally, null);
+  expect(resultsOfSummary(summary, null).lines[0]).toMatch(/^ONLY KNOWN BUGS {2}2 runs/);
+  expect(summaryPage(summary, ".")).toContain("<title>Only known bugs");
 });

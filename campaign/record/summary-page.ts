@@ -6,7 +6,7 @@ import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
 import { describeMissingShards } from "./shards.js";
-import { confidenceLines, describeSummary } from "./summary-text.js";
+import { confidenceLines, describeSummary, headingOf } from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
 /** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
@@ -22,6 +22,7 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
   return campaignPage({
     name: summary.name,
     valid: summary.valid,
+    heading: headingOf(summary),
     headline: sentences.filter(Boolean).join(" "),
     runs: summary.results.map((row) => pageRun(row, directory)),
     ...(listsAll ? {} : { allRuns: summary.runs }),

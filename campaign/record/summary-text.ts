@@ -6,6 +6,9 @@ import { findLines } from "./finds.js";
 import { isMostlyBlind, type Summary } from "./summary.js";
 import type { Tally } from "./tally.js";
 
+/** Takes the place of "Valid" if the only violations are known bugs. */
+export const headingOf = ({ valid, accepted }: Summary) => (valid === true && accepted > 0 ? "Only known bugs" : null);
+
 /** `24 runs: 23 valid, 1 violation`. */
 export function describeSummary({ runs, counts, starved, accepted, not_run: notRun }: Summary): string {
   const apart = accepted === 0 ? counts : { ...counts, violation: (counts.violation ?? 0) - accepted, known: accepted };

@@ -106,7 +106,8 @@ export function summarise(tally: Tally, stopped: string | null) {
   const seen = Object.values(exitCodes).filter((code) => counts[code] > 0);
   // A hunt ends at whichever limit comes first, and its rough faults leave some runs unknown.
   // A campaign promises a verdict for each of its runs, and a shard promises all its seeds.
-  const isOpen = isHunt ? without.verdict > 0 : notRun > 0 || seen.includes(exitCodes.unknown);
+  const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
+  const isOpen = isHunt ? without.verdict > 0 || hasGivenUp : notRun > 0 || seen.includes(exitCodes.unknown);
   const exitCode = combineExitCodes([
     ...seen.filter((code) => code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted)),
     isOpen || clean <= 0 || isMostlyBlind(clean, runs) || missing.length > 0 ? exitCodes.unknown : exitCodes.valid,

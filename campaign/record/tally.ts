@@ -4,7 +4,7 @@ import { getOrCreate } from "../../checker/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
-import { cellOf, shardsOf, type Cell, type Header } from "./header.js";
+import { cellOf, isSimulatedHunt, shardsOf, type Cell, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
 
@@ -158,7 +158,9 @@ export class Tally {
 
   #count(result: RunSummary, step: number): void {
     this.counts[result.exit_code] += step;
-    if (result.error !== undefined) this.without.verdict += step;
+    // A real node may fail to boot just once. Any other error may have cost a violation.
+    const isTolerated = result.error?.code === "system" && !isSimulatedHunt(this.header);
+    if (result.error !== undefined && !isTolerated) this.without.verdict += step;
     if (labelOf(result) === "known bug") this.accepted += step;
     for (const bug of knownBugsIn(result.violations)) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
   }

@@ -6,7 +6,7 @@ import { sourceOf } from "../../plan/index.js";
 import { exitLabels, labelOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";
 import { describeMissingShards } from "../record/shards.js";
-import { confidenceLines, describeSummary } from "../record/summary-text.js";
+import { confidenceLines, describeSummary, headingOf } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";
 import { stateOf, wholeCase, type Case, type Results } from "./results.js";
 
@@ -54,12 +54,13 @@ const maxLines = 50;
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
   // The rough faults of a hunt leave many runs unknown, and that does not count against it.
-  const rows = summary.results.filter((row) => summary.hunt === null || row.valid === false || row.error !== undefined);
+  const counts = (row: SummaryRow) => row.valid === false || (row.error !== undefined && exitCode !== exitCodes.valid);
+  const rows = summary.results.filter((row) => summary.hunt === null || counts(row));
   const rank = ({ exit_code: code }: SummaryRow): number => [1, 255, 254, 2, null, 0].indexOf(code);
   const runs = rows
     .toSorted((one, other) => rank(one) - rank(other))
     .map((row) => caseOf(`run ${row.run} ${row.title}`, file, row, labelOf(row) === "known bug"));
-  const head = `${exitLabels[exitCode].toUpperCase()}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
+  const head = `${(headingOf(summary) ?? exitLabels[exitCode]).toUpperCase()}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
   const notes = [
     ...(stopped === null ? [] : [`stopped  ${stopped}`]),
     ...(missing.length > 0 ? [describeMissingShards(missing)] : []),

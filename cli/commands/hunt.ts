@@ -59,6 +59,12 @@ export interface HuntFlags {
   readonly results: string;
 }
 
+/** These options of `minos run` have other defaults in a hunt. */
+const helpInHunt: Readonly<Record<string, string>> = {
+  on: "where the nodes run (default: in simulation if the system allows it, else as for minos run)",
+  nodes: "the number of nodes (default: random)",
+};
+
 export function registerHunt(program: Command, session: Session): void {
   const ofRealRuns = realOptions.map((name) => flagOf(name).helpGroup("For real nodes:").conflicts("resume"));
   const command = program
@@ -68,7 +74,10 @@ export function registerHunt(program: Command, session: Session): void {
     .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
     .addOption(numberOption("--runs <n>", "end the search after this many seeds", [1]))
     .addOption(
-      durationOption("--search-time <duration>", "end the search after this time (default: 10m, or 60s in simulation)"),
+      durationOption(
+        "--search-time <duration>",
+        "end the search after this time (default: 10m; 60s in simulation; no limit for a shard)",
+      ),
     )
     .option(
       "--time-limit <duration>",
@@ -126,7 +135,8 @@ export function registerHunt(program: Command, session: Session): void {
         },
       );
     });
-  for (const option of ofRealRuns) command.addOption(option);
+  for (const option of ofRealRuns)
+    command.addOption(Object.assign(option, { description: helpInHunt[option.name()] ?? option.description }));
   addResultOptions(addClusterOptions(command), session.terminal);
   addShortHelp(
     command,

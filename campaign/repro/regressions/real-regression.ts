@@ -8,6 +8,7 @@ import { classesOf } from "../../batch/run-summary.js";
 import { cleanRunsNeeded, rateLowerBound, type Rate } from "../rates.js";
 import { allRuns, seedsFrom, violatedRuns, type Tally } from "../repeat.js";
 import type { Repro, StoredRepro } from "../repro.js";
+import { signatureOf } from "../signature.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { outcomeOfCurrent, repeatOnCluster, type CiSurroundings } from "./cluster-runs.js";
 import {
@@ -34,13 +35,13 @@ const patience = 3;
 export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(rateLowerBound(rate, errorChance), errorChance);
 
 /** The plan stays in its file, which the user may edit. */
-const reproOf = ({ folder, classes }: CampaignRegression | RepeatsRegression): Repro<string> => ({
+const reproOf = ({ folder, classes, ...rest }: CampaignRegression | RepeatsRegression): Repro<string> => ({
   plan: join(folder, "plan.json"),
-  signature: { classes },
+  signature: { classes, fingerprints: rest.kind === "campaign" ? rest.fingerprints : undefined },
 });
 
 export async function performCampaign(regression: CampaignRegression, surroundings: CiSurroundings): Promise<Outcome> {
-  const { seeds, known_bad: name, classes } = regression;
+  const { seeds, known_bad: name, classes, fingerprints = classes } = regression;
   const repro = reproOf(regression);
   const current = outcomeOfCurrent((await repeatOnCluster(repro, { knownBad: null, seeds }, surroundings)).outcomes);
   if (current !== null) return current;
@@ -58,7 +59,7 @@ export async function performCampaign(regression: CampaignRegression, surroundin
   const ends = outcomes.map((outcome) => (outcome.kind === "violated" ? outcome.violation.class : reasonOf(outcome)));
   return {
     kind: "ineffective",
-    why: `its known-bad build ${name} has no ${classes.join(" or ")} in ${ends.length} runs: ${ends.join(", ")}`,
+    why: `its known-bad build ${name} has no ${fingerprints.join(" or ")} in ${ends.length} runs: ${ends.join(", ")}`,
   };
 }
 
@@ -135,6 +136,7 @@ export async function makeCampaign(
       `${knownBad} is detected in ${bad.length} of ${tries} runs like ${path}: too rarely to be relied on`,
       "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
     );
+  const assertions = bad.flatMap(({ violations = [] }) => signatureOf(violations).fingerprints ?? []);
   return {
     ...header,
     kind: "campaign",
@@ -142,6 +144,7 @@ export async function makeCampaign(
     took_ms: Math.ceil(performance.now() - beganMs),
     known_bad: knownBad,
     classes: [...new Set(bad.flatMap(classesOf))],
+    ...(assertions.length === bad.length && { fingerprints: [...new Set(assertions)] }),
     seeds,
   };
 }

@@ -51,6 +51,8 @@ const campaign = v.object({
   ...withKnownBad,
   kind: v.literal("campaign"),
   classes: strings,
+  /** Of failed assertions. The known-bad build must fail one of these, and not just any. */
+  fingerprints: v.exactOptional(strings),
   /** The current build must pass all seeds. The known-bad build must fail at min one. */
   seeds,
 });
