@@ -197,7 +197,7 @@ class ConfirmingExecutor implements Executor {
     }
     const { action, targets } = planned;
     const before = await this.#sampleBaseline(action, mayWait ? (action.probesBeforeTimes ?? 1) : 1, signal);
-    if (mayWait) await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
+    if (!isStep(spec)) await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
@@ -338,7 +338,7 @@ class ConfirmingExecutor implements Executor {
       // After a heal that failed, a silent link may well be a cut one.
       problem === null ? this.#confirmLinks(open, true, confirmation) : confirmation,
       signal,
-      action.startsNodes === true ? this.#limits.bootMs : 0,
+      action.startsNodes === true || isStep(open.spec) ? this.#limits.bootMs : 0,
     );
     this.#open.delete(open.fault);
     this.#claims.delete(open.fault);

@@ -9,10 +9,14 @@ export interface Pace {
   readonly timeLimitMs: number;
   /** Waits until the system has served. False: it has not within its bound, or the run is to end. */
   untilServed(signal: AbortSignal): Promise<boolean>;
+  /** Starts no operation of the load for this long. */
+  holdLoad?(forMs: number): void;
 }
 
 /** Load before the first fault, so that the keys are written, the busy points are known, and a bug that needs no fault shows alone. */
 const warmUpMs = 3_000;
+/** A fault that is due takes effect within this time. */
+const beginMs = 150;
 
 /** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
 export async function keepPace(
@@ -30,6 +34,10 @@ export async function keepPace(
     if (index < next) continue;
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
     if (index > lastRequired && nowMs() >= pace.timeLimitMs) return;
+    if (fault.idle_ms !== undefined) {
+      pace.holdLoad?.(fault.idle_ms + beginMs);
+      await sleepUntil(nowMs() + fault.idle_ms);
+    }
     const steps = stepsAt(faults, index);
     next = index + steps.length;
     await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index));

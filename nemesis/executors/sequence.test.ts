@@ -36,6 +36,15 @@ test("steps overlap at their times, and service is required only after the last"
   expect(cluster.whole()).toBe(true);
 });
 
+test("the load rests before a sequence that asks for it, until its first step is on", async () => {
+  const holds: number[] = [];
+  const pace = { timeLimitMs: 60_000, untilServed: async () => true, holdLoad: (forMs: number) => holds.push(forMs) };
+  const { time, nemesis, stage } = setUp([{ ...cut("n1>n2"), ...step(0, 500), idle_ms: 200 }], { pace });
+  await time.drive(nemesis.run(never));
+  expect(stage("requested").atMs).toBe(warmUpMs + 200);
+  expect(holds[0]).toBeGreaterThan(200);
+});
+
 test("a step that does nothing is not confirmed, and still ends on time", async () => {
   const { eventOf, msOf } = await perform([{ ...cut("n1>n2"), ...step(0, 800) }], { defects: { ignores: ["cut"] } });
   expect(eventOf(0, "confirmed-on")).toBeUndefined();

@@ -5,7 +5,7 @@ import type { FaultAction } from "../faults/actions.js";
 import type { Fault } from "../faults/index.js";
 import type { NodeControl } from "../faults/node-control.js";
 import { deliveredSince } from "../faults/confirmation.js";
-import { isStep } from "../faults/definition.js";
+import { isStep, minStepMs } from "../faults/definition.js";
 
 /** A step that has been requested. */
 export interface Step {
@@ -88,7 +88,8 @@ export class Sequences {
     this.#expectedMs = scale * plannedMs;
     const times = Object.entries(spec).filter(([name]) => ["start_ms", "for_ms", "latency_ms"].includes(name));
     const scaled = times.map(([name, ms]) => [name, Math.min(this.options.timeLimitMs, Math.ceil(scale * Number(ms)))]);
-    return { ...spec, ...Object.fromEntries(scaled) };
+    const step: Fault = { ...spec, ...Object.fromEntries(scaled) };
+    return { ...step, for_ms: Math.max(step.for_ms, Math.min(spec.for_ms, minStepMs)) };
   }
 
   async #timeElection(spec: Fault, leader: () => NodeName | null, over: AbortSignal): Promise<void> {

@@ -22,6 +22,10 @@ export const timed = {
     "It begins when the system has served after the fault before it in the list, but not before `at_ms`. All faults of a plan are paced, or none.",
   ),
   calm_ms: optional(number(0, 600_000), "The system serves for this long before this paced fault begins."),
+  idle_ms: optional(
+    number(1, 60_000),
+    "The load rests for this long before this paced fault. Only the readers at each node go on.",
+  ),
   droppable: optional(flag, "If this paced fault and all later ones have this, the time limit may drop them."),
   series: v.exactOptional(
     v.pipe(
@@ -48,6 +52,9 @@ export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, unde
 
 /** Whether a fault is a step of a sequence (nemesis/executors/sequence.ts). */
 export const isStep = (fault: Timed): boolean => fault.start_ms !== undefined;
+
+/** A shorter step ends before it can be confirmed. */
+export const minStepMs = 200;
 
 /** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";

@@ -27,6 +27,9 @@ export class PacedLoad implements Generator {
   #sweep: Sweep | null = null;
   /** After a restart, the load waits for the reads, because a later put hides a lost one. */
   #isHeld = false;
+  #idleUntilMs = 0;
+  /** The time of the load, which asks at least every `pollEveryMs`. */
+  #nowMs = 0;
   #isOver = false;
   readonly #restarted = new Set<NodeName>();
   readonly #damaged = new Set<string>();
@@ -72,14 +75,20 @@ export class PacedLoad implements Generator {
     return false;
   }
 
+  /** A system without writes takes short cuts that a busy one never takes, such as reads from what it has confirmed. */
+  hold(forMs: number): void {
+    this.#idleUntilMs = this.#nowMs + forMs;
+  }
+
   next(context: GeneratorContext): GeneratorStep {
     // The faults are over and the system has settled, so the rest of the time limit would show nothing.
     if (context.keepGoing !== true) return { type: "done" };
+    this.#nowMs = context.nowMs;
     const read = this.#nextRead(context);
     if (read !== null) return read;
     this.#isHeld &&= this.#sweep?.hasReadAll === false;
     const soonMs = context.nowMs + pollEveryMs;
-    if (this.#isHeld) return { type: "wait", untilMs: soonMs };
+    if (this.#isHeld || context.nowMs < this.#idleUntilMs) return { type: "wait", untilMs: soonMs };
     const step = this.options.load.next(context);
     if (step.type === "operation") this.#since.threads.add(step.operation.thread);
     return step.type === "wait" ? { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) } : step;

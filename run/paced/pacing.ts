@@ -66,6 +66,7 @@ export function pacing(
   const goesOn = (): boolean => !endsAtViolation || !isViolated();
   const pace: Pace = {
     timeLimitMs: plan.time_limit_ms,
+    holdLoad: (forMs) => load.hold(forMs),
     async untilServed(signal) {
       if (!(await load.untilServed(signal))) return false;
       if (writtenOnce !== undefined) await writtenOnce.sweep(signal);

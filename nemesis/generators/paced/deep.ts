@@ -89,16 +89,16 @@ export class Round {
       ...(this.limits.system.timing.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
       ...this.#inTurn(),
     ];
-    return [...this.#atWatchers(), ...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
+    return [...this.atWatchers(), ...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
   }
 
-  /** This and the next two are the parts of a round that `explore` draws apart. */
+  /** This and the next three are the parts of a round that `explore` draws apart. */
   whileServing(): readonly Fault[] {
     return [...this.#atPoints(), this.#lostAnswers()];
   }
 
   inAdminActions(): readonly Fault[] {
-    return [...this.#atWatchers(), ...this.#adminActions()];
+    return this.#adminActions();
   }
 
   inRecovery(): readonly Fault[] {
@@ -106,7 +106,7 @@ export class Round {
   }
 
   /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */
-  #atWatchers(): readonly Fault[] {
+  atWatchers(): readonly Fault[] {
     const { workload, adminActions = [] } = this.limits;
     if (workload === undefined || !hasWatchers(workload)) return [];
     const target = this.#follower;

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { workloads } from "../../../workloads/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { namesOf } from "../../faults/roles.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith, unable } from "../../testing/schedule-limits.js";
@@ -23,7 +24,8 @@ test.for([
 });
 
 test("a family that the test cannot take is refused, with those that it can", () => {
-  expect(namesFor(limits)).toEqual(familyNames);
+  expect(namesFor(limits)).not.toContain("compactions");
+  expect(namesFor({ ...limits, workload: workloads.get("watch") })).toEqual(familyNames);
   expect(() => drawn({ ...limitsOf(1, 1), seed: 1, nemesis: "explore,churn" })).toThrow(
     "cannot take churn; it can take crash-points",
   );

@@ -15,7 +15,7 @@ import { Sequence } from "./sequences.js";
 type Draw = (limits: ScheduleLimits, group: GroupLayout, number: number, random: Random) => (readonly Fault[])[];
 
 const ofDeep =
-  (part: "whileServing" | "inAdminActions" | "inRecovery"): Draw =>
+  (part: "whileServing" | "inAdminActions" | "inRecovery" | "atWatchers"): Draw =>
   (limits, group, number, random) =>
     limits.system.needsSurvivor === true && group.members.length < 3
       ? []
@@ -42,6 +42,8 @@ const families = [
   { name: "crash-points", weight: 1, draw: ofDeep("whileServing") },
   { name: "admin-actions", weight: 1.5, draw: ofDeep("inAdminActions") },
   { name: "recovery", weight: 1.5, draw: ofDeep("inRecovery") },
+  // Only a load with watchers can take this one, and little else changes what they see.
+  { name: "compactions", weight: 30, draw: ofDeep("atWatchers") },
 ] as const;
 export const familyNames: readonly string[] = families.map(({ name }) => name);
 

@@ -4,6 +4,7 @@ import { needsLeader, type GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
+import { minStepMs } from "../../faults/definition.js";
 import { roleName } from "../../faults/roles.js";
 import { logUniform } from "../hunt/random-faults.js";
 import { canDo, pacedFor } from "./common.js";
@@ -29,8 +30,11 @@ type Way = (typeof ways)[number][0];
 
 /** Until a run has seen an election, it expects the time-out, and half as much for the votes. */
 const timeoutsPerElection = 1.5;
-/** A shorter step ends before it can be confirmed. */
-const minStepMs = 200;
+/** Some sequences meet a system that has finished all its writes. */
+const idle = { chance: 0.4, ms: 200 } as const;
+
+const hasLeases = ({ system, workload }: ScheduleLimits): boolean =>
+  system.timing.leaseMs !== undefined || workload?.functions.includes("lease-acquire") === true;
 
 /** Draws one sequence against one group. */
 export class Sequence {
@@ -55,10 +59,10 @@ export class Sequence {
   absence(): readonly Fault[] {
     const { random } = this;
     const [node = "", ...peers] = random.chance(0.9) ? this.#roles : this.#roles.toReversed();
-    if (random.chance(0.2)) {
-      // With its links intact, a leader whose disk or agent stands still goes on talking.
-      this.#add(0, this.#between(1.5, 4), this.#away(random.pickWeighted<Way>(this.#able(partialHalts)), node));
-      return this.#steps;
+    // With its links intact, a node whose disk or agent stands still goes on talking, and its timers go on too.
+    if (random.chance(hasLeases(this.limits) ? 0.7 : 0.15)) {
+      this.#add(0, this.#between(2, 4), this.#away(random.pickWeighted<Way>(this.#able(partialHalts)), node));
+      return this.#inOrder();
     }
     const haltsAt = this.#between(0.35, 0.65);
     const backAt = haltsAt + this.#between(1.3, 1.9);
@@ -146,7 +150,7 @@ export class Sequence {
     const [{ group }, { random }] = [this.layout, this];
     const target = role === null ? ({ by: "leader", group } as const) : ({ by: "name", nodes: [role] } as const);
     if (way === "pause-program") return { kind: way, target, program: random.integer(0, 5) };
-    if (way === "slow-call") return { kind: way, target, point: random.pick(["sync *", "sync *", "write *"]) };
+    if (way === "slow-call") return { kind: way, target, point: random.chance(0.8) ? "sync *" : "write *" };
     if (way === "pause" || way === "kill" || way === "terminate") return { kind: way, target };
     const mode = way === "one-way" ? random.pick(cuts) : way;
     if (role === null) return { kind: "partition", shape: "isolate-leader", mode, group, scope: "group" };
@@ -181,6 +185,9 @@ export class Sequence {
   }
 
   #inOrder(): readonly Fault[] {
-    return this.#steps.toSorted((one, other) => (one.start_ms ?? 0) - (other.start_ms ?? 0));
+    const steps = this.#steps.toSorted((one, other) => (one.start_ms ?? 0) - (other.start_ms ?? 0));
+    return this.random.chance(idle.chance)
+      ? steps.map((step, at) => (at === 0 ? { ...step, idle_ms: idle.ms } : step))
+      : steps;
   }
 }
