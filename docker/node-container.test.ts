@@ -145,7 +145,7 @@ test("an end is expected only when it was asked for and looks like it", async ()
     engine.end();
     await node.take(died(code));
     expect([asked, code, exits(events)[0]?.expected]).toEqual([asked, code, expected]);
-    await node.close();
+    node.close();
   }
 });
 
@@ -164,7 +164,7 @@ test("an exit is expected when the stopping engine caused it, and is a crash oth
     engine.end();
     await node.take(died(0));
     expect([stops, signals, exits(events)[0]?.expected]).toEqual([stops, signals, expected]);
-    await node.close();
+    node.close();
   }
 });
 

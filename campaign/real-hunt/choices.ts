@@ -47,7 +47,9 @@ export async function realHuntOf(given: OptionValues, cluster: ClusterSettings =
 /** At least half of the weight goes to the default workload and to those that read like it, or with `get`. */
 function workloadsFor({ system, workload: first }: PreparedTest, given: OptionValues) {
   const others = promisedBy(system, first, given).filter(({ name }) => name !== first.name);
-  const alike = others.filter(({ functions }) => functions.includes("get") || `${functions}` === `${first.functions}`);
+  const alike = others.filter(
+    ({ functions }) => functions.includes("get") || functions.join() === first.functions.join(),
+  );
   const rest = others.filter((one) => !alike.includes(one));
   // A workload with more functions reaches more code. The limit keeps a lone one, such as `bank`, from taking all.
   const perFunction = Math.min(0.08, 0.5 / rest.flatMap((one) => one.functions).length);

@@ -10,7 +10,9 @@ import { seconds } from "../explain/moments.js";
 export function assertionsIn(events: readonly HistoryEvent[], ...states: readonly string[]) {
   const found = events.flatMap((event) => {
     if (event.type !== "node" || event.what !== "assertion") return [];
-    const [state = "", id = "", line] = ["state", "id", "line"].map((name) => String(fieldOf(event.detail, name)));
+    const [state = "", id = "", line] = ["state", "id", "line"].map(
+      (name) => fieldOf(event.detail, name) as string | undefined,
+    );
     return states.length === 0 || states.includes(state) ? { ...event, id, line } : [];
   });
   return [...grouped(found, ({ id }) => id).values()].flatMap((same) => same.slice(0, 1));

@@ -83,7 +83,7 @@ export const explore = (...names: readonly string[]): Nemesis => ({
         .flatMap((all) => all.map((unit, at) => ({ unit, place: at / all.length })));
       units.push(...placed.toSorted((one, other) => one.place - other.place).map(({ unit }) => unit));
     }
-    const faults = units.flat().map(({ droppable: _, ...one }) => one);
+    const faults = units.flat().map(({ droppable: _droppable, ...one }) => one);
     // A run that was to test crash points is unknown without one.
     const required = Math.max(requiredFaults, 1 + faults.findIndex(({ kind }) => kind === "crash-point"));
     return { timing: "paced", faults: droppableAfter(required, faults) };
