@@ -15,7 +15,7 @@ const gibibyte = 2 ** 30;
 const machine = (cores: number, gibibytes: number, load = 0): Machine => ({
   cores,
   freeBytes: () => gibibytes * gibibyte,
-  load: () => load,
+  idleCores: () => cores - load,
 });
 
 const lagging = (value: number, valid: NonNullable<RunSummary["valid"]> = true): Partial<RunSummary> => ({

@@ -1,6 +1,6 @@
 // Decides how many runs are concurrent. Cores and memory set the first limit. It rises while
 // runners keep up, and falls when one lags, because lag makes runs worthless.
-import { availableParallelism, loadavg } from "node:os";
+import { availableParallelism, cpus } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
 import type { RunSummary } from "./run-summary.js";
 
@@ -17,15 +17,27 @@ export interface Parallel {
 export interface Machine {
   readonly cores: number;
   freeBytes(): number;
-  /** The one-minute load average. */
-  load(): number;
+  /** How many cores have had nothing to do in the last second or two. */
+  idleCores(): number;
+}
+
+/** The load average lags by a minute, and counts each thread of a JVM. A cluster under faults mostly waits. */
+function idleCoresMeter(): () => number {
+  let last = { atMs: 0, idleMs: NaN, cores: Infinity };
+  return () => {
+    const atMs = performance.now();
+    if (atMs - last.atMs < 1_000 && !Number.isNaN(last.idleMs)) return last.cores;
+    const idleMs = cpus().reduce((sum, { times }) => sum + times.idle, 0);
+    last = { atMs, idleMs, cores: Number.isNaN(last.idleMs) ? Infinity : (idleMs - last.idleMs) / (atMs - last.atMs) };
+    return last.cores;
+  };
 }
 
 const thisMachine: Machine = {
   cores: availableParallelism(),
   // `availableMemory` respects a container's memory limit.
   freeBytes: () => process.availableMemory(),
-  load: () => loadavg()[0] ?? 0,
+  idleCores: idleCoresMeter(),
 };
 
 export interface RoomOfRun {
@@ -52,8 +64,8 @@ const strainedShare = 0.5;
 const lowLagShare = 0.25;
 /** Consecutive runs with little lag, per allowed run, that raise the limit. */
 const lowLagRuns = 3;
-/** Load per core above which no further run starts. */
-const crowded = 1.5;
+/** With fewer idle cores, no further run starts. */
+const minIdleCores = 0.6;
 
 export class AdaptiveParallel implements Parallel {
   readonly #max: number;
@@ -75,8 +87,8 @@ export class AdaptiveParallel implements Parallel {
 
   allows(underWay: number): boolean {
     if (underWay === 0) return true;
-    const { freeBytes, load, cores } = this.machine;
-    return underWay < this.#limit && freeBytes() >= this.room.bytes && load() < crowded * cores;
+    const { freeBytes, idleCores } = this.machine;
+    return underWay < this.#limit && freeBytes() >= this.room.bytes && idleCores() >= minIdleCores;
   }
 
   ended(document: Partial<RunSummary>): void {

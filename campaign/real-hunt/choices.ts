@@ -19,7 +19,8 @@ export async function realHuntOf(given: OptionValues, cluster: ClusterSettings =
   const { plan, system } = prepared;
   // A timetable needs the time for which it was made.
   const fixedMs = given.time_limit_ms ?? (timingOf(plan.nemesis) === "paced" ? null : plan.time_limit_ms);
-  const defaultMs = fixedMs ?? Math.min(maxTimeLimitMs, Math.max(30_000, 15 * system.timing.electionTimeoutMs));
+  const defaultMs =
+    fixedMs ?? Math.min(maxTimeLimitMs, Math.max(min.timeLimitMs, 12 * system.timing.electionTimeoutMs));
   const minMs = fixedMs ?? Math.max(min.timeLimitMs, Math.round(defaultMs / 2));
   const timeLimits = { minMs, defaultMs, maxMs: fixedMs ?? maxTimeLimitMs };
   const workloads = given.workload === undefined ? workloadsFor(prepared, given) : [[test.workload, 1] as const];
@@ -44,19 +45,20 @@ export async function realHuntOf(given: OptionValues, cluster: ClusterSettings =
   return { prepared, choices, timeLimits, build: plan.build ?? plan.system_version ?? null };
 }
 
-/** At least half of the weight goes to the default workload and to those that read like it, or with `get`. */
+/** About half of the weight goes to the default workload and to those that read like it, or with `get`. */
 function workloadsFor({ system, workload: first }: PreparedTest, given: OptionValues) {
   const others = promisedBy(system, first, given).filter(({ name }) => name !== first.name);
   const alike = others.filter(
     ({ functions }) => functions.includes("get") || functions.join() === first.functions.join(),
   );
   const rest = others.filter((one) => !alike.includes(one));
-  // A workload with more functions reaches more code. The limit keeps a lone one, such as `bank`, from taking all.
-  const perFunction = Math.min(0.08, 0.5 / rest.flatMap((one) => one.functions).length);
+  // A workload reaches code for each pair of its functions. The limit keeps a lone one, such as `bank`, from taking all.
+  const pairsOf = ({ functions }: Workload): number => functions.length ** 2;
+  const perPair = Math.min(0.04, 0.55 / rest.reduce((sum, one) => sum + pairsOf(one), 0));
   return [
     [first, 0.3] as const,
-    ...alike.map((one) => [one, 0.2 / alike.length] as const),
-    ...rest.map((one) => [one, perFunction * one.functions.length] as const),
+    ...alike.map((one) => [one, 0.15 / alike.length] as const),
+    ...rest.map((one) => [one, perPair * pairsOf(one)] as const),
   ];
 }
 

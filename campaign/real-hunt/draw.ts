@@ -13,7 +13,7 @@ type Earlier = { readonly cell: Cell; readonly blame: number | null };
 /** Each repeat of a find weighs more, up to this. More would also drive out what only happened to be drawn with it. */
 const maxBlame = 4;
 /** In the first runs, every state is rare. */
-const repeats = { chance: 0.2, afterRuns: 5 } as const;
+const repeats = { chance: 0.15, afterRuns: 5 } as const;
 const familyCounts = [1, 1, 2, 2, 3];
 
 /** The draw of the next run, without its time limit. */

@@ -32,8 +32,8 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, ofCampaign: 
     requestOf(run, leftMs) {
       const overheadMs = distributionOf(overheadsMs).median;
       const small = tally.listed().filter((one) => isOnlySmall(tally.state(one).last ?? {})).length;
-      // Boot and end shall take a quarter of the time at most. If runs were too small to count, the next are longer.
-      const wantedMs = Math.max(defaultMs, 3 * overheadMs) * (1 + (2 * small) / Math.max(4, tally.runs));
+      // Boot and end shall take two fifths of the time at most, since a hunt needs many draws too. If runs were too small to count, the next are longer.
+      const wantedMs = Math.max(defaultMs, 1.5 * overheadMs) * (1 + (2 * small) / Math.max(4, tally.runs));
       const fittedMs = Math.min(maxMs, Math.floor(Math.min(wantedMs, leftMs - overheadMs) / 1000) * 1000);
       if (leftMs - overheadMs < minMs && !isFirst) return null;
       isFirst = false;

@@ -73,7 +73,7 @@ test("a step waits for a new leader and targets it, and later steps keep their d
   const { eventOf, msOf } = await perform(
     [
       { kind: "pause", target: leader, ...step(0, 3_000) },
-      { kind: "pause", target: leader, ...step(100, 1_000), when: "new-leader" },
+      { kind: "pause", target: leader, ...step(100, 2_000), when: "new-leader" },
       { ...cut("n3>n1"), ...step(400, 500) },
     ],
     { leaderOf: electedAt(1_200) },

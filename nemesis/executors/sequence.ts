@@ -37,8 +37,6 @@ export function stepsAt(faults: readonly Fault[], index: number): readonly Fault
 
 /** One odd election must not make all later sequences endless or void. */
 const scales = { min: 0.25, max: 4 } as const;
-/** A step waits for its event for at most so many of its own lengths. */
-const maxWaits = 2;
 
 export class Sequences {
   /** How long it took to replace a leader that had fallen silent. */
@@ -62,7 +60,7 @@ export class Sequences {
       if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
       const hasCome =
         spec.when === "catch-up" ? this.#catchUp(ended, leader) : () => (leader() ?? lastLeader) !== lastLeader;
-      if (spec.when !== undefined) await control.untilSeen(() => stopped.aborted || hasCome(), maxWaits * spec.for_ms);
+      if (spec.when !== undefined) await control.untilSeen(() => stopped.aborted || hasCome(), spec.for_ms);
       if (stopped.aborted) break;
       lastLeader = leader() ?? lastLeader;
       const step = await request(spec, index + at, at === 0);

@@ -41,7 +41,7 @@ export const timed = {
   ),
   when: optional(
     oneOf(["new-leader", "catch-up"]),
-    "The step also waits for a new leader, or until a node that is back begins to catch up; at most for twice its `for_ms`.",
+    "The step also waits for a new leader, or until a node that is back begins to catch up; at most for its `for_ms`.",
   ),
   election_ms: optional(
     number(1),

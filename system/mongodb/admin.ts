@@ -39,5 +39,5 @@ export async function digest({ admin, signal }: DigestSite): Promise<Digest> {
   const command = { ...all, $db: database, $readPreference: { mode: "nearest" } };
   const { cursor, operationTime } = await runCommand<Found>(admin, command, signal);
   const data = Object.fromEntries(cursor.firstBatch.map(({ _id: key, ...fields }) => [key, fields]));
-  return { position: operationTime.toString(), data };
+  return { position: `${operationTime.t}.${operationTime.i}`, data };
 }

@@ -25,7 +25,8 @@ const halts = [
   ["slow-call", 1],
   ["terminate", 1],
 ] as const;
-const ways = [["reset", 12], ["stall", 3], ["drop", 2], ["one-way", 2], ["kill", 1], ...halts] as const;
+/** Closed connections bring elections and catch-ups at once, without a time-out. */
+const ways = [["reset", 24], ["stall", 3], ["drop", 2], ["one-way", 2], ["kill", 1], ...halts] as const;
 type Way = (typeof ways)[number][0];
 
 /** Until a run has seen an election, it expects the time-out, and half as much for the votes. */
@@ -97,24 +98,27 @@ export class Sequence {
     const minority = Math.max(1, Math.floor((this.#roles.length - 1) / 2));
     const isFragile = limits.system.needsSurvivor === true;
     // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
-    const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles;
+    const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles.slice(1);
     const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
-    const [pace, leaderShare] = [random.pick([0.2, 0.35, 0.7]), isFragile ? 0 : random.pick([0.3, 0.5])];
+    const [pace, leaderShare] = [random.pick([0.2, 0.2, 0.35, 0.7]), isFragile ? 0 : random.pick([0.4, 0.6])];
     let away: (readonly [node: string | null, until: number])[] = [];
     let hasDeposed = false;
-    for (let [at, end] = [0, 2 + 3 * pace]; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
+    for (let [at, end] = [0, 1.5 + 3 * pace]; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
       const backAt = Math.min(...away.map(([, until]) => until));
       const wasFull = away.filter(([, until]) => until > at).length >= maxAway;
       if (wasFull) at = Math.min(...away.flatMap(([, until]) => (until > at ? until : [])));
       away = away.filter(([, until]) => until > at);
-      const isLeader = at > 0 && !away.some(([node]) => node === null) && random.chance(leaderShare);
+      const isLeader = backAt <= at && !away.some(([node]) => node === null) && random.chance(leaderShare);
       const free = victims.filter((role) => !away.some(([node]) => node === role));
       const [node, way] = [isLeader ? null : random.pick(free), random.pick(chosen)];
       // Only closed connections end a leadership at once.
-      const lasts = isLeader && way !== "reset" ? this.#between(1.1, 2) : pace * logUniform(random, 0.3, 2);
+      const ofLeader = way === "reset" ? this.#between(0.2, 0.4) : this.#between(1.1, 2);
+      // If two can be away, one of them mostly misses what happens to the other, and an election too.
+      const isLong = maxAway > 1 && !away.some(([, until]) => until > at + 0.4);
+      const lasts = isLeader ? ofLeader : isLong ? this.#between(0.6, 1.4) : pace * logUniform(random, 0.4, 2);
       // No step waits for what no earlier one brings about.
       const event = hasDeposed ? "new-leader" : backAt <= at ? "catch-up" : null;
-      const when = event !== null && random.chance(0.5) ? ({ when: event } as const) : {};
+      const when = event !== null && random.chance(0.3) ? ({ when: event } as const) : {};
       hasDeposed = isLeader && limits.system.electsLeaders !== false;
       this.#add(at, lasts, { ...this.#away(way, node), ...when });
       away.push([node, at + lasts]);
