@@ -35,8 +35,10 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
   const workload = pick(random, workloads, earlier, (cell) => [cell.workload]);
   const { size, families = [] } = ofSize.find((one) => one.workload === workload) ?? {};
   const left = new Map(families.map(({ name, weight }) => [name, weight]));
+  // Many bugs need a pair, such as five nodes and churn. So a family is untried until it has met this size.
+  const isAlike = (cell: Cell): boolean => cell.nodes === nodes;
   for (let count = Math.min(left.size, random.pick(familyCounts)); count > 0; count -= 1)
-    left.delete(pick(random, left, earlier, (cell) => cell.nemesis?.split(",") ?? []));
+    left.delete(pick(random, left, earlier, (cell) => cell.nemesis?.split(",") ?? [], isAlike));
   const names = families.flatMap(({ name }) => (left.has(name) ? [] : name));
   return { ...size, workload, nemesis: names.length === 0 ? null : `explore,${names.join(",")}`, settings: null, seed };
 }
@@ -45,12 +47,18 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
  * Picks a value by its weight, which falls with the blame of the earlier runs that had the value. An untried
  * value is four times as likely as one that has had its share, so even a short hunt keeps to the weights.
  */
-function pick<T>(random: Random, weights: Map<T, number>, earlier: Earlier[], valuesOf: (cell: Cell) => unknown[]): T {
+function pick<T>(
+  random: Random,
+  weights: Map<T, number>,
+  earlier: Earlier[],
+  valuesOf: (cell: Cell) => unknown[],
+  isTry = (_: Cell) => true,
+): T {
   const rated = [...weights].map(([value, weight]) => {
     const runs = earlier.filter(({ cell }) => valuesOf(cell).includes(value));
     const credit = 1 + runs.filter(({ blame }) => blame === 0).length;
     const creditAndBlame = runs.reduce((sum, { blame }) => sum + (blame ?? 0), credit);
-    return { value, weight: (weight * credit) / creditAndBlame, times: runs.length };
+    return { value, weight: (weight * credit) / creditAndBlame, times: runs.filter(({ cell }) => isTry(cell)).length };
   });
   const draws = rated.reduce((sum, { times }) => sum + times, 1);
   const total = rated.reduce((sum, { weight }) => sum + weight, 0);

@@ -116,19 +116,20 @@ describe("the runner", () => {
   }
 
   test("shortens the last run, and starts none that is too short, unless it is the first", () => {
-    const { lengthOf } = started();
-    const overheadMs = 10_000 + 2 * ofStore.prepared.system.timing.electionTimeoutMs;
-    const lengths = [1_000, overheadMs + 25_000, overheadMs + 19_000].map((leftMs, run) => lengthOf(run, leftMs));
-    expect(lengths).toEqual([20_000, 25_000, null]);
+    const { runner, lengthOf } = started();
+    expect(lengthOf(0, 1_000)).toBe(20_000);
+    for (const run of [0, 0]) runner.collect?.(run, resultOf(0, { duration_ms: 60_000 }));
+    const overheadMs = 40_000;
+    expect([lengthOf(1, overheadMs + 25_000), lengthOf(2, overheadMs + 19_000)]).toEqual([25_000, null]);
   });
 
   test("makes longer runs after a slow boot, and after a run that was too small", () => {
     const { record, runner, lengthOf } = started();
     for (const run of [0, 1])
       runner.collect?.(run, resultOf(0, { duration_ms: (lengthOf(run, Infinity) ?? 0) + 20_000 }));
-    expect(lengthOf(2, Infinity)).toBe(60_000);
+    expect(lengthOf(2, Infinity)).toBe(30_000);
     record.ended(2, unknownFor("vacuous"), true);
-    expect(lengthOf(3, Infinity)).toBe(90_000);
+    expect(lengthOf(3, Infinity)).toBe(45_000);
   });
 
   test("leaves each draw in the record, and the summary groups the finds with their commands", () => {

@@ -37,6 +37,8 @@ export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): Writ
   // Further clients would alter a simulated, a wrapped or a scripted run.
   if (on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined) return undefined;
   if (!system.functions.includes("get") || !system.functions.includes("put")) return undefined;
+  // A system with one register may ignore the key, and a further put would then overwrite that register.
+  if (plan.keys === 1) return undefined;
   const mayLag = !["get,put", "get,put,cas"].includes(String(checker.functions));
   const mayBeStale = "stale-reads" in (typeof notTested === "function" ? notTested(plan.isolation) : notTested);
   const hasOwnMeaning = checker.model === undefined || functions.includes("get") || functions.includes("put");
