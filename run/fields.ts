@@ -41,7 +41,7 @@ const systemSchema = {
 const workloadSchema = {
   name: text, checker: anything, functions: list, problems: method, create: method,
   ...optional(text, "description"),
-  ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers"),
+  ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers", "repeatsValues"),
   ...optional(text, "needsIsolation"),
   ...optional(list, "reads", "overwrites", "ownOptions"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),

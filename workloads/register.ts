@@ -51,6 +51,7 @@ function registerWorkload(specification: RegisterSpecification): Workload {
       functions: cas === null ? ["get", "put"] : ["get", "put", "cas"],
       ...(retire === undefined ? {} : { createsKeys: true }),
       ...(prefers === undefined ? {} : { prefers }),
+      ...(specification.small === 1 ? { repeatsValues: true } : {}),
     },
     table,
     (beginning) => {

@@ -76,6 +76,8 @@ export interface Workload {
   readonly hasOwnFinalReads?: true;
   /** A request is legal only after certain answers. So no list can replace its load: it could accuse a correct system. */
   readonly dependsOnAnswers?: true;
+  /** It writes the same few values, so a few indeterminate writes explain every read. A hunt does not draw it. */
+  readonly repeatsValues?: boolean;
   /** Its checker accuses a system with a weaker level. A hunt draws it only if the system claims this one. */
   readonly needsIsolation?: IsolationLevel;
   /** Its own options: default and meaning of each. */

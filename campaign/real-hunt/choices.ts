@@ -71,6 +71,7 @@ export function promisedBy(system: System, first: Workload, { isolation }: Optio
   return known
     .map((one) => formOf(one, system))
     .filter((one) => one.ownFaults === null && one.functions.every((name) => system.functions.includes(name)))
+    .filter(({ repeatsValues }) => repeatsValues !== true)
     .filter(({ needsIsolation }) => needsIsolation === undefined || implies(claimed, needsIsolation));
 }
 

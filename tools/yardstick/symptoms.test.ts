@@ -99,3 +99,8 @@ test.each<readonly [string, Evidence]>([
 ])("%s is none of them", (_, run) => {
   expect(bugsIn(run)).toEqual([]);
 });
+
+test("a server that skips the end of an epoch has ZOOKEEPER-4925 too", () => {
+  const logs = ["Getting a diff from the leader 0x200000098", "Got zxid 0x300000001 expected 0x200000091"];
+  expect(bugsIn(runWith(violation("stale read"), logs))).toEqual(["zookeeper-4925"]);
+});

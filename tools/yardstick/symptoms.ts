@@ -197,19 +197,25 @@ export const readAtCutOffLeader: Symptom = {
 const hasDamage = (seen: Evidence): boolean =>
   has(seen, loss) || has(seen, /^(?:replica divergence|duplicate id|duplicate offset)$/);
 
-/** A zxid has the epoch in its upper half. A follower that has just joined expects 0x1, and each epoch begins at 1. */
-const hasGap = ({ log }: Node): boolean =>
-  [...log.matchAll(/Got zxid (0x\w+) expected (0x\w+)/g)].some(([, got = "0", expected = "0"]) => {
+/**
+ * A zxid has the epoch in its upper half. A follower that has just joined expects 0x1, and each epoch begins at 1.
+ * A jump to a new epoch is a gap only if the old one went on, as the end of another server's catch-up shows.
+ */
+function hasGap({ log }: Node, all: readonly Node[]): boolean {
+  const ends = all.flatMap((one) => [...one.log.matchAll(/Getting a diff from the leader (0x\w+)/g)]);
+  return [...log.matchAll(/Got zxid (0x\w+) expected (0x\w+)/g)].some(([, got = "0", expected = "0"]) => {
     const [zxid, next] = [BigInt(got), BigInt(expected)];
-    return next >> 32n > 0n && zxid > next && BigInt.asUintN(32, zxid) > 1n;
+    const wentOn = ends.some(([, end = "0"]) => BigInt(end) >= next && BigInt(end) >> 32n === next >> 32n);
+    return next >> 32n > 0n && zxid > next && (BigInt.asUintN(32, zxid) > 1n || wentOn);
   });
+}
 
 export const gapPassedOn: Symptom = {
   description:
     "a server gets transactions with a gap from its leader, and committed writes are missing; no file call has failed, and no power was cut",
   isReproduced: (seen) =>
     hasDamage(seen) &&
-    seen.nodes.some(hasGap) &&
+    seen.nodes.some((node) => hasGap(node, seen.nodes)) &&
     // ZOOKEEPER-4882 leaves a gap too, after a failed write.
     !seen.faults.some(
       ({ kind, spec }) =>

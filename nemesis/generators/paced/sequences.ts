@@ -32,7 +32,7 @@ type Way = (typeof ways)[number][0];
 /** Until a run has seen an election, it expects the time-out, and half as much for the votes. */
 const timeoutsPerElection = 1.5;
 /** Some sequences meet a system that has finished all its writes. */
-const idle = { chance: 0.4, ms: 200 } as const;
+const idle = { chance: 0.6, ms: 200 } as const;
 
 const hasLeases = ({ system, workload }: ScheduleLimits): boolean =>
   system.timing.leaseMs !== undefined || workload?.functions.includes("lease-acquire") === true;
@@ -55,14 +55,18 @@ export class Sequence {
   /**
    * One node is away until it is replaced. What it sends, what it gets and its process each fail in a way of
    * their own, at a time of their own. So the node may lose touch before it stands still, and wake up in its own past.
-   * Its messages are mostly late and not lost, because `churn` has many cuts.
+   * Its messages are mostly late and not lost, because a plain cut is a case of its own.
    */
   absence(): readonly Fault[] {
     const { random } = this;
     const [node = "", ...peers] = random.chance(0.9) ? this.#roles : this.#roles.toReversed();
     // With its links intact, a node whose disk or agent stands still goes on talking, and its timers go on too.
-    if (random.chance(hasLeases(this.limits) ? 0.7 : 0.15)) {
+    if (random.chance(hasLeases(this.limits) ? 0.7 : 0.1)) {
       this.#add(0, this.#between(2, 4), this.#away(random.pickWeighted<Way>(this.#able(partialHalts)), node));
+      return this.#inOrder();
+    }
+    if (random.chance(0.2)) {
+      this.#add(0, this.#between(1.3, 1.9), this.#away(random.pick(cuts), node));
       return this.#inOrder();
     }
     const haltsAt = this.#between(0.35, 0.65);
@@ -108,11 +112,13 @@ export class Sequence {
       const wasFull = away.filter(([, until]) => until > at).length >= maxAway;
       if (wasFull) at = Math.min(...away.flatMap(([, until]) => (until > at ? until : [])));
       away = away.filter(([, until]) => until > at);
-      const isLeader = backAt <= at && !away.some(([node]) => node === null) && random.chance(leaderShare);
+      const isLeader =
+        (at === 0 || backAt <= at) && !away.some(([node]) => node === null) && random.chance(leaderShare);
       const free = victims.filter((role) => !away.some(([node]) => node === role));
       const [node, way] = [isLeader ? null : random.pick(free), random.pick(chosen)];
-      // Only closed connections end a leadership at once.
-      const ofLeader = way === "reset" ? this.#between(0.2, 0.4) : this.#between(1.1, 2);
+      // In some systems, closed connections end a leadership at once.
+      const ofLeader =
+        way === "reset" && at > 0 && random.chance(0.7) ? this.#between(0.2, 0.4) : this.#between(1.1, 2);
       // If two can be away, one of them mostly misses what happens to the other, and an election too.
       const isLong = maxAway > 1 && !away.some(([, until]) => until > at + 0.4);
       const lasts = isLeader ? ofLeader : isLong ? this.#between(0.6, 1.4) : pace * logUniform(random, 0.4, 2);
