@@ -27,7 +27,14 @@ function hunted(name: string, version: string, report: string, symptom: symptoms
 }
 
 /** For each bug that no hunt has found: a sentence on what the search lacks. */
-const missing: Readonly<Record<string, string>> = {};
+const missing: Readonly<Record<string, string>> = {
+  "nats-6944":
+    "It needs four leaders in a row, and an election takes 5 to 12 s, so a hunt has room for few such sequences. Our digest of a NATS replica has only its counts and bytes.",
+  "nats-6943":
+    "It needs an old leader to answer a catch-up, and no step aims at that moment. Replicas are compared only at the end of a run, when a later catch-up may have repaired one.",
+  "patroni-2787":
+    "It needs Patroni alone to stand still on the primary, and then on its successor. `churn` can draw that, but a hunt has room for only a few runs of Patroni.",
+};
 
 /**
  * The newest version that Minos can start here, and the settings that promise most. Redis is from conda-forge.

@@ -88,11 +88,10 @@ const firstViolationNs = ({ violations }: Verdict): number =>
 /** Reads what a run with a violation has left. */
 export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence {
   const events = readJsonLines(directory.faultsFile) as readonly FaultEvent[];
-  const faults = faultSpans(events).flatMap(({ fault, requested }) =>
-    requested !== null && requested < firstViolationNs(verdict)
-      ? (events.findLast((event) => event.fault === fault) ?? [])
-      : [],
-  );
+  const faultsBefore = (timeNs: number) =>
+    faultSpans(events).flatMap(({ fault, requested }) =>
+      requested !== null && requested < timeNs ? (events.findLast((event) => event.fault === fault) ?? []) : [],
+    );
   const nodes = storedNodes(directory).map((name) => ({
     name,
     log: readFileSync(join(directory.path, "nodes", name, "log.txt"), "utf8"),
@@ -101,7 +100,8 @@ export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence 
   const history = readJsonLines(directory.historyFile) as readonly HistoryEvent[];
   return {
     verdict,
-    faults,
+    faults: faultsBefore(firstViolationNs(verdict)),
+    faultsBefore,
     nodes,
     replaced: history.flatMap((event) => {
       const node = event.type === "node" && event.what === "leader-change" ? fieldOf(event.detail, "from") : null;

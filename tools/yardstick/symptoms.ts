@@ -8,6 +8,8 @@ export interface Evidence {
   readonly verdict: Pick<Verdict, "violations" | "errors">;
   /** The last event of each fault that began before the first violation. */
   readonly faults: readonly Pick<FaultEvent, "kind" | "spec" | "targets" | "time">[];
+  /** The same for a later violation, since a run may go on after its first. Default: `faults`. */
+  faultsBefore?(timeNs: number): Evidence["faults"];
   /** Each leader that was replaced, and when Minos saw its successor. */
   readonly replaced: readonly { readonly node: string; readonly timeNs: number }[];
   /** The node of each operation, by its index. */
@@ -151,8 +153,8 @@ const replacedBefore = ({ replaced }: Evidence, { timeNs }: Violation): readonly
   });
 
 /** Whether a fault of such a kind affected the node, or one of its links, shortly before a violation. */
-const hadFault = ({ faults }: Evidence, kinds: RegExp, node: string, { timeNs }: Violation): boolean =>
-  faults.some(
+const hadFault = (seen: Evidence, kinds: RegExp, node: string, { timeNs }: Violation): boolean =>
+  (seen.faultsBefore?.(timeNs ?? NaN) ?? seen.faults).some(
     ({ kind, targets, time }) =>
       kinds.test(kind) &&
       targets.some((target) => target.split(">").includes(node)) &&

@@ -69,8 +69,8 @@ export class Sequence {
       this.#add(0, this.#between(1.3, 1.9), this.#away(random.pick(cuts), node));
       return this.#inOrder();
     }
-    const haltsAt = this.#between(0.35, 0.65);
-    const backAt = haltsAt + this.#between(1.3, 1.9);
+    const haltsAt = this.#between(0.36, 0.55);
+    const backAt = haltsAt + this.#between(1.4, 1.9);
     const sent = peers.map((peer) => `${node}>${peer}`);
     const out = random.pickWeighted([
       ["held", 7],
@@ -81,12 +81,15 @@ export class Sequence {
     if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
     if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
     if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cuts)));
-    const [isLate, deafAt, spread] = [random.chance(0.8), this.#between(0.02, 0.1), this.#between(0.08, 0.25)];
+    const [isLate, deafAt, spread] = [random.chance(0.85), this.#between(0.02, 0.1), this.#between(0.15, 0.3)];
     const mode = random.pick([...cuts, "stall", null] as const);
+    // It wakes up just before the moment at which it stopped, and each further peer is further in its past.
+    const delay = backAt - haltsAt + this.#between(0.05, 0.25);
+    const lasts = delay + haltsAt + peers.length * spread - deafAt;
     for (const [place, peer] of random.shuffle(peers).entries()) {
-      const [links, silence] = [[`${peer}>${node}`], backAt - deafAt + (place - 0.5) * spread];
-      if (isLate) this.#add(deafAt, silence + haltsAt, { kind: "link-latency", links, latency_ms: this.#ms(silence) });
-      else if (mode !== null) this.#add(deafAt, silence, this.#cut(links, mode));
+      const [links, latencyMs] = [[`${peer}>${node}`], this.#ms(delay + place * spread)];
+      if (isLate) this.#add(deafAt, lasts, { kind: "link-latency", links, latency_ms: latencyMs });
+      else if (mode !== null) this.#add(deafAt, backAt + place * spread, this.#cut(links, mode));
     }
     if (this.#steps.length === 0 || random.chance(0.9))
       this.#add(haltsAt, backAt - haltsAt, this.#away(random.pickWeighted<Way>(this.#able(halts)), node));
