@@ -52,7 +52,7 @@ function pick<T>(
   weights: Map<T, number>,
   earlier: Earlier[],
   valuesOf: (cell: Cell) => unknown[],
-  isTry = (_: Cell) => true,
+  isTry: (cell: Cell) => boolean = () => true,
 ): T {
   const rated = [...weights].map(([value, weight]) => {
     const runs = earlier.filter(({ cell }) => valuesOf(cell).includes(value));

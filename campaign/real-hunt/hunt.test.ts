@@ -1,7 +1,7 @@
 // What a hunt on real nodes draws, and how it goes on. No node starts: the tests make up the results.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { SystemFailed } from "../../cluster/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { campaignRunner } from "../many-runs/campaign-runs.js";
@@ -15,9 +15,6 @@ import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor }
 import { promisedBy, realHuntOf } from "./choices.js";
 import { drawRun } from "./draw.js";
 import { findOf, realHuntRunner } from "./runner.js";
-
-// A resume asks `minos clean` to clean the machine.
-vi.mock("../batch/process.js", () => ({ askMinos: () => Promise.resolve({}) }));
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
 const ofStore = await realHuntOf({ on: "local" });
@@ -208,7 +205,10 @@ test("a violation that a resume has recovered joins the runs with the same failu
   mkdirSync(folder, { recursive: true });
   const { violations } = violation("crash", "the log has a gap");
   writeFileSync(join(folder, "verdict.json"), JSON.stringify({ valid: false, violations }));
-  await campaignRunner({ plans: [], words: {} }, { record, executable: "", note: () => undefined }).cleanUp?.();
+  // A resume asks this program to clean the machine, so it must not be Minos.
+  const executable = join(record.folder.directory, "nothing.cjs");
+  writeFileSync(executable, "");
+  await campaignRunner({ plans: [], words: {} }, { record, executable, note: () => undefined }).cleanUp?.();
   expect(summarise(record.tally, null).finds?.map(({ runs }) => runs)).toEqual([[1, 2]]);
 });
 

@@ -1,6 +1,7 @@
 // A load overwrites its keys within moments, and so repairs a replica that has skipped writes. So a paced run also
 // writes keys once, and reads them through each server after each fault. Two more clients of each server do that outside
 // of the history, so that neither a workload's checker nor the test strength depends on these keys.
+import { setMaxListeners } from "node:events";
 import type { NotTested, Violation } from "../../checker/index.js";
 import type { ClientReply, Driver, NodeName, Runtime } from "../../cluster/index.js";
 import { createRandom, type HistoryEvent, type InvokeEvent, type JsonValue } from "../../history/index.js";
@@ -62,6 +63,8 @@ export class WrittenOnce {
   ) {
     const [nodes, first] = [servingIn(test).servers.flatMap((node) => [node, node]), options.firstThread];
     this.#clients = nodes.map((node, at) => ({ node, thread: first + at, unread: new Set(), isAwaited: true }));
+    // All clients may wait on this signal at once.
+    setMaxListeners(0, this.over.signal);
     for (const client of this.#clients) void this.#work(client);
   }
 

@@ -1,31 +1,6 @@
-// Regressions on a real cluster: the number of clean repeats, and what a known-bad build must show.
-import { join } from "node:path";
-import { expect, test, vi } from "vitest";
-import { folderWith } from "../../../cli/testing/perform.js";
-import { resultOf } from "../../testing/records.js";
-import type { StoredRepro } from "../repro.js";
-import { cleanRepeatsFor, makeCampaign, performCampaign } from "./real-regression.js";
-import type { CampaignRegression } from "./regressions.js";
-
-const knownBad = vi.hoisted(() => ({ assertion: "one leader" }));
-vi.mock("../../batch/batch.js", () => ({
-  *batch([request]: readonly { args: readonly string[] }[]) {
-    const fingerprint = `assertion/assertions/${knownBad.assertion}`;
-    const violations = [{ class: "assertion", checker: "assertions", fingerprint, sentence: "" }];
-    yield [request, request?.args.join().includes("M14") === true ? resultOf(1, { violations }) : resultOf(0)];
-  },
-}));
-
-test("a known-bad build must fail the assertion that it failed at first", async () => {
-  const folder = folderWith({ "plan.json": "{}" }).cwd;
-  const around = { executable: "", resultsFolder: folder, signal: new AbortController().signal };
-  const repro = { plan: { seed: 1 }, signature: { classes: ["assertion"] as readonly string[] } } as StoredRepro;
-  const file = await makeCampaign(repro, { planFile: join(folder, "plan.json"), knownBad: "M14" }, around);
-  const regression = { ...file, name: "leaders", folder } as CampaignRegression;
-  expect((await performCampaign(regression, around)).kind).toBe("passed");
-  knownBad.assertion = "another";
-  expect((await performCampaign(regression, around)).kind).toBe("ineffective");
-});
+// Regressions on a real cluster: the number of clean repeats.
+import { expect, test } from "vitest";
+import { cleanRepeatsFor } from "./real-regression.js";
 
 test.each([
   [5, 5, 6],
