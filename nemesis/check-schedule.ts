@@ -82,8 +82,8 @@ function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLi
     );
   if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
     problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
-  if (!isStep(fault) && (fault.when ?? fault.election_ms) !== undefined)
-    problems.push("only a step takes when and election_ms: give it start_ms");
+  if (!isStep(fault) && (fault.when ?? fault.until ?? fault.election_ms) !== undefined)
+    problems.push("only a step takes when, until and election_ms: give it start_ms");
   const endMs = endOf(fault, limits.kinds);
   if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);
   for (const name of needsOf(fault, limits.kinds)) {

@@ -118,6 +118,7 @@ faults:
 \`\`\`
 
 - \`when\` is \`new-leader\`, or \`catch-up\`: the node of the step that ended last gets bytes from the leader again.
+- With \`until: new-leader\`, a step ends as soon as the leader is replaced.
 - With \`election_ms\`, a step's times scale with the elections that the run has seen. The history keeps the scaled times.
 - Steps may leave each other no target or no traffic. Such a step does not count, and a third of all must show an effect.
 

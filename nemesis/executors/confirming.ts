@@ -131,10 +131,10 @@ class ConfirmingExecutor implements Executor {
         timeLimitMs: pace.timeLimitMs,
         groupsOf: options.groupsOf,
         leaderOf: this.#options.leaderOf,
-        request: (spec, index, isFirst) => {
+        request: (spec, index, mayWait) => {
           pending.delete(index);
-          if (isFirst) this.#control.points.allServe();
-          return this.#requestStep(spec, index, isFirst, signal);
+          if (mayWait) this.#control.points.allServe();
+          return this.#requestStep(spec, index, mayWait, signal);
         },
       });
       await keepPace(faults, options, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
@@ -172,9 +172,9 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** Only the first step waits for its target. A step can show only while it lasts, but a stop must be complete before the start. */
-  async #requestStep(spec: Fault, index: number, isFirst: boolean, signal: AbortSignal): Promise<Step | null> {
-    const open = await this.#request(spec, index, signal, isFirst);
+  /** Most steps do not wait for a target. A step can show only while it lasts, but a stop must be complete before the start. */
+  async #requestStep(spec: Fault, index: number, mayWait: boolean, signal: AbortSignal): Promise<Step | null> {
+    const open = await this.#request(spec, index, signal, mayWait);
     if (open === null) return null;
     const { action } = open;
     return {

@@ -82,6 +82,11 @@ test("a step waits for a new leader and targets it, and later steps keep their d
   expect([msOf(1, "requested"), msOf(2, "requested")]).toEqual([1_200, 1_500]);
 });
 
+test("a step that lasts until a new leader ends with the election", async () => {
+  const pause: Fault = { kind: "pause", target: leader, ...step(0, 3_000), until: "new-leader" };
+  expect((await perform([pause], { leaderOf: electedAt(700) })).msOf(0, "heal-requested")).toBe(700);
+});
+
 test("a step waits until a node that is back gets bytes from the leader", async () => {
   const { msOf } = await perform([
     { ...cut("n1>n3"), ...step(0, 1_000) },

@@ -25,7 +25,7 @@ export interface SequenceOptions {
   readonly groupsOf: (fault: Fault) => ReadonlySet<number> | "all";
   readonly leaderOf: (group: number) => NodeName | null;
   /** Null: the step found no target. */
-  readonly request: (spec: Fault, index: number, isFirst: boolean) => Promise<Step | null>;
+  readonly request: (spec: Fault, index: number, mayWait: boolean) => Promise<Step | null>;
   readonly timeLimitMs: number;
 }
 
@@ -54,21 +54,29 @@ export class Sequences {
     const [group = 0] = groups === "all" ? [] : groups;
     const leader = (): NodeName | null => leaderOf(group);
     const ended: FaultAction[] = [];
-    let [originMs, lastLeader] = [nowMs(), leader()];
+    let [originMs, lastLeader, lastForMs] = [nowMs(), leader(), 0];
     for (const [at, spec] of steps.map((one) => this.#scaled(one)).entries()) {
       const dueMs = (): number => originMs + (spec.start_ms ?? 0);
       if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
-      const hasCome =
-        spec.when === "catch-up" ? this.#catchUp(ended, leader) : () => (leader() ?? lastLeader) !== lastLeader;
-      if (spec.when !== undefined) await control.untilSeen(() => stopped.aborted || hasCome(), spec.for_ms);
+      const hasCome = spec.when === "catch-up" ? this.#catchUp(ended, leader) : replaces(lastLeader, leader);
+      if (spec.when !== undefined)
+        await control.untilSeen(() => stopped.aborted || hasCome(), Math.max(spec.for_ms, lastForMs));
       if (stopped.aborted) break;
+      const step = await request(spec, index + at, at === 0 || spec.until !== undefined);
       lastLeader = leader() ?? lastLeader;
-      const step = await request(spec, index + at, at === 0);
       // The later steps keep their distance from one that had to wait.
-      if (spec.when !== undefined || at === 0) originMs += nowMs() - dueMs();
+      if ((spec.when ?? spec.until) !== undefined || at === 0) originMs += nowMs() - dueMs();
+      lastForMs = step === null ? 0 : spec.for_ms;
       if (step === null) continue;
       const over = new AbortController();
-      const lasted = delay(spec.for_ms, stopped).then(() => over.abort());
+      const isReplaced = replaces(lastLeader, leader);
+      const lasting =
+        spec.until === undefined
+          ? delay(spec.for_ms, stopped)
+          : control.untilSeen(() => stopped.aborted || isReplaced(), spec.for_ms);
+      const lasted = lasting.then(() => over.abort());
+      // A catch-up that a later step waits for is that of this step's node.
+      if (spec.until !== undefined) ended.length = 0;
       if (silences(spec, step.action, leader())) void this.#timeElection(spec, leader, over.signal);
       const begun = Promise.all([step.begin(over.signal), lasted]);
       underWay.push(begun.then(() => step.end()).finally(() => ended.push(step.action)));
@@ -92,8 +100,7 @@ export class Sequences {
 
   async #timeElection(spec: Fault, leader: () => NodeName | null, over: AbortSignal): Promise<void> {
     const { nowMs, control } = this.options;
-    const [old, sinceMs] = [leader(), nowMs()];
-    const isReplaced = (): boolean => (leader() ?? old) !== old;
+    const [isReplaced, sinceMs] = [replaces(leader(), leader), nowMs()];
     await control.untilSeen(() => over.aborted || isReplaced(), spec.for_ms);
     // If the expected election has not come, it takes at least this long.
     if (isReplaced() || spec.for_ms > this.#expectedMs) this.#electionsMs.push(nowMs() - sinceMs);
@@ -116,6 +123,8 @@ export class Sequences {
     };
   }
 }
+
+const replaces = (old: NodeName | null, leader: () => NodeName | null) => (): boolean => (leader() ?? old) !== old;
 
 /** Whether the others hear nothing from the leader for a while, and so must wait for their time-outs. */
 function silences(spec: Fault, action: FaultAction, leader: NodeName | null): boolean {

@@ -41,8 +41,9 @@ export const timed = {
   ),
   when: optional(
     oneOf(["new-leader", "catch-up"]),
-    "The step also waits for a new leader, or until a node that is back begins to catch up; at most for its `for_ms`.",
+    "The step also waits for a new leader, or until a node that is back begins to catch up; at most for its `for_ms`, or that of the step before it.",
   ),
+  until: optional(oneOf(["new-leader"]), "The step ends early, as soon as its group has a new leader."),
   election_ms: optional(
     number(1),
     "The step's times suit an election of this length, and scale with those that are seen.",

@@ -104,6 +104,7 @@ export class Sequence {
     const chosen = Array.from({ length: random.integer(1, 2) }, () => random.pickWeighted<Way>(able));
     const minority = Math.max(1, Math.floor((this.#roles.length - 1) / 2));
     const isFragile = limits.system.needsSurvivor === true;
+    if (!isFragile && limits.system.electsLeaders !== false && random.chance(0.6)) return this.#relay(chosen);
     // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
     const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles.slice(1);
     const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
@@ -132,6 +133,19 @@ export class Sequence {
       this.#add(at, lasts, { ...this.#away(way, node), ...when });
       away.push([node, at + lasts]);
       if (random.chance(0.3)) this.#addAdminAction(at + this.#between(0, 0.2));
+    }
+    return this.#inOrder();
+  }
+
+  /** Each leader is away only until it is replaced. While it catches up, another node leaves, and then its successor. */
+  #relay(chosen: readonly Way[]): readonly Fault[] {
+    const { random } = this;
+    const canMissElection = this.#roles.length >= 5;
+    for (let [at, left] = [0, random.integer(5, 8)]; left > 0; left -= 1, at += this.#between(0.1, 0.25)) {
+      this.#add(at, 2, { ...this.#away(random.pick(chosen), null), until: "new-leader" });
+      const lasts = canMissElection ? logUniform(random, 0.15, 0.8) : this.#between(0.1, 0.2);
+      const next = this.#away(random.pick(chosen), random.pick(this.#roles));
+      this.#add(at, lasts, { ...next, when: "catch-up" });
     }
     return this.#inOrder();
   }
