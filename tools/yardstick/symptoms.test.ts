@@ -104,3 +104,11 @@ test("a server that skips the end of an epoch has ZOOKEEPER-4925 too", () => {
   const logs = ["Getting a diff from the leader 0x200000098", "Got zxid 0x300000001 expected 0x200000091"];
   expect(bugsIn(runWith(violation("stale read"), logs))).toEqual(["zookeeper-4925"]);
 });
+
+test.for([
+  ["0x200000098", ["zookeeper-4925"]],
+  ["0x200000011", []],
+] as const)("a log that is cut back to 0x200000010 and goes on at %s has %j", ([next, bugs]) => {
+  const log = `Truncating log to get in sync with the leader 0x200000010\nGot zxid ${next} expected 0x1`;
+  expect(bugsIn(runWith(violation("lost write"), [log]))).toEqual(bugs);
+});

@@ -212,12 +212,18 @@ function hasGap({ log }: Node, all: readonly Node[]): boolean {
   });
 }
 
+/** A follower whose log ends within its leader's gap is cut back to the start of the gap, and goes on behind it. */
+const isCutBackToGap = ({ log }: Node): boolean =>
+  [
+    ...log.matchAll(/Truncating log to get in sync with the leader (0x\w+)(?:(?!Getting a )[^])*?Got zxid (0x\w+)/g),
+  ].some(([, last = "0", got = "0"]) => BigInt(got) > BigInt(last) + 1n && BigInt(got) >> 32n === BigInt(last) >> 32n);
+
 export const gapPassedOn: Symptom = {
   description:
     "a server gets transactions with a gap from its leader, and committed writes are missing; no file call has failed, and no power was cut",
   isReproduced: (seen) =>
     hasDamage(seen) &&
-    seen.nodes.some((node) => hasGap(node, seen.nodes)) &&
+    seen.nodes.some((node) => hasGap(node, seen.nodes) || isCutBackToGap(node)) &&
     // ZOOKEEPER-4882 leaves a gap too, after a failed write.
     !seen.faults.some(
       ({ kind, spec }) =>
