@@ -20,7 +20,7 @@ export interface WrittenOnceOptions {
   readonly onViolation: (violation: Violation) => void;
 }
 
-/** Nobody waits for a follower that refuses, or for a removed member, until it answers again. */
+/** A sweep does not wait for a follower that refuses, or for a removed member, until it answers again. */
 type Client = { node: NodeName; thread: number; unread: Set<Written>; isWriteDue?: boolean; isAwaited: boolean };
 
 /** One key follows so many writes of the load. A gap of 50 entries then holds one, even if the log has reads too. */
@@ -124,7 +124,7 @@ export class WrittenOnce {
     }
   }
 
-  /** An indeterminate write may or may not be there, so nobody reads it. */
+  /** An indeterminate write may or may not be there, so no client reads it. */
   async #write(client: Client): Promise<void> {
     const [number, { system, plan }] = [++this.#counts.puts, this.test];
     const [key, random] = [`once${number}`, createRandom(plan.seed, `size ${number}`)];

@@ -1,5 +1,6 @@
 // Draws sequences of small steps that overlap, on nodes that mostly stay alive. All lengths are in elections, and the
-// executor scales them to those that it sees. No draw knows a system or a bug.
+// executor scales them to those that it sees. No draw names a system, but we tuned their ranges and chances on the
+// published bugs of docs/yardstick.md.
 import { needsLeader, type GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -13,12 +14,13 @@ import { canDo, pacedFor } from "./common.js";
 type Move<F = BuiltInFault> = F extends unknown ? Omit<F, "at_ms" | "for_ms"> : never;
 
 const cuts = ["reset", "stall", "drop"] as const;
-/** The ways for a node to stand still or to stop, with their weights. A restart is slow, and `deep` has many. */
+/** The ways for a part of a node to stand still, with their weights. `pause` serves a cluster that lacks the others. */
 const partialHalts = [
   ["pause", 0.1],
   ["pause-program", 1],
   ["slow-call", 2],
 ] as const;
+/** The ways for a node to stand still or to stop, with their weights. A restart is slow, and `deep` has many. */
 const halts = [
   ["pause", 8],
   ["pause-program", 2],
