@@ -11,6 +11,8 @@ export interface Peers {
   readonly behind: readonly NodeName[];
   /** They know all of it. They are killed after the injection, and return last. */
   readonly upToDate: readonly NodeName[];
+  /** Whether each group has a majority without these. In a group of even size, it has not. */
+  readonly canElect: boolean;
 }
 
 /** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
@@ -24,10 +26,11 @@ export function peersOf(targeted: readonly NodeName[], view: ClusterView, random
   const others = view.nodes.filter(
     (node) => !targeted.includes(node) && groups.some(({ members }) => members.includes(node)),
   );
-  return {
-    behind: others.filter((node) => lagging.includes(node)),
-    upToDate: others.filter((node) => !lagging.includes(node)),
-  };
+  const upToDate = others.filter((node) => !lagging.includes(node));
+  const canElect = groups.every(
+    ({ members }) => members.filter((node) => !upToDate.includes(node)).length >= majoritySize(members.length),
+  );
+  return { behind: others.filter((node) => lagging.includes(node)), upToDate, canElect };
 }
 
 export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
@@ -37,11 +40,11 @@ export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
 export async function startUpToDateLast(
   control: NodeControl,
   targeted: readonly NodeName[],
-  { behind, upToDate }: Peers,
+  { behind, upToDate, canElect }: Peers,
 ): Promise<void> {
   const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
   const first = [...targeted, ...behind];
   await start(first);
-  if (upToDate.length > 0) await control.untilOneLeads(first);
+  if (upToDate.length > 0 && canElect) await control.untilOneLeads(first);
   await start(upToDate);
 }

@@ -39,9 +39,9 @@ export const powerCutFaults = [
         "disk-slow": "a run with power-cut has disks of another kind, which it cannot slow; use hang_ms",
       },
       plan: ({ behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false }, cut, view, random) => {
-        const { behind, upToDate } = peersOf(behindMs === 0 ? [] : cut, view, random);
-        const action = powerCut(cut, { behind, upToDate }, behindMs, { hangMs, flush });
-        return planProcessFault([...cut, ...behind, ...upToDate], view, action);
+        const peers = peersOf(behindMs === 0 ? [] : cut, view, random);
+        const action = powerCut(cut, peers, behindMs, { hangMs, flush });
+        return planProcessFault([...cut, ...peers.behind, ...peers.upToDate], view, action);
       },
       beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
     },
@@ -49,12 +49,8 @@ export const powerCutFaults = [
 ] as const;
 
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
-function powerCut(
-  cut: readonly NodeName[],
-  { behind, upToDate }: Peers,
-  behindMs: number,
-  { hangMs, flush }: PowerCut,
-): Action {
+function powerCut(cut: readonly NodeName[], peers: Peers, behindMs: number, { hangMs, flush }: PowerCut): Action {
+  const { behind, upToDate } = peers;
   const nodes = [...cut, ...behind, ...upToDate];
   /** What each disk showed after the cut. */
   const markers = new Map<NodeName, Marker>();
@@ -67,7 +63,7 @@ function powerCut(
       );
       await killAll(cluster, upToDate);
     },
-    end: (_, control) => startUpToDateLast(control, cut, { behind, upToDate }),
+    end: (_, control) => startUpToDateLast(control, cut, peers),
     startsNodes: true,
     hasSteps: true,
     confirmOn: ({ last }) => {
