@@ -8,7 +8,7 @@ export * from "./faults/index.js";
 export type { TestedByFault } from "./faults/definition.js";
 export * from "./executors/contract.js";
 export { defineFault, type Active } from "./faults/own.js";
-export { PointMemory } from "./faults/points/memory.js";
+export { isFaultAtPoint, PointMemory } from "./faults/points/memory.js";
 export { hasUpgrade } from "./faults/upgrade-node.js";
 export * from "./executors/confirming.js";
 export * from "./generators/index.js";

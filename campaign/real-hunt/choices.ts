@@ -42,7 +42,8 @@ export async function realHuntOf(given: OptionValues, cluster: ClusterSettings =
   const choices = (await Promise.allSettled(attempts)).flatMap((one) => (one.status === "fulfilled" ? one.value : []));
   // If all were refused, this throws the first reason.
   if (choices.length === 0) await Promise.all(attempts);
-  return { prepared, choices, timeLimits, build: plan.build ?? plan.system_version ?? null };
+  const rates = ratesFor(prepared, given);
+  return { prepared, choices, timeLimits, rates, build: plan.build ?? plan.system_version ?? null };
 }
 
 /** About half of the weight goes to the default workload and to those that read like it, or with `get`. */
@@ -75,22 +76,27 @@ export function promisedBy(system: System, first: Workload, { isolation }: Optio
     .filter(({ needsIsolation }) => needsIsolation === undefined || implies(claimed, needsIsolation));
 }
 
+/** The range in which a hunt may choose the rate, or null if it must keep it. */
+function ratesFor({ plan: { rate_per_s: rate } }: PreparedTest, given: OptionValues) {
+  const isFixed = rate === "max" || given.rate_per_s !== undefined || rate <= min.ratePerS;
+  return isFixed ? null : { minPerS: min.ratePerS, defaultPerS: rate };
+}
+
 type Size = Partial<Record<"nodes" | "replication" | "concurrency" | "rate_per_s", number>>;
 
 /** Five nodes let two fall behind at once. A group of four can split in half, and a lone member has code of its own. */
-function sizesFor({ plan }: PreparedTest, given: OptionValues): readonly (readonly [Size, weight: number])[] {
+function sizesFor(prepared: PreparedTest, given: OptionValues): readonly (readonly [Size, weight: number])[] {
   if (given.nodes !== undefined || sourceOf(given).fixesNodes) return [[{}, 1]];
-  const { rate_per_s: rate, concurrency } = plan;
+  const [{ plan }, rates] = [prepared, ratesFor(prepared, given)];
   const sized = (nodes: number): Size => {
     const growth = nodes / plan.nodes;
     const size = { nodes, ...(given.replication === undefined && growth !== 1 && { replication: nodes }) };
     if (growth <= 1) return size;
     // Each node needs its clients, and each one replicates every write on the same processors.
-    const slower = rate === "max" || given.rate_per_s !== undefined || rate <= min.ratePerS ? null : rate / growth;
     return {
       ...size,
-      ...(given.concurrency === undefined && { concurrency: Math.ceil(concurrency * growth) }),
-      ...(slower !== null && { rate_per_s: Math.max(min.ratePerS, Math.round(slower)) }),
+      ...(given.concurrency === undefined && { concurrency: Math.ceil(plan.concurrency * growth) }),
+      ...(rates !== null && { rate_per_s: Math.max(rates.minPerS, Math.round(rates.defaultPerS / growth)) }),
     };
   };
   const weights: Record<number, number> = { 5: 0.4, 4: 0.15, 1: 0.1 };

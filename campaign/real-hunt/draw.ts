@@ -7,8 +7,11 @@ import type { Cell } from "../record/header.js";
 import type { Tally } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
 
-/** An earlier run. Its `blame` is 0 if it was valid, and null while it is under way. */
-type Earlier = { readonly cell: Cell; readonly blame: number | null };
+/** An earlier run. Its `blame` is 0 if it was valid, and null while it is under way. Its `gain` is in new crash points. */
+type Earlier = { readonly cell: Cell; readonly blame: number | null; readonly gain: number };
+
+/** A family whose runs hit a new crash point in each such time has twice its weight. So slow restarts are not preferred. */
+const msPerNewPoint = 7_000;
 
 /** Each repeat of a find weighs more, up to this. More would also drive out what only happened to be drawn with it. */
 const maxBlame = 4;
@@ -26,7 +29,8 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
   const earlier = [...tally.drawn].map(([run, cell]) => {
     const { last } = tally.state(run);
     const times = last?.valid === false ? (finds.get(last.find)?.length ?? 1) : 1;
-    return { cell, blame: last && (last.exit_code === exitCodes.valid ? 0 : Math.min(maxBlame, times)) };
+    const gain = ((tally.newPoints.get(run) ?? 0) * msPerNewPoint) / (cell.time_limit_ms ?? Infinity);
+    return { cell, gain, blame: last && (last.exit_code === exitCodes.valid ? 0 : Math.min(maxBlame, times)) };
   });
   const sizes = new Map(choices.map(({ size, sizeWeight }) => [size.nodes, sizeWeight]));
   const nodes = pick(random, sizes, earlier, (cell) => [cell.nodes]);
@@ -34,13 +38,20 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
   const workloads = new Map(ofSize.map(({ workload, workloadWeight }) => [workload, workloadWeight]));
   const workload = pick(random, workloads, earlier, (cell) => [cell.workload]);
   const { size, families = [] } = ofSize.find((one) => one.workload === workload) ?? {};
-  const left = new Map(families.map(({ name, weight }) => [name, weight]));
+  const left = new Map(families.map(({ name, weight }) => [name, weight * (1 + meanGainOf(name, earlier))]));
   // Many bugs need a pair, such as five nodes and churn. So a family is untried until it has met this size.
   const isAlike = (cell: Cell): boolean => cell.nodes === nodes;
   for (let count = Math.min(left.size, random.pick(familyCounts)); count > 0; count -= 1)
-    left.delete(pick(random, left, earlier, (cell) => cell.nemesis?.split(",") ?? [], isAlike));
+    left.delete(pick(random, left, earlier, familiesOf, isAlike));
   const names = families.flatMap(({ name }) => (left.has(name) ? [] : name));
   return { ...size, workload, nemesis: names.length === 0 ? null : `explore,${names.join(",")}`, settings: null, seed };
+}
+
+const familiesOf = ({ nemesis }: Cell): string[] => nemesis?.split(",") ?? [];
+
+function meanGainOf(family: string, earlier: readonly Earlier[]): number {
+  const runs = earlier.filter(({ cell, blame }) => blame !== null && familiesOf(cell).includes(family));
+  return runs.reduce((sum, { gain }) => sum + gain, 0) / Math.max(1, runs.length);
 }
 
 /**

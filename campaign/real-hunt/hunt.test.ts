@@ -29,7 +29,7 @@ function violation(name: string, logLine = ""): RunSummary {
 function drawsOf(runs: number, resultFor: (cell: Cell, run: number) => RunSummary): readonly Cell[] {
   const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
   for (let run = 0; run < runs; run += 1) {
-    tally.drawn.set(run, drawRun(ofStore, tally, run));
+    tally.drawn.set(run, { ...drawRun(ofStore, tally, run), time_limit_ms: 20_000 });
     tally.ended(run, resultFor(tally.cellOf(run), run), true);
   }
   return [...tally.drawn.values()];
@@ -96,6 +96,18 @@ describe("the draw", () => {
     expect(after).toBeLessThan(before / 3);
   });
 
+  test("prefers a family while its runs hit new crash points, but not for new kinds of log lines", () => {
+    const hasPoints = ({ nemesis }: Cell): boolean => nemesis?.includes("crash-points") === true;
+    // A run that is not valid is never repeated, so all are unknown here.
+    const shareWith = (kind: string): number => {
+      const statesOf = (run: number) => Array.from({ length: 9 }, (_, at) => `${kind}: write ${run}.${at}`);
+      const resultFor = (cell: Cell, run: number) =>
+        resultOf(2, { sizes, states: hasPoints(cell) ? statesOf(run) : [] });
+      return shareOf(drawsOf(100, resultFor), hasPoints);
+    };
+    expect(shareWith("fault")).toBeGreaterThan(1.3 * shareWith("log"));
+  });
+
   test("repeats a run that alone has reached a state, with a new seed", () => {
     const cells = drawsOf(60, (_, run) => resultOf(0, { sizes, states: run === 3 ? ["common", "rare"] : ["common"] }));
     const isRepeat = (cell: Cell) => JSON.stringify({ ...cell, seed: 3 }) === JSON.stringify(cells[3]);
@@ -124,9 +136,22 @@ describe("the runner", () => {
     const { record, runner, lengthOf } = started();
     for (const run of [0, 1])
       runner.collect?.(run, resultOf(0, { duration_ms: (lengthOf(run, Infinity) ?? 0) + 20_000 }));
-    expect(lengthOf(2, Infinity)).toBe(30_000);
+    expect(lengthOf(2, Infinity)).toBe(60_000);
     record.ended(2, unknownFor("vacuous"), true);
-    expect(lengthOf(3, Infinity)).toBe(45_000);
+    expect(lengthOf(3, Infinity)).toBe(90_000);
+  });
+
+  test("lowers the rate while the machine is saturated, down to what the requirements need, and raises it again", () => {
+    const record = newRecord(newResultsFolder(), work);
+    const hunt = { ...ofStore, choices: ofStore.choices.filter(({ size }) => size.nodes === 6) };
+    const rates = { minPerS: 100, defaultPerS: 200 };
+    const runner = realHuntRunner({ ...hunt, rates }, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
+    const drawn = [0.8, 0.99, 0.99, 0.8, 0.5, 0.5, 0.5].map((share, run) => {
+      runner.requestOf(run, Infinity);
+      runner.collect?.(run, resultOf(0, { machine: { name: "a", processors: 2, busy_share: share, load_average: 1 } }));
+      return record.tally.cellOf(run).rate_per_s;
+    });
+    expect(drawn).toEqual([undefined, undefined, 120, 100, 100, 167, undefined]);
   });
 
   test("leaves each draw in the record, and the summary groups the finds with their commands", () => {

@@ -1,6 +1,7 @@
 // The state of each run of a campaign or a hunt, and their sums. A hunt may have millions of runs,
 // so it keeps only the sizes of a valid one, and the details of only some others.
 import { getOrCreate } from "../../checker/index.js";
+import { isFaultAtPoint } from "../../nemesis/index.js";
 import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
@@ -41,6 +42,8 @@ export class Tally {
   notTested: readonly Untested[] | null = null;
   /** What a hunt on real nodes has drawn for each run. It depends on earlier results, so no seed repeats it. */
   readonly drawn = new Map<number, Cell>();
+  /** For each run, the number of crash points at which it has injected the first fault. */
+  readonly newPoints = new Map<number, number>();
   readonly #states = new Map<number, RunState>();
   readonly #listed = new Map<string, number[]>();
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
@@ -174,6 +177,8 @@ export class Tally {
       size.sum += sizes[size.name];
       size.all.push(sizes[size.name]);
     }
+    const { length: newPoints } = states.filter((state) => this.timesSeen(state) === 0 && isFaultAtPoint(state));
+    if (newPoints > 0) this.newPoints.set(run, newPoints);
     for (const state of states) {
       if (this.timesSeen(state) === 0) this.#rare.set(state, run);
       else this.#rare.delete(state);

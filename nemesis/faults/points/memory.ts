@@ -10,6 +10,9 @@ const extraStepMs = 2_000;
 /** An occasion promises most if it has many untried points that have seldom been missed. */
 const chanceOf = ({ untried, extraMs }: ReturnType<PointMemory["awaited"]>) => untried.length / (extraMs + extraStepMs);
 
+/** Whether a state of a run says that it has injected a fault at a point. */
+export const isFaultAtPoint = (state: string): boolean => state.startsWith("fault: ");
+
 export class PointMemory {
   /** The points that this run has seen on each occasion, and those that have had its faults. */
   readonly states = new Set<string>();

@@ -37,7 +37,7 @@ const ofSteps =
 
 const families = [
   { name: "absence", weight: 4, draw: ofSteps("absence") },
-  { name: "churn", weight: 4, draw: ofSteps("churn") },
+  { name: "churn", weight: 5, draw: ofSteps("churn") },
   { name: "member-changes", weight: 1, draw: ofSteps("change") },
   { name: "crash-points", weight: 1, draw: ofDeep("whileServing") },
   { name: "admin-actions", weight: 1.5, draw: ofDeep("inAdminActions") },
