@@ -3,7 +3,7 @@ import { grouped } from "../../checker/index.js";
 import { plural } from "../../history/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
-import { classesOf } from "../batch/run-summary.js";
+import { classesOf, labelOf } from "../batch/run-summary.js";
 import type { SummaryRow } from "./summary.js";
 
 /** The finds in the order in which they came. `options` are those of every run. */
@@ -12,7 +12,9 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
   return [...grouped(violated, (row) => row.find ?? classesOf(row).join()).values()].flatMap((same) =>
     same.slice(0, 1).map(({ summary = "", directory, report, again, find, violations = [] }) => {
       const folder = typeof directory === "string" ? directory : undefined;
-      const shrink = folder && allowingCode(`minos shrink ${quoted(folder)}`, { ...options, settings: options["set"] });
+      const isNew = folder !== undefined && same.some((row) => labelOf(row) !== "known bug");
+      const code = { ...options, settings: options["set"] };
+      const shrink = isNew ? allowingCode(`minos shrink ${quoted(folder)}`, code) : undefined;
       const classes = [...new Set(same.flatMap(classesOf))];
       const { source } = violations.find((one) => one.documented?.sentence === find)?.documented ?? {};
       const text = source === undefined ? summary : `The system documents this (${source}). ${summary}`;

@@ -43,9 +43,10 @@ export function performRealHunt(flags: HuntFlags, opened: Opened, terminal: Term
   const words = { ...work.words, memory: join(folder, `${name}.json`) };
   const after = async ({ finds, stopped }: Summary): Promise<object> => {
     if (shrinkTime === undefined || finds === null || stopped === "interrupted") return {};
-    const limits = { ...words, budget: shrinkTime / finds.length, maxRuns: 200, repeats: 3, allowCode: true };
+    const unaccepted = finds.filter(({ shrink }) => shrink !== undefined);
+    const limits = { ...words, budget: shrinkTime / unaccepted.length, maxRuns: 200, repeats: 3, allowCode: true };
     const quiet = { ...terminal, document: () => undefined };
-    for (const { directory } of finds)
+    for (const { directory } of unaccepted)
       await performShrink(directory ?? "", limits, quiet).catch((error) => terminal.err(messageOf(error)));
     return {};
   };
