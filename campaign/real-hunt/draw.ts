@@ -17,10 +17,13 @@ const msPerNewPoint = 7_000;
 const maxBlame = 4;
 /** In the first runs, every state is rare. */
 const repeats = { chance: 0.15, afterRuns: 5 } as const;
-const familyCounts = [1, 1, 2, 2, 3];
+const familyCounts = [1, 2, 2, 3];
 
-/** The draw of the next run, without its time limit. */
-export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, seed: number): Cell {
+/** Where boot and end take longer than this, a fault with a restart takes the time of many steps, and is drawn less. */
+const slowStart = { fromMs: 12_000, minShare: 0.15 } as const;
+
+/** The draw of the next run, without its time limit. `overheadMs` is what a run takes besides its load. */
+export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, seed: number, overheadMs = 0): Cell {
   const random = createRandom(seed, "hunt");
   const rare = tally.runsOfRareStates().filter((run) => tally.state(run).last?.exit_code === exitCodes.valid);
   if (tally.runs >= repeats.afterRuns && rare.length > 0 && random.chance(repeats.chance))
@@ -38,12 +41,16 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
   const workloads = new Map(ofSize.map(({ workload, workloadWeight }) => [workload, workloadWeight]));
   const workload = pick(random, workloads, earlier, (cell) => [cell.workload]);
   const { size, families = [] } = ofSize.find((one) => one.workload === workload) ?? {};
-  const left = new Map(families.map(({ name, weight }) => [name, weight * (1 + meanGainOf(name, earlier))]));
+  const ofRestarts = Math.max(slowStart.minShare, Math.min(1, (slowStart.fromMs / overheadMs) ** 2));
+  const weights = new Map<string, number>();
+  for (const { name, weight, restarts } of families)
+    weights.set(name, weight * (restarts ? ofRestarts : 1) * (1 + meanGainOf(name, earlier)));
   // Many bugs need a pair, such as five nodes and churn. So a family is untried until it has met this size.
   const isAlike = (cell: Cell): boolean => cell.nodes === nodes;
-  for (let count = Math.min(left.size, random.pick(familyCounts)); count > 0; count -= 1)
-    left.delete(pick(random, left, earlier, familiesOf, isAlike));
-  const names = families.flatMap(({ name }) => (left.has(name) ? [] : name));
+  // A family may come twice, so that a low weight stays low.
+  const length = weights.size === 0 ? 0 : random.pick(familyCounts);
+  const drawn = Array.from({ length }, () => pick(random, weights, earlier, familiesOf, isAlike));
+  const names = [...weights.keys()].filter((name) => drawn.includes(name));
   return { ...size, workload, nemesis: names.length === 0 ? null : `explore,${names.join(",")}`, settings: null, seed };
 }
 

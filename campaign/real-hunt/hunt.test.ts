@@ -108,6 +108,16 @@ describe("the draw", () => {
     expect(shareWith("fault")).toBeGreaterThan(1.3 * shareWith("log"));
   });
 
+  test("spends fewer runs on faults with restarts where a start is slow, but still some", () => {
+    const tally = new Tally(newRecord(newResultsFolder(), work).header, null);
+    const [quick = 0, slow = 0] = [5_000, 30_000].map((overheadMs) => {
+      const cells = Array.from({ length: 200 }, (_, seed) => drawRun(ofStore, tally, seed, overheadMs));
+      return shareOf(cells, ({ nemesis, nodes }) => nodes !== 1 && nemesis?.includes("recovery") === true);
+    });
+    expect(slow).toBeGreaterThan(0);
+    expect(slow).toBeLessThan(quick / 2);
+  });
+
   test("repeats a run that alone has reached a state, with a new seed", () => {
     const cells = drawsOf(60, (_, run) => resultOf(0, { sizes, states: run === 3 ? ["common", "rare"] : ["common"] }));
     const isRepeat = (cell: Cell) => JSON.stringify({ ...cell, seed: 3 }) === JSON.stringify(cells[3]);
@@ -144,7 +154,7 @@ describe("the runner", () => {
   test("lowers the rate while the machine is saturated, down to what the requirements need, and raises it again", () => {
     const record = newRecord(newResultsFolder(), work);
     const hunt = { ...ofStore, choices: ofStore.choices.filter(({ size }) => size.nodes === 6) };
-    const rates = { minPerS: 100, defaultPerS: 200 };
+    const rates = { minPerS: 100, defaultPerS: 200 } as const;
     const runner = realHuntRunner({ ...hunt, rates }, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
     const drawn = [0.8, 0.99, 0.99, 0.8, 0.5, 0.5, 0.5].map((share, run) => {
       runner.requestOf(run, Infinity);

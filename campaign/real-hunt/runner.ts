@@ -45,7 +45,7 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, ofCampaign: 
       const fittedMs = Math.min(maxMs, Math.floor(Math.min(wantedMs, leftMs - overheadMs) / 1000) * 1000);
       if (leftMs - overheadMs < minMs && !isFirst) return null;
       isFirst = false;
-      const cell = drawRun(hunt, tally, tally.cellOf(run).seed ?? run);
+      const cell = drawRun(hunt, tally, tally.cellOf(run).seed ?? run, overheadMs);
       const slower = rateOf(cell) > maxRatePerS ? { rate_per_s: maxRatePerS } : {};
       record.drew(run, { ...cell, ...slower, time_limit_ms: Math.max(minMs, fittedMs) });
       return ofCampaign.requestOf(run, leftMs);

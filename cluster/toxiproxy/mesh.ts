@@ -38,7 +38,8 @@ interface Member<Node extends string> {
   readonly remote: RemoteProxy;
 }
 
-const callsAtOnce = 8;
+/** Enough to isolate one of five nodes in one round trip, so that its links end together. */
+const callsAtOnce = 32;
 const attemptTimeoutMs = 2000;
 
 const key = (link: Link): string => `${link.from}>${link.to}`;

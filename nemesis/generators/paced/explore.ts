@@ -36,19 +36,19 @@ const ofSteps =
   };
 
 const families = [
-  { name: "absence", weight: 4, draw: ofSteps("absence") },
-  { name: "churn", weight: 5, draw: ofSteps("churn") },
-  { name: "member-changes", weight: 1, draw: ofSteps("change") },
-  { name: "crash-points", weight: 1, draw: ofDeep("whileServing") },
-  { name: "admin-actions", weight: 1.5, draw: ofDeep("inAdminActions") },
-  { name: "recovery", weight: 1.5, draw: ofDeep("inRecovery") },
+  { name: "absence", weight: 4, restarts: false, draw: ofSteps("absence") },
+  { name: "churn", weight: 5, restarts: false, draw: ofSteps("churn") },
+  { name: "member-changes", weight: 1, restarts: true, draw: ofSteps("change") },
+  { name: "crash-points", weight: 1.5, restarts: true, draw: ofDeep("whileServing") },
+  { name: "admin-actions", weight: 1.5, restarts: true, draw: ofDeep("inAdminActions") },
+  { name: "recovery", weight: 1.5, restarts: true, draw: ofDeep("inRecovery") },
   // Only a load with watchers can take this one, and little else changes what they see.
-  { name: "compactions", weight: 30, draw: ofDeep("atWatchers") },
+  { name: "compactions", weight: 30, restarts: true, draw: ofDeep("atWatchers") },
 ] as const;
 export const familyNames: readonly string[] = families.map(({ name }) => name);
 
-/** The families of faults that a test can take. A weight says how often one is worth a run. */
-export const exploredFamilies = (limits: ScheduleLimits): readonly { name: string; weight: number }[] =>
+/** The families of faults that a test can take. A weight says how often one is worth a run, and `restarts` that its faults wait for a start. */
+export const exploredFamilies = (limits: ScheduleLimits): readonly Omit<(typeof families)[number], "draw">[] =>
   families.filter(({ draw }) => limits.groups.some((group) => draw(limits, group, 0, createRandom(0)).length > 0));
 
 /** No system gets through a fault, or through a sequence, faster than this. So the list outlasts the time limit. */

@@ -1,11 +1,12 @@
 // Draws sequences of small steps that overlap, on nodes that mostly stay alive. All lengths are in elections, and the
 // executor scales them to those that it sees. No draw names a system, but we tuned their ranges and chances on the
 // published bugs of docs/yardstick.md.
-import { needsLeader, type GroupLayout } from "../../../cluster/index.js";
+import { needsLeader, type CutMode, type GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
 import { minStepMs } from "../../faults/definition.js";
+import { cutModes } from "../../faults/partitions.js";
 import { roleName } from "../../faults/roles.js";
 import { logUniform } from "../hunt/random-faults.js";
 import { canDo, pacedFor } from "./common.js";
@@ -13,7 +14,6 @@ import { canDo, pacedFor } from "./common.js";
 /** A step without its times. */
 type Move<F = BuiltInFault> = F extends unknown ? Omit<F, "at_ms" | "for_ms"> : never;
 
-const cuts = ["reset", "stall", "drop"] as const;
 /** The ways for a part of a node to stand still, with their weights. `pause` serves a cluster that lacks the others. */
 const partialHalts = [
   ["pause", 0.1],
@@ -68,7 +68,7 @@ export class Sequence {
       return this.#inOrder();
     }
     if (random.chance(0.2)) {
-      this.#add(0, this.#between(1.3, 1.9), this.#away(random.pick(cuts), node));
+      this.#add(0, this.#between(1.3, 1.9), this.#away(random.pick(cutModes), node));
       return this.#inOrder();
     }
     const haltsAt = this.#between(0.36, 0.55);
@@ -82,9 +82,9 @@ export class Sequence {
     ] as const);
     if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
     if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
-    if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cuts)));
+    if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cutModes)));
     const [isLate, deafAt, spread] = [random.chance(0.85), this.#between(0.02, 0.1), this.#between(0.15, 0.3)];
-    const mode = random.pick([...cuts, "stall", null] as const);
+    const mode = random.pick([...cutModes, "stall", null] as const);
     // It wakes up just before the moment at which it stopped, and each further peer is further in its past.
     const delay = backAt - haltsAt + this.#between(0.05, 0.25);
     const lasts = delay + haltsAt + peers.length * spread - deafAt;
@@ -106,7 +106,7 @@ export class Sequence {
     const chosen = Array.from({ length: random.integer(1, 2) }, () => random.pickWeighted<Way>(able));
     const minority = Math.max(1, Math.floor((this.#roles.length - 1) / 2));
     const isFragile = limits.system.needsSurvivor === true;
-    if (!isFragile && limits.system.electsLeaders !== false && random.chance(0.6)) return this.#relay(chosen);
+    if (!isFragile && limits.system.electsLeaders !== false && random.chance(0.75)) return this.#relay(chosen);
     // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
     const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles.slice(1);
     const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
@@ -142,9 +142,11 @@ export class Sequence {
   /** Each leader is away only until it is replaced. While it catches up, another node leaves, and then its successor. */
   #relay(chosen: readonly Way[]): readonly Fault[] {
     const { random } = this;
-    const canMissElection = this.#roles.length >= 5;
-    for (let [at, left] = [0, random.integer(5, 8)]; left > 0; left -= 1, at += this.#between(0.1, 0.25)) {
-      this.#add(at, 2, { ...this.#away(random.pick(chosen), null), until: "new-leader" });
+    const [canMissElection, resetIfAble] = [this.#roles.length >= 5, this.#able([["reset", 1]] as const)[0]?.[0]];
+    for (let [at, left] = [0, random.integer(6, 10)]; left > 0; left -= 1, at += logUniform(random, 0.02, 0.2)) {
+      // Any other way takes a time-out for each election.
+      const way = random.chance(0.7) ? resetIfAble : random.pick(chosen);
+      this.#add(at, 2, { ...this.#away(way ?? random.pick(chosen), null), until: "new-leader" });
       const lasts = canMissElection ? logUniform(random, 0.15, 0.8) : this.#between(0.1, 0.2);
       const next = this.#away(random.pick(chosen), random.pick(this.#roles));
       this.#add(at, lasts, { ...next, when: "catch-up" });
@@ -181,7 +183,7 @@ export class Sequence {
     if (way === "pause-program") return { kind: way, target, program: random.integer(0, 5) };
     if (way === "slow-call") return { kind: way, target, point: random.chance(0.8) ? "sync *" : "write *" };
     if (way === "pause" || way === "kill" || way === "terminate") return { kind: way, target };
-    const mode = way === "one-way" ? random.pick(cuts) : way;
+    const mode = way === "one-way" ? random.pick(cutModes) : way;
     if (role === null) return { kind: "partition", shape: "isolate-leader", mode, group, scope: "group" };
     const peers = this.#roles.filter((peer) => peer !== role);
     const both = [peers.map((peer) => `${role}>${peer}`), peers.map((peer) => `${peer}>${role}`)];
@@ -192,7 +194,7 @@ export class Sequence {
     return all.filter(([way]) => canDo({ ...this.#away(way, null), ...pacedFor(1) }, this.limits));
   }
 
-  readonly #cut = (links: readonly string[], mode: (typeof cuts)[number]): Move => ({
+  readonly #cut = (links: readonly string[], mode: CutMode): Move => ({
     kind: "partition",
     shape: "custom",
     mode,
