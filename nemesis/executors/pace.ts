@@ -27,20 +27,21 @@ export async function keepPace(
   signal: AbortSignal,
 ): Promise<void> {
   const lastRequired = faults.findLastIndex(({ droppable }) => droppable !== true);
+  const isDropped = (index: number): boolean => index > lastRequired && nowMs() >= pace.timeLimitMs;
   await sleepUntil(warmUpMs);
   if (!(await pace.untilServed(signal))) return;
   let next = 0;
   for (const [index, fault] of faults.entries()) {
     if (index < next) continue;
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
-    if (index > lastRequired && nowMs() >= pace.timeLimitMs) return;
+    if (isDropped(index)) return;
     if (fault.idle_ms !== undefined) {
       pace.holdLoad?.(fault.idle_ms + beginMs);
       await sleepUntil(nowMs() + fault.idle_ms);
     }
     const steps = stepsAt(faults, index);
     next = index + steps.length;
-    await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index));
+    await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index, isDropped));
     if (!(await pace.untilServed(signal))) return;
   }
 }

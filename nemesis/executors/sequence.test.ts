@@ -45,6 +45,12 @@ test("the load rests before a sequence that asks for it, until its first step is
   expect(holds[0]).toBeGreaterThan(200);
 });
 
+test("the time limit drops the rest of a sequence, and the steps that have begun end as planned", async () => {
+  const steps = [0, 40_000, 60_000, 70_000].map((atMs) => ({ ...cut("n1>n2"), ...step(atMs, 900), droppable: true }));
+  const { eventOf, msOf } = await perform(steps);
+  expect([msOf(2, "heal-requested"), eventOf(3, "requested")]).toEqual([60_900, undefined]);
+});
+
 test("a step that does nothing is not confirmed, and still ends on time", async () => {
   const { eventOf, msOf } = await perform([{ ...cut("n1>n2"), ...step(0, 800) }], { defects: { ignores: ["cut"] } });
   expect(eventOf(0, "confirmed-on")).toBeUndefined();

@@ -45,8 +45,8 @@ export class Sequences {
 
   constructor(private readonly options: SequenceOptions) {}
 
-  /** Resolves when all steps have ended. `index` is the number of the first. */
-  async carryOut(steps: readonly Fault[], index: number): Promise<void> {
+  /** Resolves when all steps have ended. `index` is the number of the first. No step begins once `isDropped` says so. */
+  async carryOut(steps: readonly Fault[], index: number, isDropped: (index: number) => boolean): Promise<void> {
     const { nowMs, delay, stopped, request, leaderOf, control } = this.options;
     const [first, underWay] = [steps[0], [] as Promise<() => Promise<unknown>>[]];
     if (first === undefined) return;
@@ -56,6 +56,7 @@ export class Sequences {
     const ended: FaultAction[] = [];
     let [originMs, lastLeader, lastForMs] = [nowMs(), leader(), 0];
     for (const [at, spec] of steps.map((one) => this.#scaled(one)).entries()) {
+      if (isDropped(index + at)) break;
       const dueMs = (): number => originMs + (spec.start_ms ?? 0);
       if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
       const hasCome = spec.when === "catch-up" ? this.#catchUp(ended, leader) : replaces(lastLeader, leader);

@@ -4,11 +4,14 @@ import { n2, never, setUp, timed } from "../testing/fake-executor.js";
 import { limitsOf, problemsOf, unable } from "../testing/schedule-limits.js";
 
 test.each([
-  [1, true],
-  [0, false],
-])("a node is left behind only if the others write: %i", async (step, isConfirmed) => {
+  [0, true],
+  [9_000, true],
+  [Infinity, false],
+])("a node is left behind only if the others write, here from %d ms on", async (fromMs, isConfirmed) => {
   let writes = 0;
-  const clients = { writesThrough: () => (writes += step) } as unknown as ClientControl;
+  const clients = {
+    writesThrough: (): number => (writes += time.nowMs() >= fromMs ? 1 : 0),
+  } as unknown as ClientControl;
   const { nemesis, time, stages } = setUp(
     [{ kind: "left-behind", writes: 3, target: { by: "name", nodes: [n2] }, ...timed }],
     { clients },

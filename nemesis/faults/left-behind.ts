@@ -59,7 +59,10 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
       const written = (): number => control.clients().writesThrough(others);
       await partOf(cluster, "links").cut(links, "reset");
       const before = { bytes: await delivered(), writes: written() };
-      await control.untilSeen(() => (seen.missed_writes = written() - before.writes) >= writes, maxWaitMs);
+      const missed = (): number => (seen.missed_writes = written() - before.writes);
+      await control.untilSeen(() => missed() >= writes, maxWaitMs);
+      // The target may have led a group that no status shows, so the others may need an election first.
+      await control.untilSeen(() => missed() > 0, control.recoveryMs);
       await allOrFirstError(others.map((other) => control.restart(other, "kill")));
       await control.untilOneLeads(others);
       seen.delivered_bytes = (await delivered()) - before.bytes;
