@@ -29,3 +29,12 @@
   versions: [3.8..3.9.6]
   log: "IOException: The current epoch, *, is older than the last zxid"
   within: 1m
+
+# The follower notices the gap only after it has cut back its log. Until then, the group may not serve for minutes.
+- title: "ZOOKEEPER-2846: a follower loses committed writes, because the log of its leader has a gap"
+  link: https://github.com/apache/zookeeper/pull/314
+  system: zookeeper
+  versions: [3.9.4..3.9.6]
+  log: "ERROR ZKDatabase - Committed proposal cached out of order"
+  classes: [lost write, stale read, resurrected write, replica divergence]
+  within: 3m
