@@ -102,7 +102,8 @@ export class Round {
   }
 
   inRecovery(): readonly Fault[] {
-    return [this.#atPoint("hang", { starting: true }), ...this.#inCatchUp(), this.#killAll(), ...this.#inTurn()];
+    const atStarts = [{}, { point: "log *" }].map((at) => this.#atPoint("hang", { starting: true, ...at }));
+    return [...atStarts, ...this.#inCatchUp(), this.#killAll(), ...this.#inTurn()];
   }
 
   /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */

@@ -54,3 +54,11 @@ test("if a system needs survivors, the same majority stays untouched through a w
     expect(new Set(victims).size).toBeLessThanOrEqual(2);
   }
 });
+
+test("the first faults of short runs differ as the rounds of deep do, and some are at log lines", () => {
+  const firstOf = (seed: number) => drawn({ ...limits, seed, nemesis: "explore,recovery" }).slice(0, 3);
+  const faults = Array.from({ length: 20 }, (_, seed) => firstOf(seed)).flat();
+  expect(faults.some((one) => "point" in one && one.point === "log *")).toBe(true);
+  // Only each third round keeps a node away for so long that it may need a snapshot.
+  expect(faults.some((one) => "behind_ms" in one && (one.behind_ms ?? 0) >= 2_000)).toBe(true);
+});

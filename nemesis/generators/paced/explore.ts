@@ -14,12 +14,16 @@ import { Sequence } from "./sequences.js";
 /** Draws one round of a family. Each inner list is one fault, or the steps of one sequence. */
 type Draw = (limits: ScheduleLimits, group: GroupLayout, number: number, random: Random) => (readonly Fault[])[];
 
+/** The rounds of `deep` take turns with their faults and admin actions. A short run gets through few, so it begins at any. */
+const differentRounds = 6;
+
 const ofDeep =
   (part: "whileServing" | "inAdminActions" | "inRecovery" | "atWatchers"): Draw =>
-  (limits, group, number, random) =>
-    limits.system.needsSurvivor === true && group.members.length < 3
-      ? []
-      : fitToSystem(new Round(limits, group, number, random)[part](), limits, group, random).map((fault) => [fault]);
+  (limits, group, lap, random) => {
+    if (limits.system.needsSurvivor === true && group.members.length < 3) return [];
+    const number = part === "atWatchers" ? lap : random.integer(0, differentRounds - 1);
+    return fitToSystem(new Round(limits, group, number, random)[part](), limits, group, random).map((one) => [one]);
+  };
 
 /** These take about as long as a round of one of the other families. */
 const sequencesPerRound = 3;
