@@ -38,8 +38,8 @@ interface Member<Node extends string> {
   readonly remote: RemoteProxy;
 }
 
-/** Enough to isolate one of five nodes in one round trip, so that its links end together. */
-const callsAtOnce = 32;
+/** Enough to isolate one of five nodes in one round trip. With more, the last call may time out on a busy machine. */
+const callsAtOnce = 16;
 const attemptTimeoutMs = 2000;
 
 const key = (link: Link): string => `${link.from}>${link.to}`;
