@@ -51,6 +51,11 @@ test("the time limit drops the rest of a sequence, and the steps that have begun
   expect([msOf(2, "heal-requested"), eventOf(3, "requested")]).toEqual([60_900, undefined]);
 });
 
+test("a latency of many seconds is confirmed while it lasts", async () => {
+  const { msOf } = await perform([{ kind: "link-latency", links: ["n3>n1"], latency_ms: 16_000, ...step(0, 20_000) }]);
+  expect(msOf(0, "confirmed-on")).toBeLessThan(10_000);
+});
+
 test("a step that does nothing is not confirmed, and still ends on time", async () => {
   const { eventOf, msOf } = await perform([{ ...cut("n1>n2"), ...step(0, 800) }], { defects: { ignores: ["cut"] } });
   expect(eventOf(0, "confirmed-on")).toBeUndefined();

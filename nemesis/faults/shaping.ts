@@ -57,10 +57,10 @@ export function waitingBefore(before: readonly Sample[], link: DirectedLink): nu
   return readings.length === 0 ? 0 : Math.min(...readings);
 }
 
-/** At one reading per 25 ms these span 3 s, several times any useful latency. */
-const maxReadings = 120;
+/** At one reading per 25 ms, the recent ones span 3 s. The older ones prove a latency of several elections. */
+const maxReadings = { recent: 120, older: 30 } as const;
 
-/** The latest readings of each link. */
+/** The latest readings of each link, and some that are spread evenly over the time before. */
 export class LinkReadings {
   readonly #byLink = new Map<string, LinkReading[]>();
 
@@ -70,7 +70,11 @@ export class LinkReadings {
     this.#byLink.set(linkName(link), readings);
     const reading = readLink(sample, link);
     if (reading !== null) readings.push(reading);
-    if (readings.length > maxReadings) readings.shift();
+    if (readings.length <= maxReadings.recent + maxReadings.older) return readings;
+    const gapsMs = readings
+      .slice(0, maxReadings.older)
+      .map(({ endedMs }, at) => (readings[at + 2]?.endedMs ?? Infinity) - endedMs);
+    readings.splice(1 + gapsMs.indexOf(Math.min(...gapsMs)), 1);
     return readings;
   }
 }
