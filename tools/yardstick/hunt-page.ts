@@ -80,7 +80,8 @@ function ofSystems(results: readonly HuntResult[]): readonly string[] {
   return [
     "## Hunts in the newest versions, and in our store",
     "Each system has the newest version that we could run, and the settings that promise most. " +
-      `Of their ${sum(all.map(({ runs }) => runs))} runs, ${unknownIn(all)} are unknown.`,
+      `Of their ${sum(all.map(({ runs }) => runs))} runs, ${unknownIn(all)} are unknown. ` +
+      "A system that was hunted twice has the sums of both. [deep.md](deep.md#what-it-has-found) describes the violations in etcd and ZooKeeper.",
     table(["options of `minos hunt`", "minutes", "runs", "valid", "unknown", "violations"], cells),
   ];
 }

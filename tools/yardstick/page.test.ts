@@ -23,13 +23,16 @@ test("only a violation with the bug's symptom, and in time, counts as a find", (
   expect(page).toContain("| 1 of 3 | 9 s (7) | 2 violated (lost write) | 3.5.6: – | – |");
 });
 
-test("the last measurement on a later build has a cell of its own", () => {
+test("the last day's measurements on a later build have a cell of their own", () => {
   const page = yardstickPage([
     { ...violated, again: "1", isTheBug: true },
-    { ...violated, again: "2", date: "today" },
-    { ...violated, again: "2", isTheBug: true, beside: 1 },
+    { ...violated, again: "2", date: "today", valid: true },
+    { ...violated, again: "2", date: "today", found: ["crash"] },
+    { ...violated, again: "3", date: "today", isTheBug: true, beside: 1 },
   ]);
-  expect(page).toContain("| 0 of 0 | – | – | 3.5.6: – | missed, then found after 9 s† (today) |");
+  expect(page).toContain(
+    "| 0 of 0 | – | – | 3.5.6: – | missed, then another bug (crash), then found after 9 s† (today) |",
+  );
 });
 
 const run = { valid: false, label: "crash", isTheBug: false, endedAfterS: 30 } as const;

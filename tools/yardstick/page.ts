@@ -19,11 +19,13 @@ const runsOf = ({ name }: Row, results: readonly Result[]): readonly Result[] =>
 const findsOf = (row: Row, results: readonly Result[]): readonly Result[] =>
   runsOf(row, results).filter((one) => isFind(row, one));
 
-/** What the last `--again` has shown of a row. */
+/** What `--again` has shown of a row on the last day that it ran. An old version has several bugs, and the first ends a run. */
 function lastCheckOf(row: Row, results: readonly Result[]): string {
   const own = results.filter((one) => one.row === row.name && one.again !== undefined);
-  const last = own.filter(({ again }) => again === own.at(-1)?.again);
-  const cells = last.map((one) => (isFind(row, one) ? `found after ${one.foundAfterS} s${markOf(one)}` : "missed"));
+  const last = own.filter(({ date }) => date === own.at(-1)?.date);
+  const missOf = ({ valid, found }: Result): string =>
+    valid === false ? `another bug (${found.join(", ")})` : "missed";
+  const cells = last.map((one) => (isFind(row, one) ? `found after ${one.foundAfterS} s${markOf(one)}` : missOf(one)));
   return last[0] === undefined ? "–" : `${cells.join(", then ")} (${last[0].date})`;
 }
 
