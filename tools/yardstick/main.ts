@@ -7,7 +7,7 @@ import { huntRows, type HuntRow } from "./hunt-rows.js";
 import { keepHunt, performHunt, readHunts } from "./hunts.js";
 import { readmeWithFinds, yardstickPage } from "./page.js";
 import { isFind, keepResult, lackOf, noVerdict, outcomeOf, readResults, type Outcome } from "./results.js";
-import { optionsOf, rows, type Row } from "./rows.js";
+import { goingOn, optionsOf, rows, type Row } from "./rows.js";
 
 const allRows: readonly (Row | HuntRow)[] = [...huntRows, ...rows];
 const program = new Command("npm run yardstick --")
@@ -94,7 +94,10 @@ if (options.list)
 else if (options.page) writePages();
 else if (options.again) {
   const again = new Date().toISOString();
-  for (const row of [...chosen].filter(({ table }) => table === "bugs"))
-    if (!stop.signal.aborted && !(await measure(row, again))) await measure(row, again);
+  for (const row of rows.filter((one) => one.table === "bugs" && chosen.has(one))) {
+    if (stop.signal.aborted || (await measure(row, again))) continue;
+    const isHidden = readResults().findLast((one) => one.row === row.name)?.valid === false;
+    await measure(isHidden ? goingOn(row) : row, again);
+  }
 } else if (nextRow() === undefined) console.error("these rows have all their runs; --runs N asks for more");
 else for (let row = nextRow(); row !== undefined && !stop.signal.aborted; row = nextRow()) await measure(row);

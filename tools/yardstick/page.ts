@@ -116,6 +116,7 @@ npm run yardstick -- etcd-14370
 \`\`\`
 
 Without a row, the command measures all that is missing. \`--again\` checks that this build still finds a bug of \`deep\`.
+If another bug of that version ends its first run, the second goes on after violations, and its time is that of its last fault.
 \`minos systems NAME\` says how to install a version.
 
 ${huntSections(hunts)}

@@ -114,12 +114,14 @@ export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence 
 }
 
 /** Reads a stored run of a row. Throws DamagedFile. */
-export function outcomeOf({ bug, table }: Row, path: string): Outcome {
+export function outcomeOf({ bug, table, goesOn }: Row, path: string): Outcome {
   const directory = runDirectoryAt(path);
   const verdict = readStoredVerdict(directory);
   const { valid, violations, unknown, counts, checkers } = verdict;
   const events = readJsonLines(directory.faultsFile) as readonly FaultEvent[];
-  const [spans, foundNs] = [faultSpans(events), firstViolationNs(verdict)];
+  // The first violation of a run that goes on may be another bug's, so only its end bounds the time.
+  const [spans, endNs] = [faultSpans(events), events.at(-1)?.time ?? 0];
+  const foundNs = goesOn === true && valid === false ? endNs : firstViolationNs(verdict);
   const isTheBug = valid === false && (bug?.symptom.isReproduced(evidenceOf(directory, verdict)) ?? false);
   const classes = [...new Set(violations.map((one) => one.class))];
   const hasStopped =
@@ -135,7 +137,7 @@ export function outcomeOf({ bug, table }: Row, path: string): Outcome {
     found: valid === false ? classes : unknown.slice(0, 1).map(({ cause, code }) => cause ?? code),
     isTheBug,
     foundAfterS: foundNs === Infinity ? null : Math.ceil(foundNs / 1e9),
-    underFaultsS: Math.round((events.at(-1)?.time ?? 0) / 1e9),
+    underFaultsS: Math.round(endNs / 1e9),
     operations: counts.operations,
     faults: spans.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null).length,
     strikes: points.reduce((sum, row) => sum + Number(row.at(-1)), 0),

@@ -13,6 +13,8 @@ export interface Row {
   /** A label for its preset and flags. It ends the name of its control, which all bugs with these options share. */
   readonly variant?: string;
   readonly runs: number;
+  /** Its runs go on after a violation. */
+  readonly goesOn?: true;
   /** A violation ends a run early, so the row gets further runs until it was under faults for this long. */
   readonly minutes?: number;
   readonly bug?: {
@@ -113,12 +115,16 @@ export const rows: readonly Row[] = [
 ];
 
 /** The options of `minos run`, without the seed. */
-export const optionsOf = ({ system, version, nemesis = "deep", flags }: Row): string =>
+/** An old version has several bugs, and a run ends at the first. This row's run goes on after it. */
+export const goingOn = (row: Row): Row => ({ ...row, goesOn: true });
+
+export const optionsOf = ({ system, version, nemesis = "deep", flags, goesOn }: Row): string =>
   [
     `--system ${system}`,
     version === undefined ? [] : `--system-version ${version}`,
     `--nemesis ${nemesis}`,
     flags ?? [],
+    goesOn === undefined ? [] : "--on-violation continue --time-limit 90s",
   ]
     .flat()
     .join(" ");
