@@ -56,6 +56,15 @@ test.each([
   expect(summaryPage(summary, ".")).toContain(text);
 });
 
+test("a hunt whose few runs mostly reached new states is not told that more time would add few", () => {
+  const tally = new Tally(newRecord(newResultsFolder(), huntWork(null)).header, null);
+  for (const [run, states] of [["a"], ["b"], []].entries()) {
+    tally.ended(run, { ...ran(run)[1], states }, true);
+    tally.spend(run === 2 ? 9_000 : 1_000, 0);
+  }
+  expect(confidenceLines(summarise(tally, null)).join()).toContain("0 came in the last third: more time would reach");
+});
+
 test("a missing seed is a gap, which neither a repeated nor a foreign seed closes", () => {
   const { shard } = newJob();
   shard(1, even);

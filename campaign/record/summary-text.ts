@@ -58,12 +58,13 @@ export function figuresLine(figures: ReturnType<Tally["figures"]>, isSimulated =
 }
 
 const bars = "▁▂▃▄▅▆▇█";
-/** Plots the distinct states. The last third of the time shows whether more of it would help. */
-function growthLines(series: readonly number[]): readonly string[] {
+/** Plots the distinct states. The last third of the time shows whether more of it would help, unless it had few runs. */
+function growthLines(series: readonly number[], chanceOfNewState: number): readonly string[] {
   const [all = 0, before = 0] = [series.at(-1), series.at(-1 - series.length / 3)];
   if (all === 0) return [];
   const plot = series.map((count) => bars.charAt(Math.floor((count / all) * (bars.length - 1)))).join("");
-  const advice = all - before > all / 50 ? "more time would reach more" : "more time would add few";
+  const advice =
+    all - before > all / 50 || chanceOfNewState > 0.5 ? "more time would reach more" : "more time would add few";
   return [`  states over time ${plot}  ${whole(all - before)} came in the last third: ${advice}`];
 }
 
@@ -99,7 +100,7 @@ export function confidenceLines(summary: Summary): readonly string[] {
   });
   return [
     `from seed ${hunt.first_seed}: ${figuresLine(hunt, summary.finds === null)}`,
-    ...growthLines(hunt.states_over_time),
+    ...growthLines(hunt.states_over_time, hunt.chance_of_news),
     // The sizes say what silence is worth. Beside a violation they only hide it.
     ...(violation > 0 ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,
