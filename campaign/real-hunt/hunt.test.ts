@@ -232,6 +232,14 @@ function tallyOf(results: readonly RunSummary[]): Tally {
   return tally;
 }
 
+test.each([true, false])("a known bug gets a command to shrink it only if it is not accepted: %s", (isAccepted) => {
+  const result = violation("crash");
+  const known = { title: "a gap", link: "https://x", isAccepted };
+  const violations = (result.violations ?? []).map((one) => ({ ...one, known }));
+  const { finds } = summarise(tallyOf([{ ...result, violations }]), null);
+  expect(finds?.map(({ shrink }) => shrink === undefined)).toEqual([isAccepted]);
+});
+
 test("a violation that a resume has recovered joins the runs with the same failure", async () => {
   const record = newRecord(newResultsFolder(), work);
   record.ended(0, violation("crash", "the log has a gap"), true);

@@ -177,12 +177,12 @@ export class Tally {
       size.sum += sizes[size.name];
       size.all.push(sizes[size.name]);
     }
-    const { length: newPoints } = states.filter((state) => this.timesSeen(state) === 0 && isFaultAtPoint(state));
-    if (newPoints > 0) this.newPoints.set(run, newPoints);
     for (const state of states) {
-      if (this.timesSeen(state) === 0) this.#rare.set(state, run);
+      const times = this.timesSeen(state);
+      if (times === 0) this.#rare.set(state, run);
       else this.#rare.delete(state);
-      this.#timesSeen.set(state, this.timesSeen(state) + 1);
+      if (times === 0 && isFaultAtPoint(state)) this.newPoints.set(run, (this.newPoints.get(run) ?? 0) + 1);
+      this.#timesSeen.set(state, times + 1);
     }
     const { work } = this.header;
     const isSmall =

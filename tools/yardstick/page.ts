@@ -23,8 +23,8 @@ const findsOf = (row: Row, results: readonly Result[]): readonly Result[] =>
 function lastCheckOf(row: Row, results: readonly Result[]): string {
   const own = results.filter((one) => one.row === row.name && one.again !== undefined);
   const last = own.filter(({ date }) => date === own.at(-1)?.date);
-  const missOf = ({ valid, found }: Result): string =>
-    valid === false ? `another bug (${found.join(", ")})` : "missed";
+  const missOf = ({ valid, found, isTheBug }: Result): string =>
+    valid === false && !isTheBug ? `another bug (${found.join(", ")})` : "missed";
   const cells = last.map((one) => (isFind(row, one) ? `found after ${one.foundAfterS} s${markOf(one)}` : missOf(one)));
   return last[0] === undefined ? "–" : `${cells.join(", then ")} (${last[0].date})`;
 }

@@ -142,11 +142,11 @@ export class Sequence {
   /** Each leader is away only until it is replaced. While it catches up, another node leaves, and then its successor. */
   #relay(chosen: readonly Way[]): readonly Fault[] {
     const { random } = this;
-    const [canMissElection, resetIfAble] = [this.#roles.length >= 5, this.#able([["reset", 1]] as const)[0]?.[0]];
+    const [canMissElection, canReset] = [this.#roles.length >= 5, this.#able([["reset", 1]]).length > 0];
     for (let [at, left] = [0, random.integer(6, 10)]; left > 0; left -= 1, at += logUniform(random, 0.02, 0.2)) {
       // Any other way takes a time-out for each election.
-      const way = random.chance(0.7) ? resetIfAble : random.pick(chosen);
-      this.#add(at, 2, { ...this.#away(way ?? random.pick(chosen), null), until: "new-leader" });
+      const way = random.chance(0.7) && canReset ? "reset" : random.pick(chosen);
+      this.#add(at, 2, { ...this.#away(way, null), until: "new-leader" });
       const lasts = canMissElection ? logUniform(random, 0.15, 0.8) : this.#between(0.1, 0.2);
       const next = this.#away(random.pick(chosen), random.pick(this.#roles));
       this.#add(at, lasts, { ...next, when: "catch-up" });
