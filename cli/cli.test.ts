@@ -87,6 +87,11 @@ test("minos alone shows its help on standard error and says what is missing", as
   expect(err).toContain("Exit codes: 0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash.");
 });
 
+test("help names a misspelt command, and suggests the right one", async () => {
+  const { code, err } = await perform(["help", "shrnk"]);
+  expect([code, err]).toEqual([254, expect.stringMatching(/unknown command 'shrnk'\s+\(Did you mean shrink\?\)/)]);
+});
+
 test("without --json standard output stays empty when a command fails", async () => {
   expect(await perform(["triage", "--results", "missing"])).toMatchObject({ code: 254, out: "" });
 });

@@ -36,7 +36,10 @@ export async function runCli(
   const session: Session = { terminal, exitCode: exitCodes.valid };
   try {
     if (args.some((arg) => /^--isolation(?:=|$)/.test(arg))) throw new UsageError("--isolation is now --consistency");
-    await programOf(commands, session).parseAsync(["node", "minos", ...args]);
+    const program = programOf(commands, session);
+    // For `help` with an unknown command, commander neither names the mistake nor suggests a correction.
+    const isUnknown = /^\w/.test(args[1] ?? "") && program.commands.every((command) => command.name() !== args[1]);
+    await program.parseAsync(["node", "minos", ...args.slice(args[0] === "help" && isUnknown ? 1 : 0)]);
     return session.exitCode;
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.valid;

@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { closeSync, openSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { closeSync, openSync, readdirSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { minos, temporaryFolder } from "./testing/minos.js";
 
@@ -53,4 +53,10 @@ test("a pipe with a silent writer, or with none, is unknown after the time budge
 test("empty standard input does not wait for a writer", () => {
   const { status, stderr } = piped("check /dev/stdin", "");
   expect([status, stderr]).toEqual([2, expect.not.stringContaining("did not end")]);
+});
+
+test("the report of standard input is history.html, a name that no command takes for an option", () => {
+  const cwd = temporaryFolder();
+  execFileSync(process.execPath, [resolve("dist/cli/main.js"), "report", "-"], { cwd, input: round });
+  expect(readdirSync(cwd)).toEqual(["history.html"]);
 });

@@ -92,7 +92,7 @@ function reportFile(file: string, options: ReportOptions) {
   const settings = judgeSettings(options);
   const { judged, error, exitCode } = checkFile(file, settings, () => undefined);
   if (judged === null) return { input: null, error, exitCode };
-  const page = resolve(options.html ?? `${basename(file)}.html`);
+  const page = resolve(options.html ?? `${file === "-" ? "history" : basename(file)}.html`);
   const input = documentReport(file, settings.reading, judged);
   writeReport(page, input);
   return { input, page };
