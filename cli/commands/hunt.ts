@@ -79,7 +79,7 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .option(
       "--time-limit <duration>",
-      "how long the clients send requests in each run (default: 30s or more; 10s in simulation, and random for a program)",
+      "how long the clients send requests in each run (default: 20s to 3m; 10s in simulation, and random for a program)",
     )
     .addOption(
       numberOption(

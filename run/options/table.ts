@@ -100,7 +100,7 @@ export const optionTable = {
   },
   allow: {
     type: names, group: "Compose file",
-    help: "let the compose file use resources of this machine that faults could damage: external-volumes, sockets-and-devices, external-networks or host-network",
+    help: "let the compose file use resources of this machine that faults could damage: external-volumes, sockets-and-devices, external-networks, host-network or published-ports",
   },
   system_version: {
     type: text("version", /^\d{1,4}(?:\.\d{1,4}){0,2}$/, "a version or its beginning, such as 3.5.9 or 3.5"),
