@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { campaignWork, newRecord, resultOf } from "../campaign/testing/records.js";
 import { inVirtualTime } from "../test/testing/clock.js";
+import { summaryFields } from "../test/testing/summary-fields.js";
 import { folderWith } from "./testing/perform.js";
 
 const folder = "store/campaigns/campaign/night";
@@ -26,6 +27,11 @@ test("after a worker with another build, the old records give no verdict until a
   expect(await merge()).toEqual(refused("another build"));
   expect(worker().tally.runs).toBe(1);
   expect((await merge()).code).toBe(0);
+});
+
+test("the summary has exactly the fields that scripts may rely on", async () => {
+  const { out } = await finishedJob().merge("--json");
+  expect(Object.keys(JSON.parse(out) as object).toSorted()).toEqual(summaryFields);
 });
 
 test("a merged job takes no worker and no waiting merge, even if nothing seems to have changed", async () => {

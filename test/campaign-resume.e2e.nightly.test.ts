@@ -6,6 +6,10 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { documentOf, isolateCleaning, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import { summaryFields } from "./testing/summary-fields.js";
+
+/** Applies to every campaign, interrupted or not. */
+const fields = [...summaryFields, "directory"].toSorted();
 
 interface Row {
   readonly run: number;
@@ -79,12 +83,6 @@ test.each([
   expect(resumed.err).toMatch(/[1-9]\d* ended before/);
   expect([resumed.code, documentOf(resumed)]).toMatchObject([0, { valid: true, runs, not_run: 0 }]);
 });
-
-/** Applies to every summary, interrupted or not. */
-const fields =
-  "canary combinations counts damaged directory elapsed_ms exit_code hunt kind missing_shards name not_run not_tested pairs results runs shard starved stopped valid version violation_rate_below".split(
-    " ",
-  );
 
 test("standard output contains only events, and they name each run", async () => {
   const cwd = temporaryFolder();
