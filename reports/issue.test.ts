@@ -66,11 +66,11 @@ test("of many faults it lists those closest to a crash, and a log cannot become 
   expect(text).not.toContain("## Operations");
 });
 
-test("the log of a busy node is also shown around the earlier operations", () => {
+test("the log of a busy node is also shown around the earlier operations, without its secrets", () => {
   const logAt = (node: string, atNs: number) => ({
     node,
     title: "",
-    lines: [`line of ${atNs / second}`],
+    lines: [`db://app:spruce20@db, line of ${atNs / second}`],
     timesNs: [atNs],
   });
   const events = smallRun([put("k", 1, 0), put("k", 2, 2), get("k", 1, 8)], [], second);
@@ -82,11 +82,9 @@ test("the log of a busy node is also shown around the earlier operations", () =>
     rerun: "",
     logs: [logAt("n1", 8 * second)],
   };
-  expect(
-    issueParagraphs(input, kinds, logAt)
-      .join()
-      .match(/(?<=line of )\d/g),
-  ).toEqual(["1", "3", "8"]);
+  const text = issueParagraphs(input, kinds, logAt).join();
+  expect(text.match(/(?<=line of )\d/g)).toEqual(["1", "3", "8"]);
+  expect(text).not.toContain("spruce20");
 });
 
 test("transactions come with the reason for each edge of their cycle", () => {

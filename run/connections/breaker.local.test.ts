@@ -1,7 +1,8 @@
 // Relays on real sockets, between a small library and a server that answers each word.
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, onTestFinished, test, vi } from "vitest";
 import {
   libraryClient,
   Relay,
@@ -13,6 +14,7 @@ import {
 import { until } from "../../cluster/testing/until.js";
 import { createRandom } from "../../history/index.js";
 import type { ConnectionFault } from "../../nemesis/index.js";
+import { eventually } from "../../test/testing/clock.js";
 import { Breaker } from "./breaker.js";
 
 const ask = (socket: Socket, word: string): Promise<unknown> =>
@@ -184,4 +186,25 @@ test.each([true, false])("a relay sees whether a client keeps its connection aft
   (keeps ? socket : connect(address).on("error", () => undefined)).write("get");
   await until("the next request has come", () => next.requests.length > 0);
   expect(isReused).toBe(keeps);
+});
+
+test("a held request arrives whole, also if its client has sent it in parts", async () => {
+  let heard = Promise.resolve("");
+  const { address, carry } = await relayTo((socket) => {
+    heard = socket.toArray().then((parts) => parts.join(""));
+  });
+  const socket = connect(address).on("error", () => undefined);
+  carry().end(true);
+  // The relay waits only a moment for further parts, so the clock stands still until they have come.
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const late = carry({ how: "request-held", request: 1 });
+  socket.write("put ");
+  await eventually(() => late.held !== null);
+  socket.end("k 1");
+  await eventually(() => socket.writableFinished);
+  for (let turn = 0; turn < 3; turn += 1) await nextTurn();
+  vi.useRealTimers();
+  late.held?.deliver(() => undefined);
+  expect(await heard).toBe("put k 1");
 });

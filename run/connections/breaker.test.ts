@@ -65,7 +65,7 @@ test("one break at a time waits until another client has written its key", () =>
   expect(rivals).toEqual(["k"]);
 });
 
-test("a held request waits for a write of its own thread, and never arrives after the fault", () => {
+test("a held request waits for a write of its own thread, not for a read, and never arrives after the fault", () => {
   const { clients, put } = under("late-requests");
   const seen: string[] = [];
   const held: HeldRequest = { deliver: () => void seen.push("delivered"), discard: () => void seen.push("discarded") };
@@ -78,6 +78,8 @@ test("a held request waits for a write of its own thread, and never arrives afte
   };
   holdOne(0);
   holdOne(1);
+  clients.called(0, n1, false);
+  pointsOf(clients, true, sending(1));
   expect(seen).toEqual([]);
   put(0, "info");
   clients.trouble([n1], null);

@@ -1,0 +1,26 @@
+// What a node's clock tells each new interceptor. The interceptor counts in microseconds.
+import { expect, test, vi } from "vitest";
+import { NodeClock } from "./node-clock.js";
+
+test("after a restart, the monotonic clock keeps its lead, with what it has gained while the node was down", async () => {
+  const requests: string[] = [];
+  const clock = new NodeClock(true, async (request) => {
+    requests.push(request);
+    return `${process.hrtime.bigint() / 1000n} 250000 0 node`;
+  });
+  await clock.set({ how: "rate", rate: 2 });
+  vi.advanceTimersByTime(1_000);
+  clock.handOver();
+  expect(requests).toEqual(["set-clock 0 2000000", "make-clock 1 1250000", "set-clock 0 2000000"]);
+});
+
+test("a wrong time of day outlasts a restart, and one that was set right does not", async () => {
+  const requests: string[] = [];
+  const clock = new NodeClock(false, async (request) => (requests.push(request), false));
+  await clock.set({ how: "jump", offsetMs: -3_000 });
+  clock.handOver();
+  expect(requests.slice(1)).toEqual(["make-clock 0 0", "set-clock -3000000 1000000"]);
+  await clock.set(null);
+  clock.handOver();
+  expect(requests.at(-1)).toBe("set-clock 0 1000000");
+});
