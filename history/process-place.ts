@@ -3,9 +3,10 @@ import { createHash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 
+/** Reads a file that only Linux has. */
 function orEmpty(read: () => string): string {
   try {
-    return read();
+    return process.platform === "linux" ? read() : "";
   } catch {
     return "";
   }

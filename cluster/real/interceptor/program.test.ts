@@ -30,7 +30,7 @@ test("a machine that cannot hold calls is refused with its reason", () => {
 });
 
 test("clocks are refused on a processor on which they have not run", () => {
-  expect(whyNoClocks("linux", "arm64", "6.1.0")).toContain("only in Linux on x86-64");
+  expect(whyNoClocks("linux", "arm64", "6.1.0")).toContain("only on Linux on x86-64");
   expect(whyNoClocks("darwin", "x64", "24.1.0")).toContain("--on simulation");
   expect(whyNoClocks("linux", "x64", "6.1.0")).toBeNull();
 });

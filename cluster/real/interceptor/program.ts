@@ -28,7 +28,7 @@ export function whyNoInterceptors(
 export const whyNoClocks = (platform = process.platform, architecture = process.arch, kernel = release()) =>
   platform === "linux" && architecture === "x64"
     ? whyNoInterceptors(platform, architecture, kernel)
-    : `the clock of a node has run only in Linux on x86-64, not in ${platform} on ${architecture}; use --on simulation`;
+    : `a node gets its own clock only on Linux on x86-64, and not on ${platform} ${architecture}; use --on simulation`;
 
 /** The abilities that need an interceptor, with what this machine lacks for them. */
 export const unsupportedByInterceptors = () =>

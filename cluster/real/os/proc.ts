@@ -93,6 +93,7 @@ function stateOfThreads(pid: number): ProcessFacts["state"] {
 
 /** Those of the processes that trace none of the others. A traced process can stop only while its tracer runs. */
 export function withoutTracers(pids: readonly number[]): readonly number[] {
+  if (process.platform !== "linux") return pids;
   const tracers = pids.map((pid) => Number(/^TracerPid:\s*(\d+)/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]));
   return pids.filter((pid) => !tracers.includes(pid));
 }
