@@ -22,7 +22,8 @@ function projectOf(kind: Kind, place: number) {
       // Loading the sources again for each file costs more than most files' tests.
       isolate: false,
       // Simulated runs make many short-lived objects, which a larger young generation never copies.
-      execArgv: isReal ? [] : ["--max-semi-space-size=64"],
+      // All cores are busy, so more threads for the collector only add work, and so does compiling a function again.
+      execArgv: isReal ? [] : ["--max-semi-space-size=64", "--single-threaded-gc", "--no-flush-bytecode"],
       globalSetup: isReal ? ["test/testing/build.ts"] : [],
       setupFiles: ["test/testing/environment.ts", ...(isReal ? [] : ["test/testing/still-world.ts"])],
       // These limits only end a test that hangs.

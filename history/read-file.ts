@@ -170,5 +170,5 @@ function lackOfMemory(share: number) {
 /** The limit that the user has given to the old generation. V8 tells only the sum of both generations. */
 export function maxOldBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"]} ${process.execArgv.join(" ")}`;
-  return Number(/.*--max.old.space.size=(\d+)/.exec(flags)?.[1]) * mebibyte || Infinity;
+  return Number(/^.*--max.old.space.size=(\d+)/.exec(flags)?.[1]) * mebibyte || Infinity;
 }

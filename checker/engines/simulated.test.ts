@@ -11,6 +11,8 @@ function judge(options: SimulatedRegisterOptions) {
   const events = simulateRegister(options);
   return checkLinearizability(operationsOf(events), "cas-register", {
     initial: null,
+    // This leaves out the details of an explanation, which cost more than the check.
+    explainMs: 300,
     attemptsOf: (operation) => attempts(events, operation),
   });
 }

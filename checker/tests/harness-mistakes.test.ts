@@ -38,7 +38,7 @@ describe("mistakes of the harness", () => {
       const falsified = events.map((event): HistoryEvent =>
         event.type === "info" ? { ...event, type: "fail" } : event,
       );
-      const result = checkLinearizability(operationsOf(falsified), "cas-register", { initial: null });
+      const result = checkLinearizability(operationsOf(falsified), "cas-register", { initial: null, explainMs: 300 });
       expect(result.valid).toBe(false);
       expect(result.violations.map((violation) => violation.class)).toContain("read of a failed write");
     }

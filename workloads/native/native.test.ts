@@ -25,7 +25,7 @@ function play(name: Name, store: Partial<StoreBehaviour>, functions = ["lease-re
     run,
     events,
     workload,
-    verdict: judge({ mode: "history", initial: null, events, checker: workload.checker }),
+    verdict: judge({ mode: "history", initial: null, events, checker: workload.checker, corruptions: { count: 0 } }),
   };
 }
 
