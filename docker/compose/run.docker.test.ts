@@ -96,8 +96,10 @@ await describeWithCompose("minos run --compose", () => {
   test("each kind of fault is confirmed on and off, and a correct system stays valid", async () => {
     const image = await nodeImage();
     const volumes = [{ type: "bind", source: client, target: "/client.mjs", read_only: true }];
+    // Without syncs, a power cut may leave the node an empty file, at which it rightly crashes.
+    const n2 = { environment: { TINY_SYNC: "yes" } };
     const { cwd, args } = await project(
-      { services: { tests: { image, volumes } }, "x-minos": { ...quick, client: "tests" } },
+      { services: { n2, tests: { image, volumes } }, "x-minos": { ...quick, client: "tests" } },
       3,
     );
     const targeted = [
