@@ -16,8 +16,6 @@ const minBlocks = 32;
 const lowestPort = 12_288;
 const highestPort = 65_535;
 
-export type PortLease = Readonly<Awaited<ReturnType<typeof leasePorts>>>;
-
 /** The larger range below or above the ephemeral one; all ports if neither is large enough. */
 export function rangeOutside(ephemeral: PortRange): PortRange {
   const below = { from: lowestPort, to: Math.min(ephemeral.from - 1, highestPort) };

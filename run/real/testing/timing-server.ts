@@ -6,7 +6,8 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { createInterface } from "node:readline";
 import { Message } from "../../../system/etcd/grpc/protobuf.js";
 import { nodeId, type ClientResponse } from "../../../system/store/core/interface.js";
-import { decodeRequest, encodeResponse } from "../../../system/store/runtime/client-codec.js";
+import { decodeRequest } from "../../../system/store/runtime/client-codec.js";
+import { encodeResponse } from "../../../system/store/runtime/testing/encode.js";
 import { FrameReader } from "../../../system/store/runtime/frame.js";
 
 export type Ports = Readonly<Record<"store" | "lines" | "grpc", number>>;

@@ -31,12 +31,6 @@ const changeActions = [null, "add", "remove"] as const;
 const functions = ["get", "put", "cas", "transaction"] as const;
 const casStatuses = ["ok", "mismatch", "not-found"] as const;
 
-export function encodeRequest(request: ClientRequest): Buffer {
-  const writer = new ByteWriter(256);
-  writeRequest(writer, request);
-  return writer.view();
-}
-
 /** Appends a request as a frame. */
 export function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   const frame = beginFrame(writer);
@@ -148,12 +142,6 @@ export function writeResponse(writer: ByteWriter, response: ClientResponse): voi
       break;
   }
   endFrame(writer, frame);
-}
-
-export function encodeResponse(response: ClientResponse): Buffer {
-  const writer = new ByteWriter(256);
-  writeResponse(writer, response);
-  return writer.view();
 }
 
 /** Decodes the response in `bytes[start, end)`. Null if it is invalid. */

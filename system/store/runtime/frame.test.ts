@@ -7,7 +7,8 @@ import type { ClientRequest, ClientResponse, Command } from "../core/interface.j
 import type { PeerMessage } from "../core/messages.js";
 import { crc32c } from "./crc32c.js";
 import { encodeFrame, FrameError, FrameReader } from "./frame.js";
-import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./client-codec.js";
+import { decodeRequest, decodeResponse } from "./client-codec.js";
+import { encodeRequest, encodeResponse } from "./testing/encode.js";
 import { decodeGreeting, encodeGreeting, MessageDecoder, MessageEncoder } from "./wire.js";
 
 const bodyOf = (frame: Buffer): Buffer => frame.subarray(8);

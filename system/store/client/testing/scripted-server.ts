@@ -5,7 +5,8 @@ import type { ScriptedServer, ServerAction, ServerScript } from "../../../../clu
 import { nodeId } from "../../core/interface.js";
 import type { ClientRequest, ClientResponse, KvOperation, KvResult, RefusalReason } from "../../core/interface.js";
 import { FrameReader } from "../../runtime/frame.js";
-import { decodeRequest, encodeResponse } from "../../runtime/client-codec.js";
+import { decodeRequest } from "../../runtime/client-codec.js";
+import { encodeResponse } from "../../runtime/testing/encode.js";
 
 type OperationRequest = Extract<ClientRequest, { type: "operation" }>;
 
