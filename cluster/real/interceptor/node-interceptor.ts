@@ -1,6 +1,6 @@
 // Minos' side of one node's interceptor, across the node's restarts. program/interceptor.c has the protocol.
 import { once } from "node:events";
-import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { constants } from "node:os";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import type { LoopDisk } from "../loop-disk.js";
 import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
 import { Interruptions } from "./interruptions.js";
 import { NodeClock, obstacleOf, type ClockObstacle } from "./node-clock.js";
-import { complaintIn, interceptorFailureCode, interceptorProgram } from "./program.js";
+import { complaintIn, interceptorFailureCode, interceptorProgram, placeProgram } from "./program.js";
 
 const answerWithinMs = 10_000;
 const maxLineLength = 1_000;
@@ -80,8 +80,8 @@ export class NodeInterceptor {
   constructor(private readonly options: NodeInterceptorOptions) {
     this.folder = join(options.directory, "shared");
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
-    writeFileSync(join(this.folder, "minos-interceptor"), this.#program);
-    for (const name of [".", "minos-interceptor"]) chmodSync(join(this.folder, name), 0o755);
+    chmodSync(this.folder, 0o755);
+    placeProgram(join(this.folder, "minos-interceptor"));
     this.#descriptor = openSync(this.folder, "r");
     const ask = async (request: string) => this.#session !== null && this.#ask(this.#session, request);
     if (options.abilities.some((name) => name !== "crash-points"))

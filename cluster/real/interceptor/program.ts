@@ -1,14 +1,25 @@
 // The interceptor's program: where it is, where it runs, and how it complains.
+import { chmodSync, copyFileSync, rmSync, symlinkSync } from "node:fs";
 import { release } from "node:os";
 import { join } from "node:path";
 import { ClusterError, SystemFailed } from "../../cluster.js";
 import { packageInfo } from "../../common/package-root.js";
+import { isProgram } from "../programs.js";
 
 export const interceptorArchitectures: readonly string[] = ["x64", "arm64"];
 export const interceptorFailureCode = 125;
 
 export const interceptorProgram = (architecture: string = process.arch): string =>
   join(packageInfo().root, "cluster/real/interceptor/program", `interceptor-${architecture}`);
+
+/** Containers and other users need a copy. A folder that is mounted with noexec runs none, so that gets a link. */
+export function placeProgram(path: string): void {
+  copyFileSync(interceptorProgram(), path);
+  chmodSync(path, 0o755);
+  if (isProgram(path)) return;
+  rmSync(path);
+  symlinkSync(interceptorProgram(), path);
+}
 
 /** Why a machine cannot run interceptors; null if nothing shows that. */
 export function whyNoInterceptors(

@@ -8,7 +8,7 @@ import {
   type Value,
 } from "../core/interface.js";
 import { nodeId } from "../core/interface.js";
-import { ByteReader, BytesError, ByteWriter } from "./bytes.js";
+import { ByteReader, BytesError, type ByteWriter } from "./bytes.js";
 import {
   readList,
   readOperation,
