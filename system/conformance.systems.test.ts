@@ -129,6 +129,8 @@ const jump = { ...killOf({ by: "name", nodes: ["n1"] })[0], kind: "clock-jump", 
 const ownFields: Readonly<Record<string, object>> = {
   // Galera breaks the stronger levels without any fault.
   galera: { settings: "isolation=read-committed", faults: killOf({ by: "name", nodes: ["n3"] }) },
+  // A cold JVM may take seconds for its first write, and a kill before that tests nothing.
+  kafka: { time_limit_ms: "14s", faults: killOf({ by: "follower", group: 0 }, 7_000) },
   // Requests to a dead node fail at once, and may all miss a short kill. In a pause they wait.
   postgresql: {
     time_limit_ms: "10s",

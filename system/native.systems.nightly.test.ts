@@ -19,7 +19,8 @@ for (const entry of await catalogue())
         const plan = lenientPlan({
           workload: name,
           nemesis: "none",
-          time_limit_ms: "5s",
+          // A lease must expire, and the first one may be kept alive for 6 s before its last 2 s begin.
+          time_limit_ms: name === "mutex" ? "12s" : "5s",
           operation_timeout_ms: "5s",
           rate_per_s: 50,
           keys: 1,
