@@ -12,6 +12,8 @@ import { whyNoSlowDisks } from "./slow-disk.js";
 import type { ContainerLimits } from "./limits.js";
 
 export interface DockerClusterOptions extends RealClusterOptions, DockerOptions {
+  /** Whether Minos runs as root. Default: as this process does. */
+  readonly isRoot?: boolean;
   /** Whether the built-in proxy carries the links. Default: if the system needs it. */
   readonly builtinProxy?: boolean;
   readonly nodeLimits?: Partial<ContainerLimits>;
@@ -27,9 +29,10 @@ export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: Doc
 
 export function unsupportedReasonsOf(options: DockerClusterOptions): UnsupportedReasons {
   const { noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoDiskHolder() } = options;
+  const { isRoot = process.getuid?.() === 0 } = options;
   return {
     ...unsupportedOnRealNodes(options, usesBuiltinProxy(options)),
-    "pause-program": process.getuid?.() === 0 ? null : "only root can signal a single process in a container",
+    "pause-program": isRoot ? null : "only root can signal a single process in a container",
     "count-lost-bytes": kernelCountsOnly,
     "power-cut": noPowerCuts,
     "disk-slow": noSlowDisks,

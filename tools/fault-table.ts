@@ -22,8 +22,8 @@ const system = {
 /** The clusters that can run the store. */
 type ClusterKind = "simulation" | "local" | "docker";
 
-/** The tables assume that all optional tools are installed. */
-const installed = { noPowerCuts: null, noSlowDisks: null };
+/** The tables assume that all optional tools are installed, and that Minos runs as root. */
+const installed = { noPowerCuts: null, noSlowDisks: null, isRoot: true };
 
 export const equippedBackends = {
   local: { name: "local", create: async (options) => createLocalCluster({ ...options, ...installed }) },
