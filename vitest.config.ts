@@ -1,4 +1,5 @@
 // One project for each kind of test.
+import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { isNightly } from "./test/testing/cases.js";
@@ -11,6 +12,23 @@ function filesAtOnce(kind: Kind): number | string {
   return kind === "systems" && isNightly ? 3 : 1;
 }
 
+/**
+ * Most code is hot for only one file of tests, and optimizing it took a third of a worker's CPU time.
+ * Later versions of Node.js refuse the flag for the budget.
+ */
+const compilerFlags = process.version.startsWith("v20.") ? ["--interrupt-budget=500000", "--no-turbo-inlining"] : [];
+// This process transforms the sources.
+for (const flag of compilerFlags) setFlagsFromString(flag);
+
+const unitFlags = [
+  // Simulated runs make many short-lived objects, which a larger young generation never copies.
+  "--max-semi-space-size=64",
+  // All cores are busy, so more threads for the collector only add work, and so does compiling a function again.
+  "--single-threaded-gc",
+  "--no-flush-bytecode",
+  ...compilerFlags,
+];
+
 function projectOf(kind: Kind, place: number) {
   const isReal = kind !== "unit";
   return {
@@ -21,9 +39,7 @@ function projectOf(kind: Kind, place: number) {
       sequence: { groupOrder: place },
       // Loading the sources again for each file costs more than most files' tests.
       isolate: false,
-      // Simulated runs make many short-lived objects, which a larger young generation never copies.
-      // All cores are busy, so more threads for the collector only add work, and so does compiling a function again.
-      execArgv: isReal ? [] : ["--max-semi-space-size=64", "--single-threaded-gc", "--no-flush-bytecode"],
+      execArgv: isReal ? [] : unitFlags,
       globalSetup: isReal ? ["test/testing/build.ts"] : [],
       setupFiles: ["test/testing/environment.ts", ...(isReal ? [] : ["test/testing/still-world.ts"])],
       // These limits only end a test that hangs.

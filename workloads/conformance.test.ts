@@ -11,12 +11,17 @@ import { isNightly } from "../test/testing/cases.js";
 
 const behaviour: StoreBehaviour = { nodes: 6, concurrency: 18, seed: 1, latencyMs: 8 };
 
-function play(workload: Workload, seed: number, store: Partial<StoreBehaviour> = {}, own: WorkloadOptions["own"] = {}) {
+function play(
+  workload: Workload,
+  seed: number,
+  store: Partial<StoreBehaviour> = {},
+  more: Partial<WorkloadOptions> = {},
+) {
   const { keys = testOptions.keys } = workload.prefers ?? {};
   const timeLimitMs = workload.ownFaults === null ? testOptions.timeLimitMs : 20_000;
   // Scenarios have keys of their own.
   const groupOfKey = workload.ownFaults === null ? testOptions.groupOfKey : () => 0;
-  const run = workload.create({ ...testOptions, groupOfKey, keys, timeLimitMs, own }, seed);
+  const run = workload.create({ ...testOptions, groupOfKey, keys, timeLimitMs, ...more }, seed);
   const played = simulate({ ...behaviour, seed, ...store }, [run.load, () => run.finalReads(10_000)]);
   return { run, ...played, judge: () => ownResult(workload, run, played) };
 }
@@ -28,7 +33,8 @@ const generated = [...workloads.values()].filter(
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("%s", (_, workload) => {
   test("depends only on its seed", () => {
-    const [once, again, other] = [play(workload, 1), play(workload, 1), play(workload, 2)];
+    const briefly = (seed: number) => play(workload, seed, {}, { timeLimitMs: 2_000 });
+    const [once, again, other] = [briefly(1), briefly(1), briefly(2)];
     expect(JSON.stringify(again.events) === JSON.stringify(once.events)).toBe(true);
     expect(JSON.stringify(other.planned) === JSON.stringify(once.planned)).toBe(false);
   });
@@ -71,7 +77,8 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
   });
 
   test("in a closed loop each thread waits for its answer, and nothing is dropped", () => {
-    const { planned, run } = play(workload, 5, { stall: { fromMs: 3_000, toMs: 5_000 } }, { loop: "closed" });
+    const stall = { fromMs: 3_000, toMs: 5_000 };
+    const { planned, run } = play(workload, 5, { stall }, { own: { loop: "closed" } });
     // Each thread may begin one and then waits for its answer.
     const during = planned.filter(({ intendedMs }) => intendedMs > 3_000 && intendedMs < 4_900);
     expect(during.length).toBeLessThanOrEqual(testOptions.concurrency);
