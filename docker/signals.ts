@@ -1,7 +1,7 @@
 // Stops and continues a container's processes by signals, which is much faster than the engine's
 // pause. This works only if the local kernel runs them and this user may signal them.
 import { readdirSync, readFileSync } from "node:fs";
-import { orElse, withoutTracers, type Cgroups } from "../cluster/index.js";
+import { operatingSystem, orElse, type Cgroups } from "../cluster/index.js";
 import { isFrozen, processesOf } from "./process.js";
 
 const stopWithinMs = 1_000;
@@ -16,7 +16,7 @@ export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
   for (let isFirst = true; performance.now() < giveUpMs; isFirst = false) {
     // Signal first. A repeated SIGSTOP is harmless.
     const processes = processesOf(cgroups)?.filter((pid) => isFirst || !isStopped(pid));
-    if (processes === undefined || !signal(withoutTracers(processes), "SIGSTOP")) return false;
+    if (processes === undefined || !signal(operatingSystem.withoutTracers(processes), "SIGSTOP")) return false;
     await new Promise((resolve) => setTimeout(resolve, pollEveryMs));
     // A stopped process cannot fork, so the list is complete when all are stopped.
     if (processesOf(cgroups)?.every(isStopped) === true) return true;

@@ -13,7 +13,6 @@ import {
   type Launch,
   type LogFollower,
   type NodeInterceptor,
-  withoutTracers,
   type NodeName,
   type OperatingSystem,
   type ProcessObservation,
@@ -202,7 +201,7 @@ export class NodeProcess {
     const giveUpMs = performance.now() + signalGraceMs;
     while (observation.state === "running" && performance.now() <= giveUpMs) {
       const running = observation.living.filter((one) => one.state === "running");
-      const due = withoutTracers(running.map(({ pid }) => pid));
+      const due = this.options.os.withoutTracers(running.map(({ pid }) => pid));
       this.#processes.signal(
         "SIGSTOP",
         running.filter(({ pid }) => due.includes(pid)),

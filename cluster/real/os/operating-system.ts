@@ -52,6 +52,8 @@ export interface OperatingSystem {
   listeners(ports: readonly number[]): Promise<readonly OpenSocket[]>;
   /** For each connection, the socket at `from`; null if it is closed. */
   diallers(connections: readonly TcpConnection[]): Promise<readonly (OpenSocket | null)[]>;
+  /** Those of the processes that trace none of the others. A traced process can stop only while its tracer runs. */
+  withoutTracers(pids: readonly number[]): readonly number[];
   /** Contains the ports that the kernel gives to outgoing connections. */
   ephemeralPorts(): PortRange;
   /** Opaque; changes when the machine boots. */

@@ -41,6 +41,10 @@ export const procSystem: OperatingSystem = {
     const socketOf = socketsByInode();
     return inodes.map((inode) => (inode === closedInode ? null : socketOf(inode)));
   },
+  withoutTracers(pids) {
+    const tracers = pids.map((pid) => Number(/^TracerPid:\s*(\d+)/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]));
+    return pids.filter((pid) => !tracers.includes(pid));
+  },
   ephemeralPorts() {
     const [from, to] = readText("/proc/sys/net/ipv4/ip_local_port_range")?.trim().split(/\s+/).map(Number) ?? [];
     return from !== undefined && to !== undefined && from <= to ? { from, to } : { from: 32_768, to: 60_999 };
@@ -89,13 +93,6 @@ function stateOfThreads(pid: number): ProcessFacts["state"] {
     return text === null ? [] : [parseStat(text).state];
   });
   return states.find((state) => state === "running") ?? states.find((state) => state === "paused") ?? "exited";
-}
-
-/** Those of the processes that trace none of the others. A traced process can stop only while its tracer runs. */
-export function withoutTracers(pids: readonly number[]): readonly number[] {
-  if (process.platform !== "linux") return pids;
-  const tracers = pids.map((pid) => Number(/^TracerPid:\s*(\d+)/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]));
-  return pids.filter((pid) => !tracers.includes(pid));
 }
 
 /** The pids of all users' processes. */
