@@ -12,11 +12,11 @@ function openFilesNeeded({ nodes, concurrency }: Size): number {
   return 3 * nodes * (nodes - 1) + 3 * concurrency + reserve;
 }
 
-/** The open-file limit of this process and its children; null if unknown. */
-export function openFilesAllowed(): number | null {
-  const { stdout } = spawnSync("/bin/sh", ["-c", "ulimit -n"], { encoding: "utf8", timeout: 10_000 });
-  return Number(stdout) || null;
-}
+let limit: string | undefined;
+
+/** The open-file limit of this process and its children; null if unknown. It asks once, because a hunt prepares many tests. */
+export const openFilesAllowed = (): number | null =>
+  Number((limit ??= spawnSync("/bin/sh", ["-c", "ulimit -n"], { encoding: "utf8", timeout: 10_000 }).stdout)) || null;
 
 /** Throws ClusterError, before anything is started. */
 export function assertEnoughOpenFiles(size: Size, allowed = openFilesAllowed()): void {
