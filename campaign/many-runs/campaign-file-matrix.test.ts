@@ -32,5 +32,5 @@ test("every combination once, seeds fastest", () => {
 test("an empty request is one run of the default plan", () => {
   const cells = matrixOf({ workloads: [], nemeses: [], settings: [], seeds: [] });
   expect(cells.map(cellTitle)).toEqual(["default plan"]);
-  expect(cells.flatMap(cellFlags)).toEqual([]);
+  expect(cells.flatMap((cell) => cellFlags(cell))).toEqual([]);
 });

@@ -126,8 +126,8 @@ describe("the draw", () => {
 });
 
 describe("the runner", () => {
-  function started() {
-    const record = newRecord(newResultsFolder(), work);
+  function started(ofWork = work) {
+    const record = newRecord(newResultsFolder(), ofWork);
     const runner = realHuntRunner(ofStore, record, { requestOf: () => ({ args: [] }), isFinal: () => true });
     const lengthOf = (run: number, leftMs: number) =>
       runner.requestOf(run, leftMs) && record.tally.cellOf(run).time_limit_ms;
@@ -162,6 +162,13 @@ describe("the runner", () => {
       return record.tally.cellOf(run).rate_per_s;
     });
     expect(drawn).toEqual([undefined, undefined, 120, 100, 100, 167, undefined]);
+  });
+
+  test("names an option once in the command of a find, if the user has given it too", () => {
+    const { record, lengthOf } = started({ ...work, load_words: ["--time-limit", "20s"] });
+    lengthOf(0, 1_000);
+    record.ended(0, violation("stale read"), true);
+    expect(summarise(record.tally, null).finds?.[0]?.again?.match(/--time-limit \S+/g)).toEqual(["--time-limit 20s"]);
   });
 
   test("leaves each draw in the record, and the summary groups the finds with their commands", () => {

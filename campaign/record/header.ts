@@ -45,10 +45,10 @@ export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary
   return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
 }
 
-export function cellFlags(cell: Cell): readonly string[] {
+export function cellFlags(cell: Cell, given: readonly string[] = []): readonly string[] {
   return (["workload", "nemesis", ...sizes, "settings", "seed", "on", "canary"] as const).flatMap((name) => {
     const [{ flag, type }, value] = [optionNamed(name), cell[name]];
-    return value == null ? [] : [`--${flag}`, type.format(value)];
+    return value == null || given.includes(`--${flag}`) ? [] : [`--${flag}`, type.format(value)];
   });
 }
 

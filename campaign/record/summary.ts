@@ -40,7 +40,8 @@ function rowOf(tally: Tally, run: number): SummaryRow {
   const cell = tally.cellOf(run);
   const { workload, nemesis, settings, seed, on = null } = cell;
   const { last, attempts, starvedBefore } = tally.state(run);
-  const command = isSimulatedHunt(tally.header) ? `hunt --seed ${seed} --runs 1` : `run ${cellFlags(cell).join(" ")}`;
+  const given = work.kind === "hunt" ? work.load_words : [];
+  const words = isSimulatedHunt(tally.header) ? [`hunt --seed ${seed} --runs 1`] : ["run", ...cellFlags(cell, given)];
   return {
     ...last,
     run: run + 1,
@@ -53,9 +54,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     seed: last?.seed ?? seed,
     exit_code: last?.exit_code ?? null,
     ...(starvedBefore === undefined ? {} : { starved_before: starvedBefore }),
-    ...(work.kind === "hunt"
-      ? { again: [`minos ${command}`, ...work.load_words.map((arg) => quoted(arg))].join(" ") }
-      : {}),
+    ...(work.kind === "hunt" && { again: ["minos", ...words, ...given.map((arg) => quoted(arg))].join(" ") }),
   };
 }
 

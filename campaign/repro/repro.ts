@@ -83,5 +83,5 @@ export function assertBugOfBuild(repro: StoredRepro): void {
 export const noBuildsToCompare = (path: string): UsageError =>
   new UsageError(
     `${path} is the plan of a program, which has no builds to compare`,
-    "repeat a run with minos run --plan; minos ci add takes the replay file of minos hunt --program",
+    "to repeat this run, use minos run --plan; for a regression, find the bug with minos hunt --program, and pass its replay file to minos ci add",
   );
