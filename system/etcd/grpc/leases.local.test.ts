@@ -5,8 +5,6 @@ import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../../cluster/testing/until.js";
 import { leaseChannel, type Lease } from "./leases.js";
 
-const { signal: never } = new AbortController();
-
 /** A server that echoes each request, and so many leases of it. */
 async function scene(count: number) {
   const sessions = new Set<ServerHttp2Session>();
@@ -19,7 +17,8 @@ async function scene(count: number) {
   await once(server.listen(0, "127.0.0.1"), "listening");
   const leases: Lease[] = [];
   const take = async (): Promise<Lease> => {
-    const lease = await leaseChannel({ host: "127.0.0.1", port: (server.address() as AddressInfo).port }, never);
+    const address = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
+    const lease = await leaseChannel(address, new AbortController().signal);
     leases.push(lease);
     return lease;
   };
