@@ -310,6 +310,18 @@ test("starved nodes are the cause of a run that did not settle, and leave a good
   expect(judged(starving({ events: run.events })).valid).toBe(true);
 });
 
+test("repeated final reads at a stuck node are not taken for a load that fails", () => {
+  const tries = Array.from({ length: 1_000 }, (_, at): HistoryEvent[] => {
+    const call = { time: endNs + 2 * at, process: 5e6, function: "get", key: "k0" };
+    return [
+      { ...call, type: "invoke", thread: 0, node: "n2", input: null, phase: "final-read" },
+      { ...call, time: call.time + 1, type: "fail", output: null, error: "starting up" },
+    ];
+  });
+  const gaveUp = noting("not-settled", { nodes: ["n2"], groups: [], waited_ms: 5000 }, endNs + 1e6);
+  expect(judged(withEvent(...tries.flat(), gaveUp)).unknown.map(({ cause }) => cause)).toEqual(["not-settled"]);
+});
+
 test("a cause does not make a run weak that has no test-strength requirements", () => {
   const { unknown } = judged({
     ...failing(

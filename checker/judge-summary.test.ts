@@ -24,7 +24,7 @@ describe("a summary without a violation", () => {
     );
     const twice = smallRun(valid, [runnerEvent(9, "proxy-died", "exit 1")]);
     expect(judged(twice, { interrupted: "Ctrl-C" }).summary).toBe(
-      'Unknown (and 1 more reasons): infrastructure: the proxy died in mid-run: "exit 1".',
+      'Unknown (and 1 more reason): infrastructure: the proxy died in mid-run: "exit 1".',
     );
   });
 });

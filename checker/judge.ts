@@ -338,7 +338,7 @@ function summarise(
   if (valid === false && violations.length > 0) return headlineOf(violations);
   const [reason] = unknown;
   if (valid === "unknown" && reason !== undefined) {
-    const more = unknown.length > 1 ? ` (and ${unknown.length - 1} more reasons)` : "";
+    const more = unknown.length > 1 ? ` (and ${plural(unknown.length - 1, "more reason")})` : "";
     return `Unknown${more}: ${reason.code}: ${reason.sentence}.`;
   }
   const keys = touchedKeys(history).length;

@@ -107,12 +107,15 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const notBack = isStarved || brokenClient(history) !== null ? null : nodesNotBack(run);
   if (notBack !== null)
     return [unknownReason("node-not-back", notBack, has((cause) => cause === "not-settled") ? "not-settled" : lack)];
-  const unanswered = history.count((index) => history.outcome(index) !== "ok");
-  const error = commonestError(unansweredIn(history));
-  if (error !== null && unanswered > history.length / 2) {
-    const sentence = `${unanswered} of ${history.length} operations did not succeed; ${error.description}`;
+  // A final read repeats until its node answers, so the tries at one stuck node can outnumber all other operations.
+  const untilNs = startOfPhase(history.others, "final-read") ?? Infinity;
+  const isOfLoad = (index: number): boolean => history.callNs(index) < untilNs;
+  const isUnanswered = (index: number): boolean => isOfLoad(index) && history.outcome(index) !== "ok";
+  const [unanswered, error] = [history.count(isUnanswered), commonestError(history.where(isUnanswered))];
+  if (error !== null && unanswered > history.count(isOfLoad) / 2) {
+    const sentence = `${unanswered} of ${history.count(isOfLoad)} operations of the load did not succeed; ${error.description}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
-    found.push(unknownReason(cause, sentence, unanswered === history.length ? "nothing-to-judge" : lack));
+    found.push(unknownReason(cause, sentence, hasAnswer(history) ? lack : "nothing-to-judge"));
   }
   // Whatever a client throws or leaves open after its call is indeterminate.
   const open = has((cause) => cause === "unknown-outcomes")
