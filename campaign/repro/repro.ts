@@ -83,5 +83,5 @@ export function assertBugOfBuild(repro: StoredRepro): void {
 export const noBuildsToCompare = (path: string): UsageError =>
   new UsageError(
     `${path} is the plan of a program, which has no builds to compare`,
-    "to repeat this run, use minos run --plan; for a regression, find the bug with minos hunt --program, and pass its replay file to minos ci add",
+    "to repeat this run, use minos run --plan; to keep a regression, give minos ci add only the replay file that minos hunt --program writes",
   );

@@ -172,7 +172,7 @@ export const portableSystem: OperatingSystem = {
     // lsof may skip a socket while others open and close.
     return first.includes(null) ? (await socketsNamed(names)).map((socket, index) => first[index] ?? socket) : first;
   },
-  // Minos traces a node only on Linux.
+  // ps does not show tracers. Minos starts them only on Linux, where it reads /proc.
   withoutTracers: (pids) => pids,
   // Covers the defaults of macOS (from 49,152) and Linux.
   ephemeralPorts: () => ({ from: 32_768, to: 65_535 }),
