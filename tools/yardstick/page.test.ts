@@ -56,8 +56,19 @@ test("runs that end early do not complete half an hour", () => {
   expect(lackOf(row, [{ ...violated, underFaultsS: 1_800 }])).toBeNull();
 });
 
-test("README counts only the published bugs that were tried, and as found only those with their symptom", () => {
-  const readme = readmeWithFinds([violated, { ...violated, row: "etcd-13766", isTheBug: true }], hunts);
-  expect(readme).toMatch(/have found 1 of the 2 .* Of 2 others, `minos hunt` has found 1 /);
-  expect(readme).toContain("13766) | 1 of 1 | 9 s |");
+test("README shows the last measurement of each bug, and counts as found only those with their symptom", () => {
+  const on = (day: number, row: string): Result => ({ ...violated, row, again: "1", date: `2026-12-${day}` });
+  const readme = readmeWithFinds(
+    [
+      { ...on(10, "etcd-18089"), isTheBug: true },
+      on(11, "etcd-18089"),
+      { ...on(12, "etcd-13766"), valid: true },
+      { ...on(12, "etcd-13766"), isTheBug: true },
+    ],
+    [...hunts, { ...huntOf("etcd-20418", [run]), date: "2026-12-12" }],
+  );
+  expect(readme).toContain("faults for 2 of them. In the last measurement (2026-12-11), `minos run` found 1,");
+  expect(readme).toMatch(/Of 2 other bugs, `minos hunt` has found 1 .* repeated 1 of these hunts, and 0 found/);
+  expect(readme).toContain("13766) | missed | found after 9 s |");
+  expect(readme).toContain("18089) | another bug (lost write) | – |");
 });

@@ -19,14 +19,21 @@ const runsOf = ({ name }: Row, results: readonly Result[]): readonly Result[] =>
 const findsOf = (row: Row, results: readonly Result[]): readonly Result[] =>
   runsOf(row, results).filter((one) => isFind(row, one));
 
-/** What `--again` has shown of a row on the last day that it ran. An old version has several bugs, and the first ends a run. */
+/** The runs of `--again` on the last day that it has tried a row. */
+function lastChecksOf({ name }: Row, results: readonly Result[]): readonly Result[] {
+  const own = results.filter(({ row, again }) => row === name && again !== undefined);
+  return own.filter(({ date }) => date === own.at(-1)?.date);
+}
+
+/** An old version has several bugs, and the first ends a run. */
+function describeRun(row: Row, run: Result): string {
+  if (isFind(row, run)) return `found after ${run.foundAfterS} s${markOf(run)}`;
+  return run.valid === false && !run.isTheBug ? `another bug (${run.found.join(", ")})` : "missed";
+}
+
 function lastCheckOf(row: Row, results: readonly Result[]): string {
-  const own = results.filter((one) => one.row === row.name && one.again !== undefined);
-  const last = own.filter(({ date }) => date === own.at(-1)?.date);
-  const missOf = ({ valid, found, isTheBug }: Result): string =>
-    valid === false && !isTheBug ? `another bug (${found.join(", ")})` : "missed";
-  const cells = last.map((one) => (isFind(row, one) ? `found after ${one.foundAfterS} s${markOf(one)}` : missOf(one)));
-  return last[0] === undefined ? "–" : `${cells.join(", then ")} (${last[0].date})`;
+  const last = lastChecksOf(row, results);
+  return last[0] === undefined ? "–" : `${last.map((one) => describeRun(row, one)).join(", then ")} (${last[0].date})`;
 }
 
 /** The bugs that README shows. */
@@ -38,30 +45,28 @@ const headlines: Readonly<Record<string, string>> = {
   "nats-7549": "damaged files on a minority lose acknowledged records",
 };
 
+/** README describes the current build, so it shows the last measurement of each bug, and the date of the oldest of these. */
 export function readmeWithFinds(results = readResults(), hunts = readHunts()): string {
-  const bugs = rows.filter((row) => row.bug !== undefined && runsOf(row, results).length > 0);
+  const bugs = rows.map((row) => ({ row, runs: lastChecksOf(row, results) })).filter(({ runs }) => runs.length > 0);
+  const [since = ""] = bugs.flatMap(({ runs }) => runs.map(({ date }) => date)).toSorted();
   const shown = bugs
-    .filter(({ name }) => name in headlines)
-    .map((row) => {
-      const times = findsOf(row, results).map(({ foundAfterS }) => `${foundAfterS} s`);
+    .filter(({ row }) => row.name in headlines)
+    .map(({ row, runs }) => {
+      const [first = "", ...later] = runs.map((one) => describeRun(row, one));
       const bug = `[${headlines[row.name]}](${row.bug?.report})`;
-      return [
-        `${row.system} ${row.version}`,
-        bug,
-        `${times.length} of ${runsOf(row, results).length}`,
-        times.join(", ") || "–",
-      ];
+      return [`${row.system} ${row.version}`, bug, first, later.join(", then ") || "–"];
     });
-  const found = bugs.filter((row) => findsOf(row, results).length > 0).length;
-  const hunted = huntedBugs(hunts);
-  const ofHunts =
-    hunted.tried === 0 ? "" : ` Of ${hunted.tried} others, \`minos hunt\` has found ${hunted.found} without a hint.`;
-  const sentence =
-    `[The yardstick](docs/yardstick.md) tries published bugs in unmodified releases. Single runs have found ${found} ` +
-    `of the ${bugs.length} that we built their faults for.${ofHunts} Some finds of single runs:`;
-  return filled("README.md", {
-    yardstick: `${sentence}\n\n${table(["system", "bug", "found in runs", "after"], shown)}`,
-  });
+  const found = bugs.filter(({ row, runs }) => runs.some((one) => isFind(row, one))).length;
+  const [ever, lately] = [huntedBugs(hunts), huntedBugs(hunts.filter(({ date }) => date >= since))];
+  const sentences = [
+    "[The yardstick](docs/yardstick.md) tries published bugs in unmodified releases.",
+    `We designed faults for ${bugs.length} of them. In the last measurement (${since}), \`minos run\` found ${found}, with a second run after a miss.`,
+    `Of ${ever.tried} other bugs, \`minos hunt\` has found ${ever.found} without a hint.`,
+    `The last measurement repeated ${lately.tried} of these hunts, and ${lately.found} found their bug.`,
+    "These are some results of `minos run`:",
+  ];
+  const rowsOfBugs = table(["system", "bug", "first run", "second run"], shown);
+  return filled("README.md", { yardstick: `${sentences.join(" ")}\n\n${rowsOfBugs}` });
 }
 
 export function yardstickPage(results = readResults(), hunts = readHunts()): string {
