@@ -70,8 +70,6 @@ export function starvedBefore(timeNs: number | null, run: PackedRun): string | n
   return inWait ?? starvedNodes(run, 0, history.endNs);
 }
 
-const unansweredIn = (history: History) => history.where((index) => history.outcome(index) !== "ok");
-
 export const hasAnswer = (history: History): boolean =>
   history.where((index) => history.outcome(index) === "ok").next().done !== true;
 
@@ -108,8 +106,7 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   if (notBack !== null)
     return [unknownReason("node-not-back", notBack, has((cause) => cause === "not-settled") ? "not-settled" : lack)];
   // A final read repeats until its node answers, so the tries at one stuck node can outnumber all other operations.
-  const untilNs = startOfPhase(history.others, "final-read") ?? Infinity;
-  const isOfLoad = (index: number): boolean => history.callNs(index) < untilNs;
+  const isOfLoad = (index: number): boolean => history.phase(index) !== "final-read";
   const isUnanswered = (index: number): boolean => isOfLoad(index) && history.outcome(index) !== "ok";
   const [unanswered, error] = [history.count(isUnanswered), commonestError(history.where(isUnanswered))];
   if (error !== null && unanswered > history.count(isOfLoad) / 2) {
@@ -155,10 +152,10 @@ export function runnerAsLimit(history: History): string | null {
  * because of the system, and such an operation has an honest outcome. Garbage has no such explanation.
  */
 export function brokenClient(history: History): UnknownReason | null {
-  const hasWorked = hasAnswer(history);
+  const unanswered = history.where((index) => history.outcome(index) !== "ok");
   const error = commonestError(
-    hasWorked
-      ? those(unansweredIn(history), (one) => one.error !== null && brokenContractIn(one.error) === "answered")
+    hasAnswer(history)
+      ? those(unanswered, (one) => one.error !== null && brokenContractIn(one.error) === "answered")
       : history,
   );
   return error === null || brokenContractIn(error.reason) === null ? null : blamingClient(error, history);
