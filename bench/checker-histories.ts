@@ -1,6 +1,7 @@
 // Generates seeded register histories. Each operation takes effect inside its interval. One that
 // times out may take effect much later, or never. The same options give the same history.
-import { createRandom, type HistoryEvent, type JsonValue, type Operation, type Random } from "../history/index.js";
+import { createRandom, type Random } from "../common/index.js";
+import { type HistoryEvent, type JsonValue, type Operation } from "../history/index.js";
 
 export interface RegisterHistoryOptions {
   readonly seed: number;

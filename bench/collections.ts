@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Verdict } from "../checker/index.js";
-import { packageInfo } from "../cluster/index.js";
-import { createRandom, jsonToEdn, type JsonValue, type Operation, type Random } from "../history/index.js";
+import { packageInfo, createRandom, type Random } from "../common/index.js";
+import { jsonToEdn, type JsonValue, type Operation } from "../history/index.js";
 import { table } from "./checker-text.js";
 import { machine, writePart } from "./results.js";
 

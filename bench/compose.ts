@@ -9,7 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { machine, quantile, writePart } from "./results.js";
 
 const { values: flags } = parseArgs({

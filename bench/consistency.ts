@@ -2,7 +2,8 @@
 // Usage: npm run bench -- consistency [--operations 1000000] [--repeats 1] [--write]
 import { parseArgs } from "node:util";
 import { judge, linearizable, weakerModels } from "../checker/index.js";
-import { createRandom, History, type HistoryEvent } from "../history/index.js";
+import { createRandom } from "../common/index.js";
+import { History, type HistoryEvent } from "../history/index.js";
 import { table } from "./checker-text.js";
 import { machine, writePart } from "./results.js";
 

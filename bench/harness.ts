@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { Journal } from "./harness/journal.js";
 import { measureRun } from "./harness/one-run.js";
 import { plainEtcd, plainStore, type PlainLoad } from "./harness/plain-load.js";

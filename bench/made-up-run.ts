@@ -1,7 +1,8 @@
 // A synthetic run of any size for the report's benchmark. Only the shape of its data matters, so it
 // is never judged. The same size gives the same run. Events are generated one by one, so that
 // millions need not fit in memory.
-import { createRandom, type HistoryEvent, type JsonValue } from "../history/index.js";
+import { createRandom } from "../common/index.js";
+import { type HistoryEvent, type JsonValue } from "../history/index.js";
 import type { StreamedReport } from "../reports/index.js";
 
 const threads = 18;

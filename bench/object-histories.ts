@@ -1,7 +1,8 @@
 // Writes long histories of a correct set, log or bank, in Jepsen's EDN or in the format of Minos. Ten clients
 // call at once, and one write in a hundred times out.
 import { closeSync, openSync, writeSync } from "node:fs";
-import { createRandom, type JsonValue, type Random } from "../history/index.js";
+import { createRandom, type Random } from "../common/index.js";
+import { type JsonValue } from "../history/index.js";
 
 /** What `minos check` needs as `--model`. */
 export const modelOfObject = { set: "set", log: "offset-log", bank: "bank" } as const;

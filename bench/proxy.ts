@@ -13,7 +13,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { parseArgs } from "node:util";
 
 import { Toxiproxy } from "toxiproxy-node-client";
-import { messageOf } from "../history/index.js";
+import { messageOf } from "../common/index.js";
 import { leasePorts } from "../cluster/local/index.js";
 import { startProxyServer } from "../cluster/toxiproxy/index.js";
 import type { RunningProxyServer } from "../cluster/toxiproxy/index.js";

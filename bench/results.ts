@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { cpus, release } from "node:os";
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 
 /** One row of the table of peers. Minos and the peer did the same work in the same run. */
 export interface Ratio {

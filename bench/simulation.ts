@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import type { HuntBase } from "../campaign/index.js";
 import type { Plan } from "../run/index.js";
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { machine, writePart } from "./results.js";
 
 // Measure the built code that users run, not the loader's version of the sources.

@@ -1,7 +1,7 @@
 // Generates histories from a database of a given level, and writes them as other tools do.
 import { appendFileSync, writeFileSync } from "node:fs";
+import { createRandom } from "../common/index.js";
 import {
-  createRandom,
   jsonToEdn,
   TransactionHistoryBuilder,
   type MicroOperation,

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { prepareRun } from "../plan/prepare.js";
 import { testOf } from "../plan/prepare.js";
-import { prepare } from "../run/prepare.js";
+import { prepare } from "../run/prepare/prepare.js";
 import type { OptionValues } from "../run/index.js";
 import { readRegressions } from "./repro/regressions/regressions.js";
 import { tryPlan } from "./repro/regressions/schedule-regression.js";

@@ -1,7 +1,8 @@
 // `decide` agrees with the full check under both register engines, and says why it is unknown.
 import { expect, test } from "vitest";
 import { hasOrder } from "./testing/has-order.js";
-import { createRandom, type Operation } from "../history/index.js";
+import { createRandom } from "../common/index.js";
+import { type Operation } from "../history/index.js";
 import { decide } from "./decide.js";
 import { checkLinearizability } from "./linearizability/linearizability.js";
 import { anyModel } from "./common/model.js";

@@ -1,5 +1,6 @@
 // The histories that a caller of the library hands over. JavaScript has no type check, so each field
 // that bears on the meaning is used or refused.
+import { messageOf } from "../common/index.js";
 import {
   againstSuccess,
   contradictionIn,
@@ -7,7 +8,6 @@ import {
   foundQueueEmpty,
   KeySuspects,
   MalformedHistory,
-  messageOf,
   misplaced,
   nothingIn,
   notJsonIn,

@@ -1,5 +1,6 @@
 // Composes every checker into one verdict: false > unknown > true.
-import { History, MalformedHistory, messageOf, plural, type HistoryEvent } from "../history/index.js";
+import { messageOf, plural } from "../common/index.js";
+import { History, MalformedHistory, type HistoryEvent } from "../history/index.js";
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
 import { assertionChecker, assertionsIn } from "./checkers/assertions.js";

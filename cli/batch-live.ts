@@ -4,8 +4,8 @@ import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { figuresLine, isSimulatedHunt, runsAsked, labelOf, type Labelled, type Tally } from "../campaign/index.js";
 import { maskedValue } from "../history/index.js";
-import { exitCodes, makeFolder, UsageError } from "../run/index.js";
-import { formatDuration } from "../cluster/index.js";
+import { UsageError, formatDuration } from "../common/index.js";
+import { exitCodes, makeFolder } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 

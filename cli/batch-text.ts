@@ -12,7 +12,7 @@ import {
   type SummaryRow,
 } from "../campaign/index.js";
 import { exitCodes, makeFolder, writeJson, writeText } from "../run/index.js";
-import { formatDuration } from "../cluster/index.js";
+import { formatDuration } from "../common/index.js";
 import type { Terminal } from "./terminal.js";
 
 /** A hunt can have thousands of violations. Its page lists more. */

@@ -2,12 +2,12 @@
 import { statSync, readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../plan/index.js";
-import { exitCodeOf, exitCodes, UsageError, type ExitCode } from "../run/index.js";
+import { UsageError, messageOf } from "../common/index.js";
+import { exitCodeOf, exitCodes, type ExitCode } from "../run/index.js";
 import {
   InputTooLarge,
   InputTooSlow,
   MalformedHistory,
-  messageOf,
   openSource,
   OutOfMemory,
   readHistory,

@@ -1,6 +1,7 @@
 // Joins the commands and turns every way of ending into the documented exit code.
 import { Command, CommanderError } from "commander";
-import { exitCodes, moduleErrorOf, packageInfo, UsageError, type ExitCode } from "../run/index.js";
+import { packageInfo, UsageError } from "../common/index.js";
+import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { printError } from "./print-error.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
 import { extensions } from "../plan/index.js";

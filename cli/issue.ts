@@ -4,12 +4,13 @@ import { readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { archivedPlan, archiveOf, replayOf, type StoredReport } from "../campaign/index.js";
-import { packageInfo, processFolder } from "../cluster/index.js";
-import { hideInFile, masked, writeAtomically } from "../history/index.js";
+import { packageInfo, writeAtomically, UsageError } from "../common/index.js";
+import { processFolder } from "../cluster/index.js";
+import { hideInFile, masked } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import { allowingCode, checkCommand, codeOf, sourceOf, type Asked } from "../plan/index.js";
 import { issueParagraphs, markdownList, writeReport, type ReportInput } from "../reports/index.js";
-import { logExcerpt, quoted, throughNpx, UsageError, type Environment, type Plan } from "../run/index.js";
+import { logExcerpt, quoted, throughNpx, type Environment, type Plan } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
 /** The setting that explains a violation is often in a mounted file. Large ones stay in the archive. */

@@ -3,8 +3,7 @@ import { existsSync, lstatSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { Option } from "commander";
 import { parseJobId } from "../campaign/index.js";
-import { UsageError } from "../run/index.js";
-import { parseDuration } from "../cluster/index.js";
+import { UsageError, parseDuration } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
 
 /** An option for a whole number. `standard` is its default. */

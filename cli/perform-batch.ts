@@ -21,9 +21,8 @@ import {
   type SessionObserver,
   type Summary,
 } from "../campaign/index.js";
-import { plural } from "../history/index.js";
+import { plural, formatDuration } from "../common/index.js";
 import { exitCodes, quoted, type ExitCode } from "../run/index.js";
-import { formatDuration } from "../cluster/index.js";
 import { strengthOf } from "../checker/index.js";
 import { BatchLive, draw, loudLabelOf, openEvents, type Events } from "./batch-live.js";
 import { printSummary } from "./batch-text.js";

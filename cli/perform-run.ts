@@ -31,7 +31,8 @@ import {
 } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
-import { plural, type HistoryEvent, type Operation, type Sequence } from "../history/index.js";
+import { plural } from "../common/index.js";
+import { type HistoryEvent, type Operation, type Sequence } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, interruptible } from "./interrupt.js";

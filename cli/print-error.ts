@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { resultsOfError, withLogTail } from "../campaign/index.js";
 import { unknownReason } from "../checker/index.js";
-import { messageOf } from "../history/index.js";
+import { messageOf } from "../common/index.js";
 import { failure, failureOf, type ExitCode, type Failure } from "../run/index.js";
 import { ClusterError } from "../cluster/index.js";
 import { Interrupted, LeftAtOnce } from "./interrupt.js";

@@ -3,7 +3,8 @@ import { appendFileSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { Command } from "commander";
 import { annotationsOf, jobSummaryOf, junitOf, resultsOfError, sarifOf, type Results } from "../campaign/index.js";
-import { exitCodes, makeFolder, packageInfo, writeJson, writeText, orUsageError } from "../run/index.js";
+import { packageInfo, orUsageError } from "../common/index.js";
+import { exitCodes, makeFolder, writeJson, writeText } from "../run/index.js";
 import { outputOption } from "./options.js";
 import type { CommandTerminal } from "./terminal.js";
 

@@ -10,17 +10,16 @@ import {
   type ClusterSettings,
   type PlanRequest,
 } from "../plan/index.js";
+import { UsageError, parseDuration } from "../common/index.js";
 import {
   optionGroups,
   optionNamed,
   parseOption,
   runOptions,
-  UsageError,
   type OptionName,
   type OptionValues,
   type Plan,
 } from "../run/index.js";
-import { parseDuration } from "../cluster/index.js";
 import { resultsOption } from "./options.js";
 import { jsonHelp } from "./terminal.js";
 

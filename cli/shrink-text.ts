@@ -7,12 +7,11 @@ import {
   type PreparedShrink,
   type ShrunkRun,
 } from "../campaign/index.js";
-import { plural } from "../history/index.js";
+import { plural, formatDuration } from "../common/index.js";
 import { grouped } from "../checker/index.js";
 import { timingOf, describeFault, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
 import { quoted } from "../run/index.js";
-import { formatDuration } from "../cluster/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
 

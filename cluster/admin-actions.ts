@@ -2,7 +2,7 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import type { JsonValue } from "../history/index.js";
 import type { Cluster, ClusterOptions } from "./cluster.js";
-import { unlessAborted, withLimit } from "./common/limit.js";
+import { unlessAborted, withLimit } from "../common/index.js";
 import type { Address, NodeName } from "./names.js";
 import type { System } from "./system.js";
 

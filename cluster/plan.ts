@@ -1,6 +1,6 @@
 // The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
 // Its type is this low because simulations, executors and reports read it.
-// Most of its fields are rows of run/options/table.ts.
+// Most of its fields are rows of run/prepare/options/table.ts.
 import type { Floors } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";

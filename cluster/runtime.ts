@@ -1,5 +1,5 @@
 // What a run needs of a cluster while time passes: a clock, clients, statuses and decided logs.
-// `run/real/runtime.ts` gives this to every cluster on the real clock. The simulation brings its own.
+// `run/execute/real/runtime.ts` gives this to every cluster on the real clock. The simulation brings its own.
 import type { Driver } from "./driver.js";
 import type { NodeName } from "./names.js";
 import type { StatusSample } from "./real/status-sampler.js";

@@ -14,7 +14,7 @@ import {
 } from "../history/index.js";
 import { namesIn, readText } from "./real/os/index.js";
 import { cacheFolder } from "./real/private-folder.js";
-import { UsageError } from "./usage-error.js";
+import { UsageError } from "../common/index.js";
 
 /** Any name may hold a secret. So we list the names that do not: those that choose a behaviour, a size or a place. */
 const harmlessName =

@@ -2,8 +2,8 @@
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type Docker from "dockerode";
+import { allOrFirstError } from "../common/index.js";
 import {
-  allOrFirstError,
   exitOnDamage,
   made,
   peerPortsOf,

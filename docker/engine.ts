@@ -1,7 +1,8 @@
 // Calls to the Docker engine. Each has a time limit. A failure becomes a ClusterError with the
 // request, the answer and a hint.
 import Docker from "dockerode";
-import { ClusterError, unlessAborted, withLimit } from "../cluster/index.js";
+import { unlessAborted, withLimit } from "../common/index.js";
+import { ClusterError } from "../cluster/index.js";
 
 /** The default time limit of a call. */
 export const engineTimeoutMs = 10_000;

@@ -8,7 +8,8 @@ import { pipeline } from "node:stream/promises";
 import { execFile } from "node:child_process";
 import { inflateRawSync } from "node:zlib";
 import { pack, type Pack } from "tar-stream";
-import { ClusterError, findProgram, headOf, namesIn, orElse, systemFolders } from "../cluster/index.js";
+import { orElse } from "../common/index.js";
+import { ClusterError, findProgram, headOf, namesIn, systemFolders } from "../cluster/index.js";
 import { addEntries, hashEntries, publicMode, type ArchiveEntry } from "./archive.js";
 
 /** An arbitrary user other than root. */

@@ -1,7 +1,8 @@
 // Size-limited disks: each node's data directory is a tmpfs volume, so filling it does not affect
 // the machine's disk. A tmpfs volume keeps its files only while mounted. So a helper container
 // mounts all of them, and a killed node finds its files again.
-import { scriptText, type DiskSpace, type NodeName } from "../cluster/index.js";
+import { scriptText } from "../common/index.js";
+import { type DiskSpace, type NodeName } from "../cluster/index.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import type { Images } from "./images.js";
 import { runInside } from "./run-inside.js";

@@ -1,7 +1,7 @@
 // Disks that can lose power. A privileged helper container runs their disk holders, so the user needs
 // only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
+import { allOrFirstError } from "../common/index.js";
 import {
-  allOrFirstError,
   diskHolderCommand,
   diskHolderPrograms,
   LoopDisk,

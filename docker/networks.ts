@@ -1,7 +1,8 @@
 // A run's networks: one to the host, and an internal one per node that only Toxiproxy shares.
 import { randomInt } from "node:crypto";
 import type Docker from "dockerode";
-import { allOrFirstError, ClusterError, type NodeName } from "../cluster/index.js";
+import { allOrFirstError } from "../common/index.js";
+import { ClusterError, type NodeName } from "../cluster/index.js";
 import { ask, EngineError } from "./engine.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { layOut, type ClusterLayout, type NetworkLayout } from "./layout.js";

@@ -6,13 +6,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
+import { scriptText } from "../common/index.js";
 import {
   ClusterError,
   findProgram,
   linkName,
   made,
   oneAtATime,
-  scriptText,
   type DirectedLink,
   type PacketCounts,
 } from "../cluster/index.js";

@@ -2,7 +2,8 @@
 // of the other nodes. If its image lacks our tools, a sidecar shares its network namespace.
 import { join } from "node:path";
 import type Docker from "dockerode";
-import { ClusterError, getText, made, withLimit, type Address } from "../cluster/index.js";
+import { withLimit } from "../common/index.js";
+import { ClusterError, getText, made, type Address } from "../cluster/index.js";
 import { ask, inspect, startLimit } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import { containerUser } from "./host-files.js";

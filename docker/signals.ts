@@ -1,7 +1,8 @@
 // Stops and continues a container's processes by signals, which is much faster than the engine's
 // pause. This works only if the local kernel runs them and this user may signal them.
 import { readdirSync, readFileSync } from "node:fs";
-import { operatingSystem, orElse, type Cgroups } from "../cluster/index.js";
+import { orElse } from "../common/index.js";
+import { operatingSystem, type Cgroups } from "../cluster/index.js";
 import { isFrozen, processesOf } from "./process.js";
 
 const stopWithinMs = 1_000;

@@ -2,7 +2,8 @@
 // at creation, so Minos writes them itself. That needs root on the engine's machine.
 import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import type Docker from "dockerode";
-import { ClusterError, readText, scriptText, type Cgroups, type WriteProbe } from "../cluster/index.js";
+import { scriptText } from "../common/index.js";
+import { ClusterError, readText, type Cgroups, type WriteProbe } from "../cluster/index.js";
 import { ask, messageOf } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 import { foldersOf } from "./process.js";

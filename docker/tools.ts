@@ -3,7 +3,8 @@
 import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
 import type Docker from "dockerode";
-import { ClusterError, scriptText, orElse } from "../cluster/index.js";
+import { scriptText, orElse } from "../common/index.js";
+import { ClusterError } from "../cluster/index.js";
 import type { SsReading } from "../cluster/toxiproxy/index.js";
 import { converse } from "./run-inside.js";
 

@@ -1,7 +1,7 @@
 // Invalid UTF-8 is an error with a position, because replacement characters could
 // make two different values equal.
 import { isUtf8 } from "node:buffer";
-import { countWhile } from "./count-while.js";
+import { countWhile } from "../common/index.js";
 import { MalformedHistory } from "./malformed.js";
 import { bytesOf, partsOf, placeIn, type Source } from "./source.js";
 

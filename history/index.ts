@@ -1,7 +1,6 @@
 // What clients saw: operations, the events of a run, the recorder, and all history formats. This
 // folder knows nothing about systems, faults or checkers.
 export { asWritten, canonical, same } from "./canonical.js";
-export { countWhile } from "./count-while.js";
 export * from "./document.js";
 export { drainPlaceOf } from "./drain-place.js";
 export { jsonToEdn } from "./edn/values.js";
@@ -15,12 +14,8 @@ export { fieldMeanings, KeySuspects, type Extra } from "./meaning/fields.js";
 export { ignoredFunction, knownFunction, nothingIn, takesValue } from "./meaning/functions.js";
 export { notJsonIn, onlyJson } from "./meaning/json.js";
 export * from "./meaning/records.js";
-export { messageOf } from "./message-of.js";
-export { plural } from "./plural.js";
 export * from "./operation.js";
 export { operationsOf } from "./operations.js";
-export { pidNamespaceOf, placeOfProcess } from "./process-place.js";
-export * from "./random.js";
 export {
   guardLimits,
   heapInUse,
@@ -51,8 +46,6 @@ export * from "./transactions/operations.js";
 export { stepFormatter } from "./transactions/step-formatter.js";
 export * from "./transactions/transaction-history.js";
 export { flagOfOption } from "./unused-options.js";
-export { startWorker } from "./worker-file.js";
-export { draftOf, syncToDisk, writerOfDraft, writeAtomically } from "./write-atomically.js";
 export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";
 export { digestOf } from "./digest.js";
 export { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep } from "./jepsen/log.js";

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { cases } from "../test/testing/cases.js";
+import { createRandom } from "../common/index.js";
 import {
   asWritten,
-  createRandom,
   eventsOfTransactions,
   formatEdn,
   operationsOfTransactions,

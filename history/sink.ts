@@ -2,7 +2,7 @@
 // outlive a killed runner.
 import { createHash } from "node:crypto";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
-import { messageOf } from "./message-of.js";
+import { messageOf } from "../common/index.js";
 
 /** Thrown by a sink. The run must end, and never continue unrecorded. */
 export class SinkError extends Error {

@@ -1,7 +1,8 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
 import { implies, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
-import { exitCodes, optionTable, quoted, UsageError, type CommandHost } from "../run/index.js";
+import { UsageError } from "../common/index.js";
+import { exitCodes, optionTable, quoted, type CommandHost } from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { commandText } from "./cluster/command.js";
 import { latencyDistributions } from "./cluster/settings.js";

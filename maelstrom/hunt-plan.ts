@@ -1,16 +1,8 @@
 // What a hunt of a program draws from a seed: size, pace, latency, load and faults.
 import type { System } from "../cluster/index.js";
-import { createRandom, type Random } from "../history/index.js";
+import { createRandom, type Random, UsageError } from "../common/index.js";
 import { generators, huntNemesisName, electionsPerRound, defaultElectionMs } from "../nemesis/index.js";
-import {
-  consistencyOf,
-  noFloors,
-  orRefusal,
-  planOfHunt,
-  UsageError,
-  type HuntPlanOptions,
-  type Plan,
-} from "../run/index.js";
+import { consistencyOf, noFloors, orRefusal, planOfHunt, type HuntPlanOptions, type Plan } from "../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
 import { freezeAfter } from "./workloads/lin-kv.js";

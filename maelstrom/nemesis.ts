@@ -7,7 +7,7 @@ import {
   type Nemesis,
   type RoughOptions,
 } from "../nemesis/index.js";
-import { unknownName, UsageError } from "../run/index.js";
+import { unknownName, UsageError } from "../common/index.js";
 import type { ProgramSettings } from "./cluster/settings.js";
 
 /** The kinds that `--nemesis` names. Most programs keep their state in memory, so kills must be asked for. */

@@ -2,8 +2,9 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
-import { nodeNames, orElse, plainSystem, type Backend, type PlanDefaults } from "../cluster/index.js";
-import { orRefusal, unknownName, UsageError, type SystemWithParts } from "../run/index.js";
+import { orElse, unknownName, UsageError } from "../common/index.js";
+import { nodeNames, plainSystem, type Backend, type PlanDefaults } from "../cluster/index.js";
+import { orRefusal, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "../plan/index.js";
 import type { Program } from "./cluster/cluster.js";
 import { commandOf } from "./cluster/command.js";

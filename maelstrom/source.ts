@@ -1,8 +1,8 @@
 // The source of `--program`. It answers without the code that runs a program, which only `load` imports.
 import { sep } from "node:path";
-import { plural } from "../history/index.js";
+import { plural, UsageError } from "../common/index.js";
 import type { SystemChoice, SystemSource } from "../plan/index.js";
-import { quoted, UsageError } from "../run/index.js";
+import { quoted } from "../run/index.js";
 
 /** Null unless the choice names a program. `system` is then only the name of its file. */
 export function programSource(choice: SystemChoice): SystemSource | null {

@@ -4,14 +4,13 @@ import * as v from "valibot";
 import { parseFaults, readSchedule } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
+import { UsageError, orUsageError } from "../common/index.js";
 import {
   listOption,
   parseOperations,
   planSchema,
   runOptions,
-  UsageError,
   withCurrentKeys,
-  orUsageError,
   type OptionName,
   type Plan,
   type RunOption,

@@ -3,8 +3,8 @@ import { rmSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { threadId } from "node:worker_threads";
-import { messageOf } from "../history/index.js";
-import { actAs, ModuleError, UsageError, wasThrownBy } from "../run/index.js";
+import { messageOf, UsageError } from "../common/index.js";
+import { actAs, ModuleError, wasThrownBy } from "../run/index.js";
 
 type Exports = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,8 @@
 // A mutant is the store's setting `bug`. This file translates the other ways to name one, so
 // that campaigns and regressions see only a system with settings.
 import { basename, dirname, join } from "node:path";
-import { UsageError, type Plan } from "../run/index.js";
+import { UsageError } from "../common/index.js";
+import { type Plan } from "../run/index.js";
 import { bugOf, isPatchFile, findMutant, withBug } from "../system/index.js";
 import { sourceOf } from "./sources/index.js";
 import { isModule, isPath, type SystemChoice } from "./sources/source.js";

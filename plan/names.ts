@@ -1,7 +1,8 @@
 // Finds workloads, backends and nemeses by name: those that ship with Minos, and those that a system brings.
 import { isWeaker } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
-import { unknownName, UsageError, type SystemWithParts } from "../run/index.js";
+import { unknownName, UsageError } from "../common/index.js";
+import { type SystemWithParts } from "../run/index.js";
 import { fittingWorkload, workloads, type Workload } from "../workloads/index.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import * as backends from "./backends.js";

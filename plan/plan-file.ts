@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import { parseFaults, type FaultKinds } from "../nemesis/index.js";
+import { UsageError, orUsageError } from "../common/index.js";
 import {
   currentKeys,
   optionNamed,
@@ -10,9 +11,7 @@ import {
   readText,
   runOptions,
   schemaOf,
-  UsageError,
   withCurrentKeys,
-  orUsageError,
   type Floors,
   type OptionName,
 } from "../run/index.js";

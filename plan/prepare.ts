@@ -4,13 +4,13 @@ import type { System } from "../cluster/index.js";
 import { transactionFunction } from "../history/index.js";
 import { withCanary, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
 import { faults, readSchedule, schedule, huntNemesisName, timingOf, type Nemesis } from "../nemesis/index.js";
+import { UsageError } from "../common/index.js";
 import {
   afterFirstWrite,
   copiedOptions,
   parseOption,
   prepare,
   serverCountOf,
-  UsageError,
   withKindsLoaded,
   type Plan,
   type PreparedTest,

@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { hideSetting } from "../cluster/index.js";
 import { isSecretName, keepReadable } from "../history/index.js";
-import { unknownName } from "../run/index.js";
+import { unknownName } from "../common/index.js";
 
 /** By name: the allowed values, of which the first is the default; or a default, which allows any value. */
 export const declaredSettings = v.record(

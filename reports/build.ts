@@ -3,7 +3,8 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { masked, writeAtomically } from "../history/index.js";
+import { writeAtomically } from "../common/index.js";
+import { masked } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { escapeHtml } from "./html.js";
 import { payloadElement } from "./payload.js";

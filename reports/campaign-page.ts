@@ -1,6 +1,7 @@
 // The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
 import type { Violation } from "../checker/index.js";
-import { maskedValue, plural } from "../history/index.js";
+import { plural } from "../common/index.js";
+import { maskedValue } from "../history/index.js";
 import { htmlPage, stateStyles, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
 import { extremes, fingerprints, mark, scores, seedMark, type CanaryRow } from "./campaign-sections.js";

@@ -1,7 +1,7 @@
 // The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
 // mutants, and the slowest and worst runs.
 import { grouped } from "../checker/index.js";
-import { plural } from "../history/index.js";
+import { plural } from "../common/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 

@@ -1,7 +1,7 @@
 // Rewrites `minos run …` to a command that works here: through npx, the PATH, or the file.
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, join, relative } from "node:path";
-import { packageInfo, upwards } from "../cluster/index.js";
+import { packageInfo, upwards } from "../common/index.js";
 
 export interface Surroundings {
   readonly directory: string;

@@ -1,7 +1,8 @@
 // `environment.json`: the versions and hashes of a run, and each option with its origin.
 import { arch, cpus, platform, release, totalmem } from "node:os";
-import { packageInfo, type BootReport } from "../cluster/index.js";
-import type { PreparedTest } from "./test.js";
+import { packageInfo } from "../common/index.js";
+import { type BootReport } from "../cluster/index.js";
+import type { PreparedTest } from "./prepare/test.js";
 
 /** Where an option's value came from. */
 export type Origin = "default" | "system" | "plan" | "flag" | "seed" | "derived";

@@ -1,9 +1,5 @@
 // Exit codes, the same for every command. A violation is never hidden by another run's crash.
 import type { Validity } from "../checker/index.js";
-import { messageOf } from "../history/index.js";
-import { UsageError } from "../cluster/index.js";
-
-export { either, unknownName, UsageError } from "../cluster/index.js";
 
 export const exitCodes = { valid: 0, violation: 1, unknown: 2, usage: 254, crash: 255 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
@@ -18,13 +14,4 @@ export function exitCodeOf({ valid }: { readonly valid: Validity }): ExitCode {
 export function combineExitCodes(codes: readonly ExitCode[]): ExitCode {
   const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitCodes.unknown] as const;
   return worstFirst.find((code) => codes.includes(code)) ?? exitCodes.valid;
-}
-
-/** Turns any error of `work` into a UsageError, whose message begins with `what`. */
-export function orUsageError<T>(what: string, work: () => T, hint: string | null = null): T {
-  try {
-    return work();
-  } catch (error) {
-    throw new UsageError(`${what}: ${messageOf(error)}`, hint);
-  }
 }

@@ -7,7 +7,7 @@ import { simulation } from "../cluster/simulation/index.js";
 import { store } from "../system/index.js";
 import { workloads } from "../workloads/index.js";
 import { failureOf } from "./failure.js";
-import { prepare } from "./prepare.js";
+import { prepare } from "./prepare/prepare.js";
 import { simulate } from "./simulated/simulate.js";
 
 const system = await store();

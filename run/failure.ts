@@ -1,10 +1,11 @@
 // Says who is to blame for an error, and so which exit code it gets. Only a fault of Minos is a crash.
 import { basename } from "node:path";
 import { BootInterrupted, ClusterError, lacksRoom, SystemFailed } from "../cluster/index.js";
-import { InputTooLarge, messageOf } from "../history/index.js";
-import { exitCodes, UsageError } from "./exit-code.js";
+import { messageOf, UsageError } from "../common/index.js";
+import { InputTooLarge } from "../history/index.js";
+import { exitCodes } from "./exit-code.js";
 import { foreignPlaceOf, ModuleError } from "./module-errors.js";
-import { isDiskFull } from "./recording.js";
+import { isDiskFull } from "./disk-full.js";
 
 /** The exit code for each one who can be to blame. */
 const blamed = {

@@ -4,7 +4,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { packageInfo, type Client, type ClientHooks, type System } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
+import { type Client, type ClientHooks, type System } from "../cluster/index.js";
 import { defineWorkload, type Workload, type WorkloadDefinition, type WorkloadRun } from "../workloads/index.js";
 
 /** A user's module failed. The run that it belongs to is unknown: exit code 2. */

@@ -1,7 +1,7 @@
 // Streams the lines of a file with their offsets, holding one chunk and one line in memory.
 import { createReadStream, statSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { UsageError } from "./exit-code.js";
+import { UsageError } from "../common/index.js";
 
 export interface PlacedLine {
   /** The line without its newline, truncated if too long. */

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { draftOf } from "../history/index.js";
+import { draftOf } from "../common/index.js";
 import { isolateCleaning, minos, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const long = "--nodes 3 --keys 1 --rate 10 --nemesis none --time-limit 3m".split(" ");

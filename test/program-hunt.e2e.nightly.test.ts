@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { documentOf, minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const { root } = packageInfo();

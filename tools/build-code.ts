@@ -4,7 +4,7 @@
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { build, type BuildOptions } from "esbuild";
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { buildCheck } from "./build-check.js";
 import manifest from "../package.json" with { type: "json" };
 

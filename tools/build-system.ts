@@ -1,7 +1,7 @@
 // Builds the shipped store into dist/build/store. Run by `npm run build:system`.
 import { join } from "node:path";
 
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { buildSystem, copyCodec } from "../system/index.js";
 
 await copyCodec();

@@ -17,6 +17,7 @@ import {
   readsOtherPrograms,
   removableFolders,
   modules,
+  sharedModule,
   shippedNames,
 } from "./import-rules.js";
 import { matchedMessages } from "./matched-messages.js";
@@ -79,7 +80,7 @@ function problemWith(path: string, found: ImportFound): string | null {
   const targetModule = moduleOf(target);
   if (targetModule === module) return null;
   if (modules[targetModule] === undefined) return `"${target}" is in no module`;
-  const permission = rule.may[targetModule];
+  const permission = targetModule === sharedModule ? "value" : rule.may[targetModule];
   if (permission === undefined) return `${module} may not import ${targetModule}`;
   if (permission === "type" && !found.typeOnly) return `${module} may import only types of ${targetModule}`;
   // A backend has an entry of its own, which loads the rest of its folder only for a run.

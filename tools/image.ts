@@ -1,5 +1,5 @@
 // Builds the image of Minos from this built clone, without a registry: npm run image [-- TAG]
-import { packageInfo } from "../cluster/index.js";
+import { packageInfo } from "../common/index.js";
 import { buildMinosImage } from "./minos-image.js";
 
 const [tag = "minos"] = process.argv.slice(2);

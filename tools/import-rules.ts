@@ -33,8 +33,12 @@ const belowPlan = [
   "run/synced-copies",
 ];
 
+/** Every module may import this one, so no row names it. */
+export const sharedModule = "common";
+
 /** A file belongs to the innermost folder that has a row. */
 export const modules: Readonly<Record<string, Module>> = {
+  common: { may: {} },
   history: { may: {} },
   checker: { may: value("history") },
   cluster: { may: { ...value("history"), ...type("checker", "nemesis", "run") } },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Edn } from "../history/edn/cells.js";
 import { parseEdn } from "../history/edn/parse.js";
 import { printEdn } from "../history/edn/values.js";
-import { messageOf } from "../history/index.js";
+import { messageOf } from "../common/index.js";
 import { judgeJepsen, shapesOf } from "../workloads/log/testing/judge-jepsen.js";
 
 interface Event {

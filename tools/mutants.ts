@@ -13,7 +13,7 @@ import { cpus } from "node:os";
 import { parseArgs } from "node:util";
 import { batch, classesOf, huntOf, huntPlan, shrinkSimulation, type HuntWork } from "../campaign/index.js";
 import { deterministicOf, systemNamed } from "../plan/index.js";
-import { parseDuration } from "../cluster/index.js";
+import { parseDuration } from "../common/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { machineName } from "./real-rates.js";
 import {

@@ -5,7 +5,7 @@ import { CommanderError, type Command } from "commander";
 import { expect, test } from "vitest";
 import { parseSeeds } from "../campaign/index.js";
 import { exitCodes, throughNpx } from "../run/index.js";
-import { parseDuration } from "../cluster/index.js";
+import { parseDuration } from "../common/index.js";
 import { loadCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
 import { optionsFrom } from "../cli/run-options.js";

@@ -1,6 +1,6 @@
 // Decides when operations are due. An open loop follows the seed, even if the system lags. A closed
 // loop stops sending while the system stalls, which hides the stall (coordinated omission).
-import type { Random } from "../history/index.js";
+import type { Random } from "../common/index.js";
 
 /** An operation that is due, and the threads that may carry it out; at least one. */
 export interface Arrival {

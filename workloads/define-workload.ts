@@ -1,6 +1,7 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
-import { createRandom, type JsonValue, type Operation, type Random } from "../history/index.js";
+import { createRandom, type Random } from "../common/index.js";
+import { type JsonValue, type Operation } from "../history/index.js";
 import { assertChecker, judgesRegisters, linearizable, type Checker } from "../checker/index.js";
 import type { NodeName, Signature } from "../cluster/index.js";
 import { generatedWorkload, nextStep, withoutStaleReads, type Beginning } from "./generated-workload.js";

@@ -1,6 +1,7 @@
 // Shared by all generated workloads: a table of options, spread keys, and final reads.
 import { getOrCreate, type WorkloadSetup } from "../checker/index.js";
-import type { JsonValue, Random } from "../history/index.js";
+import type { Random } from "../common/index.js";
+import type { JsonValue } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { finalReads, getsOf } from "./final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, PlannedOperation } from "./generator.js";

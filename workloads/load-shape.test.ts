@@ -1,6 +1,7 @@
 // Tests phases, key distributions, bursts and the closed loop, with fixed seeds.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue } from "../history/index.js";
+import { createRandom } from "../common/index.js";
+import { type JsonValue } from "../history/index.js";
 import { arrivalsOf, pickerOf } from "./load-shape.js";
 import { mixed, register } from "./register.js";
 import { testOptions } from "./testing/options.js";

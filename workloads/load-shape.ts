@@ -1,6 +1,7 @@
 // The shape of a load: when operations are due, and which keys they go to.
 import * as v from "valibot";
-import type { JsonValue, Random } from "../history/index.js";
+import type { Random } from "../common/index.js";
+import type { JsonValue } from "../history/index.js";
 import { Arrivals, ClosedLoop, Saturation, type ArrivalSource, type RateAt } from "./arrivals.js";
 import { oneOf, valueOf, wholeNumber, type OwnOption } from "./options.js";
 import type { WorkloadOptions } from "./workload.js";

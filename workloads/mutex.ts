@@ -11,7 +11,8 @@ import {
   type Recorded,
   type Violation,
 } from "../checker/index.js";
-import { countWhile, type Operation } from "../history/index.js";
+import { countWhile } from "../common/index.js";
+import { type Operation } from "../history/index.js";
 import { counterHistory } from "./counter.js";
 import { judgeDerived } from "./derived.js";
 import { getOf } from "./generator.js";

@@ -3,7 +3,8 @@
 import { overRegisters } from "./derived.js";
 import type { Checker } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
-import type { JsonValue, Random } from "../history/index.js";
+import type { Random } from "../common/index.js";
+import type { JsonValue } from "../history/index.js";
 import { generatedWorkload, type Beginning } from "./generated-workload.js";
 import { getOf } from "./generator.js";
 import { chainsOf } from "./keys.js";

@@ -1,6 +1,7 @@
 // Unique messages go through a queue, which is drained in the end.
 import { anyAnswer, atLeastOnceQueue, validateDeliveryOperation } from "../checker/index.js";
-import type { JsonValue, Random } from "../history/index.js";
+import type { Random } from "../common/index.js";
+import type { JsonValue } from "../history/index.js";
 import { returns } from "./effects.js";
 import { generatedWorkload, withoutStaleReads } from "./generated-workload.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";

@@ -1,7 +1,8 @@
 // Generates get, put and cas over several keys. `register.ts` explains the design.
 import { grouped } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
-import { createRandom, type JsonValue, type Random } from "../history/index.js";
+import { createRandom, type Random } from "../common/index.js";
+import { type JsonValue } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { nextStep, readerAmong, readsOnly, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";

@@ -1,7 +1,7 @@
 // A load of multi-step tasks. One thread runs the steps of a task, each chosen from the last
 // answer. For example, adding to a set is a get, a cas, and a retry after each mismatch.
 import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
-import { createRandom, type Random } from "../history/index.js";
+import { createRandom, type Random } from "../common/index.js";
 import type { ArrivalSource } from "./arrivals.js";
 import { nextStep, readerAmong, readsOnly, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";

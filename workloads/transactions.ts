@@ -2,13 +2,8 @@
 // Inferring Isolation Anomalies from Experimental Observations" (2020).
 import { grouped, isolation } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
-import {
-  transactionFunction,
-  type JsonValue,
-  type MicroOperation,
-  type Random,
-  type TransactionModel,
-} from "../history/index.js";
+import type { Random } from "../common/index.js";
+import { transactionFunction, type JsonValue, type MicroOperation, type TransactionModel } from "../history/index.js";
 import { finalReads } from "./final-reads.js";
 import { generatedWorkload, withoutStaleReads, type Beginning } from "./generated-workload.js";
 import { chainsOf, keySuccessors } from "./keys.js";

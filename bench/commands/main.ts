@@ -10,7 +10,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 import { machine, writePart } from "../results.js";
 import { parts } from "./parts.js";
 

@@ -1,6 +1,6 @@
 // Writes one linearizable history of registers in the formats that Minos and Porcupine read.
 import { closeSync, openSync, writeSync } from "node:fs";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 
 export const registerShape = { clients: 10, keys: 256 };
 

@@ -52,7 +52,10 @@ export async function measureRun(
   try {
     const main = join(checkout, "dist/cli/main.js");
     // Builds from before the table of options have another name for this flag.
-    const results = [existsSync(join(checkout, "run/options/table.ts")) ? "--results" : "--store", resultsFolder];
+    const results = [
+      existsSync(join(checkout, "run/prepare/options/table.ts")) ? "--results" : "--store",
+      resultsFolder,
+    ];
     const usageFile = join(resultsFolder, "usage.json");
     const atExit = new URL(`at-exit.mjs?to=${encodeURIComponent(usageFile)}`, import.meta.url);
     const [busyS, startMs] = [machineBusyS(), Date.now()];

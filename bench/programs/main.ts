@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { packageInfo } from "../../cluster/index.js";
+import { packageInfo } from "../../common/index.js";
 import { machine, writePart } from "../results.js";
 import { finds } from "./finds.js";
 import { noAlarm } from "./no-alarm.js";

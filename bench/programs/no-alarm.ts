@@ -4,7 +4,7 @@ import { once as eventOf } from "node:events";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Summary } from "../../campaign/index.js";
-import { packageInfo } from "../../cluster/index.js";
+import { packageInfo } from "../../common/index.js";
 import { quantile } from "../results.js";
 import { raftMutant, table, type Part } from "./part.js";
 

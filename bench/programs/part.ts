@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { packageInfo } from "../../cluster/index.js";
+import { packageInfo } from "../../common/index.js";
 
 export interface Bench {
   /** For the part's programs and runs. */

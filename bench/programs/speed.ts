@@ -1,6 +1,6 @@
 // Simulated seconds for each processor second, beside real time. The arguments after the part's name are
 // the built checkout that makes the runs in real time, and its commit. Default: this checkout.
-import { packageInfo } from "../../cluster/index.js";
+import { packageInfo } from "../../common/index.js";
 import { raftMutant, table, timed, type Part } from "./part.js";
 
 const loadS = 20;

@@ -2,7 +2,8 @@
 // has ended there is safe in this thread too, where a debugger sees it and nothing can stop it.
 import { SystemFailed } from "../../cluster/index.js";
 import { buildOf, isSimulated, sourceOf } from "../../plan/index.js";
-import { UsageError, type Plan } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads } from "./threads.js";
 import { isDebugged } from "./watchdog.js";

@@ -2,7 +2,8 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { exitCodeOf, exitCodes, frozenNote, packageInfo, parsedJson, type ExitCode } from "../../run/index.js";
+import { packageInfo } from "../../common/index.js";
+import { exitCodeOf, exitCodes, frozenNote, parsedJson, type ExitCode } from "../../run/index.js";
 import { withLogTail, type RunSummary } from "./run-summary.js";
 
 export interface ProcessRequest {

@@ -1,7 +1,7 @@
 // Makes runs in worker threads. A thread keeps its system loaded, and takes one plan after another.
 import type { Worker } from "node:worker_threads";
 import { Turns } from "../../cluster/index.js";
-import { startWorker } from "../../history/index.js";
+import { startWorker } from "../../common/index.js";
 import { inRealTime, isModule, isVirtualBackend, patchFileOf, sourceOf, type Build } from "../../plan/index.js";
 import { exitCodes, type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";

@@ -1,15 +1,8 @@
 // The plan of a seed: size, load, faults. The seed alone decides.
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom, type Random, UsageError } from "../../common/index.js";
 import { generators, outlineOfHunt, type HuntShape } from "../../nemesis/index.js";
-import {
-  assertFunctionsSupported,
-  consistencyOf,
-  noFloors,
-  planOfHunt,
-  UsageError,
-  type Plan,
-} from "../../run/index.js";
+import { assertFunctionsSupported, consistencyOf, noFloors, planOfHunt, type Plan } from "../../run/index.js";
 import { defaultWorkloadOf, workloadNamed } from "../../plan/index.js";
 import { formOf, hasTransactions, type Workload } from "../../workloads/index.js";
 

@@ -1,7 +1,8 @@
 // How a hunt makes its runs: each seed draws a plan, which a thread simulates.
 import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
-import { knownBugsOf, UsageError, withCurrentKeys, type Plan, type SystemWithParts } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { knownBugsOf, withCurrentKeys, type Plan, type SystemWithParts } from "../../run/index.js";
 import { assertHasVerdict, needsGuard, type TryRun } from "../batch/guard.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";

@@ -1,6 +1,7 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
 import { givenOptions, isVirtualBackend, needsOf, assertKnownNames, sourceOf } from "../../plan/index.js";
-import { readText, UsageError, type OptionValues } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { readText, type OptionValues } from "../../run/index.js";
 import { requestsOf, type Campaign } from "../many-runs/campaign-file.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationArg, type Job } from "./job.js";

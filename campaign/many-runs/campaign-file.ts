@@ -3,8 +3,8 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
-import { parseOption, readText, UsageError, type OptionName, type OptionValues } from "../../run/index.js";
-import { parseDuration } from "../../cluster/index.js";
+import { UsageError, parseDuration } from "../../common/index.js";
+import { parseOption, readText, type OptionName, type OptionValues } from "../../run/index.js";
 import {
   assertKnownNames,
   exportsOf,

@@ -3,7 +3,7 @@ import { cpSync, existsSync, lstatSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { operatingSystem, processFolder, sendSignal } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, foldersIn } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { askMinos } from "../batch/process.js";

@@ -1,7 +1,7 @@
 // Assigns a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same assignment.
 import { faults, presetNames } from "../../nemesis/index.js";
-import { parseDuration } from "../../cluster/index.js";
+import { parseDuration } from "../../common/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
 import { isVirtualBackend } from "../../plan/index.js";
 import { optionTable } from "../../run/index.js";

@@ -1,7 +1,7 @@
 // Draws the size, the workload and the families of faults of a real run, as in swarm testing. It prefers what is
 // untried, avoids what has led to a find, and sometimes repeats a draw that alone has reached some state.
 import { grouped } from "../../checker/index.js";
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
 import type { Tally } from "../record/tally.js";

@@ -1,7 +1,7 @@
 // Tests the coverage and the violation bound of many runs.
 import { expect, test } from "vitest";
 import { coverageLines, sumCoverage, untestedInBoth } from "./coverage.js";
-import { violationBound } from "../../run/coverage.js";
+import { violationBound } from "../../run/judge/coverage.js";
 
 test("a campaign counts each pair once and names those never seen", () => {
   const sum = sumCoverage([

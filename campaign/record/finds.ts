@@ -1,6 +1,6 @@
 // Groups the violations of a hunt on real nodes by their signatures.
 import { grouped } from "../../checker/index.js";
-import { plural } from "../../history/index.js";
+import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
 import { classesOf, labelOf } from "../batch/run-summary.js";

@@ -15,12 +15,12 @@ import { existsSync, realpathSync, statSync, writeFileSync, rmSync } from "node:
 import { join, resolve, basename } from "node:path";
 import { adoptPlaceholders, namesIn } from "../../cluster/index.js";
 import { maskedValue } from "../../history/index.js";
+import { UsageError } from "../../common/index.js";
 import {
   createRunDirectory,
   DamagedFile,
   makeResultsFolder,
   readStored,
-  UsageError,
   writeJson,
   orDamage,
   timeOfStamp,

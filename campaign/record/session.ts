@@ -1,6 +1,7 @@
 // A session makes the runs that its record lacks. A new campaign or hunt is the case of no records.
 import { join } from "node:path";
-import { exitCodes, UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { exitCodes } from "../../run/index.js";
 import { batch, type BatchOptions, type RunRequest } from "../batch/batch.js";
 import { isStarved } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";

@@ -1,5 +1,5 @@
 // Shards: the parts of a campaign or a hunt that different workers make.
-import { UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
 
 /** One of n parts, counted from 1. */
 export interface Shard {

@@ -1,6 +1,6 @@
 // The text of a summary, for the terminal and the page.
 import { topicsOf } from "../../checker/index.js";
-import { plural } from "../../history/index.js";
+import { plural } from "../../common/index.js";
 import { coverageLines } from "./coverage.js";
 import { findLines } from "./finds.js";
 import { isMostlyBlind, type Summary } from "./summary.js";

@@ -1,5 +1,6 @@
 // The summary of a campaign or a hunt: of one session, of a folder, or of the folders of its shards.
-import { combineExitCodes, exitCodes, quoted, UsageError, violationBound, type ExitCode } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { combineExitCodes, exitCodes, quoted, violationBound, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { exitLabels, labelOf, type RunSummary } from "../batch/run-summary.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "./canary-summary.js";

@@ -1,8 +1,7 @@
 // The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { UsageError } from "../../run/index.js";
-import { formatDuration } from "../../cluster/index.js";
+import { UsageError, formatDuration } from "../../common/index.js";
 import { BatchFolder, headerFile, assertNoWorkerRejected } from "./folder.js";
 
 export interface Waiting {

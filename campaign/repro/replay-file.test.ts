@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildPatched } from "../../system/store/patch.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
-import { UsageError } from "../../run/exit-code.js";
+import { UsageError } from "../../common/index.js";
 import { readReplayFile } from "./replay-file.js";
 
 const good = readReplayFile("system/store/regressions/m14/replay.json");

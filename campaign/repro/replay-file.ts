@@ -5,7 +5,8 @@ import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import type { fields } from "../../nemesis/index.js";
 import { patchSchema, findMutant } from "../../system/index.js";
-import { makeFolder, quoted, readJson, UsageError, withCurrentKeys, writeText, type Plan } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { makeFolder, quoted, readJson, withCurrentKeys, writeText, type Plan } from "../../run/index.js";
 import {
   allowingCode,
   checkedPlan,

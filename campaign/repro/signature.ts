@@ -1,6 +1,6 @@
 // Decides which violations of a new run are the same failure as a recorded one. Pure.
 import { isAsBad, type Violation } from "../../checker/index.js";
-import { UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
 
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &

@@ -1,7 +1,7 @@
 // The results of one run, and of a campaign or a hunt.
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { topicsOf } from "../../checker/index.js";
-import { formatDuration } from "../../cluster/index.js";
+import { formatDuration } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { exitLabels, labelOf } from "../batch/run-summary.js";
 import { canaryLines } from "../record/canary-summary.js";

@@ -1,7 +1,8 @@
 // Compares the checkers that need no search with the linearizability checker, on small random
 // histories. They never reject a linearizable history, and they find most wrong ones.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
 import { modelNamed } from "../models/index.js";

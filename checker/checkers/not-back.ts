@@ -1,6 +1,7 @@
 // Finds the nodes that did not come back after a restart. Only their errors reach the clients, so without
 // this a verdict would blame the client or the set-up.
-import { plural, type NodeEvent } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { type NodeEvent } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { grouped } from "../common/values.js";

@@ -1,7 +1,8 @@
 // Each of the three budgets stops the engines' loops, and gives unknown with its name.
 import { getHeapStatistics, type HeapInfo } from "node:v8";
 import { describe, expect, test, vi } from "vitest";
-import { createRandom, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type Operation } from "../../history/index.js";
 import { tickAtEachClockRead } from "../../test/testing/clock.js";
 import { heapInUse } from "../../history/index.js";
 import { Budget, BudgetExhausted, heapLimitFor } from "./budget.js";

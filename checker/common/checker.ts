@@ -1,5 +1,6 @@
 // A checker is a value with one method. Workloads, systems and clusters bring their own, and `all` combines them.
-import { messageOf, OutOfMemory } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
+import { OutOfMemory } from "../../history/index.js";
 import { CertificateMismatch } from "./certificate.js";
 import { completed } from "./complete-result.js";
 import type { Deadline } from "./deadline.js";

@@ -1,6 +1,7 @@
 // The time limit holds for all that follows the search. The clock is fake, except where Node.js stops a loop.
 import { afterEach, expect, test, vi } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { linearizable } from "../built-in.js";
 import { check, type RecordedOperation } from "../check.js";
 import { operationsIn } from "../given-history.js";

@@ -1,6 +1,7 @@
 // Splitting by key and validation, including long and oddly numbered histories.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { refusedOperation, splitByKey } from "./keys.js";
 import { anyModel } from "./model.js";
 import { casRegister } from "../models/index.js";

@@ -1,6 +1,6 @@
 // The sort handles any disorder, stays within its range and is stable.
 import { describe, expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { sortByTime } from "./sort-by-time.js";
 
 const ascending = (count: number) => Int32Array.from({ length: count }, (_, at) => at);

@@ -1,7 +1,8 @@
 // Each model of get and put against its definition, on small random histories with failed and indeterminate writes.
 // The seed of a failure is in its message.
 import { expect, test } from "vitest";
-import { createRandom, type HistoryEvent, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type HistoryEvent, type JsonValue, type Operation } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { weakerModels, type WeakerModel } from "../common/consistency.js";
 import type { SessionGuarantee } from "../common/verdict.js";

@@ -1,5 +1,6 @@
 // Judges each read of one key by itself. The key is in columns, so a million operations need no objects.
-import { countWhile, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
+import { type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { WeakerModel } from "../common/consistency.js";
 import type { Scratch } from "../common/scratch.js";
 import { canonical } from "../common/values.js";

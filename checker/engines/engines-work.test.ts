@@ -1,7 +1,8 @@
 // Optimisations change no verdict, so these tests count the configurations that each engine visits.
 // A higher count means that a rule was lost. If an engine improves, lower the figure.
 import { expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations, type EngineName } from "./engine.js";
 import { resolveModel } from "../models/index.js";

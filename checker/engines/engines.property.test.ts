@@ -3,7 +3,7 @@
 // mutation testing tries its mutants on; the long fuzz of the same is `npm run fuzz -- checker`. The
 // seed of a failure is in its message.
 import { describe, expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { compareEngines } from "../testing/compare-engines.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";

@@ -8,7 +8,8 @@
 // A sequence of intervals respects real time iff none ends before the latest call so far. So a
 // partial order needs only the placed operations, the value and that call, where earlier is better.
 // A repeatable write matters only through the few disjoint intervals in which its kind may happen.
-import { countWhile, itemAt } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
+import { itemAt } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { addTo } from "../common/values.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";

@@ -1,7 +1,8 @@
 // On small random histories, cores agree with the verifier and are minimal, and the first
 // contradiction agrees with brute force. A failure prints its seed.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { normaliseRegister, type NormalisedRegister } from "../engines/register/normalise.js";
 import { bruteForce } from "../testing/brute-force.js";

@@ -1,5 +1,6 @@
 // Describes claims. Every sentence about operations is written here.
-import { countWhile, drainPlaceOf, History, itemAt, Picked, plural } from "../../history/index.js";
+import { countWhile, plural } from "../../common/index.js";
+import { drainPlaceOf, History, itemAt, Picked } from "../../history/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
 import { fieldOf, show } from "../common/values.js";
 import type { Claim } from "./claims.js";

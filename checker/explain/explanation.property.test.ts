@@ -2,7 +2,8 @@
 // deliberate bugs: staleness that brute force confirms, partial linearizations that replay, and
 // fingerprints that repeats of one bug share. Seeds are in the messages.
 import { describe, expect, test } from "vitest";
-import { createRandom, operationsOf } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { operationsOf } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { knownAt } from "../testing/known-at.js";

@@ -3,7 +3,8 @@
 // explanation.property.test.ts and the verifier check that the explanations are right.
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { operation } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";

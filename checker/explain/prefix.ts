@@ -1,5 +1,5 @@
 // Finds the earliest return after which the history so far has no linearization.
-import { countWhile } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
 import { withinBudget, type Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import { judgeWithoutSearch } from "../engines/no-search/index.js";

@@ -3,7 +3,8 @@
 //   MINOS_HISTORIES=10000 npx vitest run checker/explain/truth    more of them
 import { expect, test } from "vitest";
 import { linearizable } from "../built-in.js";
-import { createRandom, operationsOf } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { operationsOf } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { faultyHistory, faultyModels } from "../testing/faulty-history.js";
 import { untruthOf } from "../testing/true-claims.js";

@@ -3,7 +3,7 @@
 // makes the history again.
 import { describe, expect, test } from "vitest";
 import { hasOrder } from "../testing/has-order.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { checkLinearizability } from "./linearizability.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { tinyHistory } from "../testing/tiny-history.js";

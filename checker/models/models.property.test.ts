@@ -4,7 +4,8 @@
 // - On small random histories, the verdict matches a brute-force oracle that uses the reference.
 import { describe, expect, test } from "vitest";
 import { hasOrder } from "../testing/has-order.js";
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { check } from "../check.js";
 import { operation } from "../testing/builders.js";
 import { modelNamed, modelNames } from "./index.js";

@@ -1,6 +1,7 @@
 // Each checker against a search or a plain reading of its definition, on tiny random histories.
 import { expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import type { Checker } from "../common/checker.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";

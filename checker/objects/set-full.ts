@@ -1,6 +1,7 @@
 // A set that only grows. A read may be stale, but the last one must show each element that was known before.
 // The definition is that of Jepsen's set-full: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set-full
-import { itemAt, lastOf, made, plural, type Operation } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { itemAt, lastOf, made, type Operation } from "../../history/index.js";
 import { isUnshown, lostFromStart } from "../checkers/set.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";

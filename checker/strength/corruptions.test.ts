@@ -1,7 +1,8 @@
 // What a history could have shown: known shares on histories made for it, the oracle's own count on
 // small ones, and bounds on the work.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { measureCorruptions } from "./corruptions.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { resolveModel } from "../models/index.js";

@@ -11,15 +11,8 @@
 // The limit is work and not time, so a history always gives the same figures. Invalid histories are
 // skipped, and so are very large keys that cannot be cut into pieces, unless a minimum requires them.
 // Of a long run, only a sample of pieces is damaged.
-import {
-  createRandom,
-  itemAt,
-  listed,
-  type JsonValue,
-  type Operation,
-  type Random,
-  type Sequence,
-} from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { itemAt, listed, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
 import { isRefusedCas, valueWritten } from "../common/access.js";

@@ -1,6 +1,7 @@
 // A node that is down cannot answer. If a client gets an `ok` from it all the same, it talks to something else,
 // and the faults of the run have tested nothing.
-import { hasOne, plural, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { hasOne, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Observed } from "../common/judge-input.js";
 import { fieldOf, getOrCreate } from "../common/values.js";

@@ -1,5 +1,6 @@
 // Each function of a workload must have had an effect. A system whose delete never deletes breaks no model.
-import { hasOne, plural, type History, type Operation, type Sequence } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { hasOne, type History, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";

@@ -1,6 +1,7 @@
 // Measures test strength, and finds out why a run missed a requirement. Most of it is the activity around faults
 // and leader changes.
-import { countWhile, type History, type TimeNs } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
+import { type History, type TimeNs } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { leaderChanges, type LeaderChange } from "../common/events.js";

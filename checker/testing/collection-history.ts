@@ -1,5 +1,6 @@
 // Histories of sets, counters and queues, made from a real order.
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import type { Collection } from "../common/model.js";
 import { operation } from "./builders.js";
 

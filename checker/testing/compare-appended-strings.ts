@@ -1,5 +1,5 @@
 // One history of a text, judged without a search and with one, and compared with the truth.
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
 import { linearizationCheck } from "../linearizability/linearizability.js";

@@ -1,7 +1,7 @@
 // Damages a file as disks, editors, crashes and other people's tools do: bytes flipped, put in,
 // left out; lines cut, doubled, swapped; fields swapped within a line and between lines; words
 // replaced by hostile ones; the end cut off.
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 
 type Damage = (random: Random, bytes: Buffer) => Buffer;
 

@@ -1,12 +1,12 @@
 // Turns operations into events in time order. Ties come in any order that sequential clients allow,
 // and indeterminate outcomes come late or never.
+import type { Random } from "../../common/index.js";
 import {
   History,
   type CompleteEvent,
   type HistoryEvent,
   type InvokeEvent,
   type Operation,
-  type Random,
 } from "../../history/index.js";
 
 interface Draft {

@@ -1,7 +1,8 @@
 // A history that is exponential for any search: from 0, indeterminate operations lead through
 // a random graph, each usable once, and then, all at once, more values are read than there is any
 // order for. No engine can say so without trying nearly all paths.
-import { createRandom, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type Operation } from "../../history/index.js";
 import { cas, failedCas, get, operations, put } from "./builders.js";
 
 export function exponentialHistory(size: number, seed = 1): readonly Operation[] {

@@ -1,7 +1,8 @@
 // Small random histories of a faulty system, for any model. Writes get lost, repeat, are undone, or
 // take effect despite a failure. Answers are stale or have a wrong field, and many outcomes are
 // unknown.
-import type { HistoryEvent, JsonValue, Random, Reading } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { HistoryEvent, JsonValue, Reading } from "../../history/index.js";
 import { canonical, fieldOf } from "../common/values.js";
 
 export const faultyModels = [

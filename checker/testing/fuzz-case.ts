@@ -1,6 +1,6 @@
 // One numbered case of the long fuzz: made, judged by everything, and described when something is
 // wrong.
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { bruteForce } from "./brute-force.js";
 import { compareEngines, type Compared } from "./compare-engines.js";
 import { fuzzHistory } from "./fuzz-history.js";

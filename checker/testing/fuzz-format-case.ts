@@ -1,8 +1,8 @@
 // One damaged file, read and judged: an error that names a place inside the file, or a verdict that
 // stands up. Throws otherwise.
 import { linearizable } from "../built-in.js";
+import { createRandom } from "../../common/index.js";
 import {
-  createRandom,
   formatEvent,
   historyFormats,
   MalformedHistory,

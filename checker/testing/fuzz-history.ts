@@ -5,7 +5,8 @@
 // Half of them are answered by a real register, at a moment inside each operation, and then damaged
 // in none to two places; so both verdicts are common and neither is obvious. The others are
 // answered at random.
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "./builders.js";
 import type { TinyHistory } from "./tiny-history.js";
 

@@ -1,5 +1,6 @@
 // One random history, judged while it grows and compared with a judge of each whole prefix.
-import { createRandom, History, operationsOf, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { History, operationsOf, type JsonValue, type Operation } from "../../history/index.js";
 import { decide } from "../decide.js";
 import { GrowingHistory } from "../linearizability/growing-history.js";
 import { resolveModel } from "../models/index.js";

@@ -2,7 +2,8 @@
 // order, and the same with an answer or two changed. Ties, long operations, indeterminate outcomes that
 // take effect late or never, small and large domains.
 import { registerHistory } from "../../bench/checker-histories.js";
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "./builders.js";
 
 export interface LargerHistory {

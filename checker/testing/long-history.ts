@@ -1,7 +1,8 @@
 // Long histories of one register as clients of a real one would have recorded them: every operation
 // takes effect at a moment inside its interval, written values are distinct, some outcomes are
 // unknown and some failed cas report nothing.
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 
 export interface LongHistoryShape {
   readonly operations: number;

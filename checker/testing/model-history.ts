@@ -1,6 +1,7 @@
 // Random histories of models that are not registers, made from a real order: strings, sets and
 // queues, with indeterminate outcomes.
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import { canonical } from "../common/values.js";
 import { operation } from "./builders.js";
 

@@ -1,6 +1,7 @@
 // Small recorded histories as files of every format, to be damaged by the fuzz of the readers: a
 // register (or one for each of two keys) asked by a few sequential clients, with indeterminate outcomes,
 // mismatches and faults; and a history of strings that are appended to.
+import type { Random } from "../../common/index.js";
 import {
   fieldOf,
   formatEdn,
@@ -8,7 +9,6 @@ import {
   operationsOf,
   type HistoryEvent,
   type JsonValue,
-  type Random,
 } from "../../history/index.js";
 
 export const fileFormats = [

@@ -1,14 +1,8 @@
 // Histories of a simulated key-value register, correct or with one deliberate bug, as a run would
 // record them: clients pinned to nodes, indeterminate outcomes whose effect comes late or never, long
 // stalls, values of small domains that go round and round.
-import {
-  createRandom,
-  type CompleteEvent,
-  type HistoryEvent,
-  type InvokeEvent,
-  type JsonValue,
-  type Random,
-} from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type CompleteEvent, type HistoryEvent, type InvokeEvent, type JsonValue } from "../../history/index.js";
 import { fieldOf } from "../common/values.js";
 
 /**

@@ -2,7 +2,8 @@
 // order is tried. Dense in what goes wrong when strings are split: ties, operations of no length,
 // indeterminate outcomes, failures, strings written twice, empty ones, puts in the middle, and strings
 // that begin with others or are made of them.
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "./builders.js";
 import type { TinyHistory } from "./tiny-history.js";
 

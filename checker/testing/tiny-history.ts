@@ -1,7 +1,8 @@
 // Tiny random histories of one register, dense in everything that goes wrong: ties, zero-length
 // operations, indeterminate outcomes, every shape of cas answer, duplicate values and writes back to the
 // initial value.
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "./builders.js";
 
 export interface TinyHistory {

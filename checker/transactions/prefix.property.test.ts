@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { createRandom, operationsOfTransactions, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { operationsOfTransactions, type Operation } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { isolation } from "../built-in.js";
 import { isolationLevels } from "../common/isolation.js";

@@ -2,7 +2,8 @@
 // brute force finds and none that was spoilt, and with every operation in the core it finds
 // inconsistent just what brute force does. The seed of a failure is in its message.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { tinyHistory } from "../testing/tiny-history.js";
 import { verifyCore, type CoreClaim } from "./verifier-core.js";

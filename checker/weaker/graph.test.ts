@@ -1,7 +1,7 @@
 // Cycles of a relation: against every walk on small random graphs, and what a large graph must not
 // cost the search.
 import { describe, expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { cycleIn, type Edge } from "./graph.js";
 
 const origin = -1;

@@ -1,7 +1,8 @@
 // The search for a sequentially consistent order against every order on small random histories,
 // given in any order; and what it must not try.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { registerModel } from "../models/register.js";
 import { actsOf, isSequential } from "../testing/brute-sessions.js";

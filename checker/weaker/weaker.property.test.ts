@@ -2,7 +2,8 @@
 // histories: what is said to hold holds together, what is said to fail fails, and the witness shows
 // it by itself. The seed of a failure is in its message.
 import { describe, expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { casRegister } from "../models/index.js";
 import { actsOf, holdTogether, isSequential, onlyActs } from "../testing/brute-sessions.js";
 import { operation } from "../testing/builders.js";

@@ -9,20 +9,21 @@ import {
   type Verdict,
 } from "../../checker/index.js";
 import { type StatusSample, type System } from "../../cluster/index.js";
+import { plural } from "../../common/index.js";
 import {
   brokenContractIn,
   fieldOf,
   History,
   notSent,
   operationsOf,
-  plural,
   ReasonTally,
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
 import type { SetupAdvice } from "../../plan/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
-import { brokenConnections, describeSuspect, isContinued, isRepeated, onlyReads } from "../../run/index.js";
+import { onlyReads } from "../../workloads/index.js";
+import { brokenConnections, describeSuspect, isContinued, isRepeated } from "../../run/index.js";
 
 export interface Finding {
   /** `wrong`: runs would misjudge the system. `risky`: they may. `missing`, `unused`: they would detect less. */

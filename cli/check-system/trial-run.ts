@@ -5,7 +5,8 @@ import { nodesOn, servingOf, unsupportedBySystem, type System } from "../../clus
 import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
-import { noFloors, readStoredHistory, UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { noFloors, readStoredHistory } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
 import { fittingWorkload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";

@@ -27,16 +27,8 @@ import {
   type CampaignWork,
   type Cell,
 } from "../../campaign/index.js";
-import {
-  exitCodes,
-  ModuleError,
-  onModuleError,
-  parseOption,
-  UsageError,
-  withCurrentKeys,
-  type ExitCode,
-} from "../../run/index.js";
-import { parseDuration } from "../../cluster/index.js";
+import { UsageError, parseDuration } from "../../common/index.js";
+import { exitCodes, ModuleError, onModuleError, parseOption, withCurrentKeys, type ExitCode } from "../../run/index.js";
 import {
   givenOptions,
   leftoverNotes,

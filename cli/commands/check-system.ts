@@ -2,7 +2,8 @@
 import type { Command } from "commander";
 import { trialRunOf, tryDescription } from "../check-system/trial-run.js";
 import type { Finding } from "../check-system/findings.js";
-import { exitCodeOf, UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { exitCodeOf } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { flagOf, requestFrom, settingsFrom, type RunFlags } from "../run-options.js";

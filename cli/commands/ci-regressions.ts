@@ -15,7 +15,8 @@ import {
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
-import { exitCodes, UsageError, type ExitCode } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption, durationOption, numberOption } from "../options.js";

@@ -2,7 +2,7 @@
 // simulated seeds until the budget ends.
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { messageOf } from "../../history/index.js";
+import { messageOf, UsageError } from "../../common/index.js";
 import {
   againOf,
   allowedUnknown,
@@ -22,7 +22,7 @@ import {
   type CheckResult,
   type Results,
 } from "../../campaign/index.js";
-import { exitCodes, makeResultsFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
+import { exitCodes, makeResultsFolder, silentObserver, writeJson, type ExitCode } from "../../run/index.js";
 import { buildOf, loadBuild } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";

@@ -1,8 +1,9 @@
 // minos clean: removes what runs with dead owners left behind, or with --older, old stored runs.
 import type { Command } from "commander";
 import { oldRuns, removeDeadLinks, removeRun } from "../../campaign/index.js";
-import { exitCodes, UsageError } from "../../run/index.js";
-import { privateFolders, type CleanReport, parseDuration } from "../../cluster/index.js";
+import { UsageError, parseDuration } from "../../common/index.js";
+import { exitCodes } from "../../run/index.js";
+import { privateFolders, type CleanReport } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
 import type { Session } from "../cli.js";
 import { assertResultsFolder, resultsOption } from "../options.js";

@@ -2,9 +2,9 @@
 import { join, relative } from "node:path";
 import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaign/index.js";
 import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/index.js";
-import { messageOf } from "../../history/index.js";
+import { messageOf, UsageError } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
-import { UsageError, withCurrentKeys, type ExitCode } from "../../run/index.js";
+import { withCurrentKeys, type ExitCode } from "../../run/index.js";
 import { optionsFrom, settingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { performMany, runOptionsOf, sessionOf } from "./campaign.js";

@@ -21,8 +21,8 @@ import {
   type TryRun,
 } from "../../campaign/index.js";
 import { givenOptions, huntsInSimulation, sourceOf } from "../../plan/index.js";
-import { parseOption, UsageError, type ExitCode } from "../../run/index.js";
-import { parseDuration } from "../../cluster/index.js";
+import { UsageError, parseDuration } from "../../common/index.js";
+import { parseOption, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { addClusterOptions, flagOf, optionsFrom, withEarlier } from "../run-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, resultsOption } from "../options.js";

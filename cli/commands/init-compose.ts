@@ -2,7 +2,8 @@
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { composeFileIn } from "../../docker/compose/index.js";
-import { isInstalledFor, packageInfo, quoted, throughNpx, UsageError } from "../../run/index.js";
+import { packageInfo, UsageError } from "../../common/index.js";
+import { isInstalledFor, quoted, throughNpx } from "../../run/index.js";
 
 interface Language {
   /** The file with the places to fill in. */

@@ -3,7 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import { writeRoles, type ComposeOptions } from "../../docker/compose/index.js";
-import { failureOf, isInstalledFor, makeFolder, packageInfo, quoted, throughNpx, UsageError } from "../../run/index.js";
+import { packageInfo, UsageError } from "../../common/index.js";
+import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { flagOf, withEarlier } from "../run-options.js";

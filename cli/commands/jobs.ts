@@ -12,7 +12,7 @@ import {
   type JobRequest,
 } from "../../campaign/index.js";
 import { givenOptions, huntsInSimulation, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
-import { UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
 import { programOf, type Session } from "../cli.js";
 import { optionsFrom } from "../run-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";

@@ -1,6 +1,7 @@
 // minos logs: streams the merged logs and faults of a stored run, on the runner's clock.
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
+import { UsageError, orUsageError, parseDuration } from "../../common/index.js";
 import {
   mergedLogs,
   operationTime,
@@ -8,13 +9,10 @@ import {
   readStoredVerdict,
   runWithHistoryAt,
   storedNodes,
-  UsageError,
-  orUsageError,
   type LogEntry,
   type LogQuery,
   type RunDirectory,
 } from "../../run/index.js";
-import { parseDuration } from "../../cluster/index.js";
 import { sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { durationOption } from "../options.js";

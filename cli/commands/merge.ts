@@ -14,9 +14,8 @@ import {
   summaryOfFolders,
   waitForJob,
 } from "../../campaign/index.js";
-import { UsageError, type ExitCode } from "../../run/index.js";
-import { formatDuration } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
+import { UsageError, formatDuration, messageOf } from "../../common/index.js";
+import { type ExitCode } from "../../run/index.js";
 import { printSummary } from "../batch-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";

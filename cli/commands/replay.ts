@@ -19,6 +19,7 @@ import {
   type ReplayFile,
   type StoredRepro,
 } from "../../campaign/index.js";
+import { UsageError } from "../../common/index.js";
 import {
   assertFaultsSupported,
   combineExitCodes,
@@ -26,7 +27,6 @@ import {
   exitCodes,
   quoted,
   readStoredHistory,
-  UsageError,
   type ExitCode,
   type Plan,
   type Run,

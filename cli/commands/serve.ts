@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { serveResults } from "../../campaign/index.js";
-import { UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
 import type { Session } from "../cli.js";
 import { numberOption, assertResultsFolder, resultsOption } from "../options.js";
 import { interruptible } from "../interrupt.js";

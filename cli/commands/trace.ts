@@ -1,9 +1,10 @@
 // minos trace: prints the messages, requests, writes, state changes and faults of a simulated run.
 // `minos replay --trace` has the same options.
 import type { Command } from "commander";
-import { runWithHistoryAt, readTrace, UsageError, type RunDirectory } from "../../run/index.js";
+import { UsageError, parseDuration } from "../../common/index.js";
+import { runWithHistoryAt, readTrace, type RunDirectory } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { type TraceEvent, parseDuration } from "../../cluster/index.js";
+import { type TraceEvent } from "../../cluster/index.js";
 import { filterTrace, traceText, type TraceFilter } from "../../reports/index.js";
 import type { Terminal } from "../terminal.js";
 

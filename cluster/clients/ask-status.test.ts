@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { inVirtualTime } from "../../test/testing/clock.js";
 import { askStatus, errorText, Readiness } from "./ask-status.js";
 import { DescriptionError } from "../cluster.js";
-import { withLimit } from "../common/limit.js";
+import { withLimit } from "../../common/index.js";
 import { nodeNames, type NodeName } from "../names.js";
 import type { NodeStatus, System } from "../system.js";
 

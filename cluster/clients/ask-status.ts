@@ -2,7 +2,7 @@
 // validates its answer and limits the wait.
 import { ReasonTally } from "../../history/index.js";
 import { DescriptionError, SystemFailed } from "../cluster.js";
-import { unlessAborted } from "../common/limit.js";
+import { unlessAborted } from "../../common/index.js";
 import type { Address, NodeName } from "../names.js";
 import type { NodeStatus, System } from "../system.js";
 

@@ -3,7 +3,7 @@ import * as v from "valibot";
 import type { JsonValue } from "../../history/index.js";
 import type { AdminActionSite } from "../admin-actions.js";
 import type { Cluster } from "../cluster.js";
-import { unlessAborted } from "../common/limit.js";
+import { unlessAborted } from "../../common/index.js";
 import type { System } from "../system.js";
 
 /** The data of one replica. It must come from the node's own copy, and never from its leader. */

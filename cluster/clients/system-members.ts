@@ -5,7 +5,7 @@ import { made, type Cluster } from "../cluster.js";
 import type { NodeEnd } from "../crashes.js";
 import { panicAsNotice, type ExpectedExits } from "../expected-exits.js";
 import { invokeClient } from "./invoke-client.js";
-import { unlessAborted, withLimit } from "../common/limit.js";
+import { unlessAborted, withLimit } from "../../common/index.js";
 import type { ChangeSite, Joined, MemberChange, MemberSite, RemovedNode } from "../membership.js";
 import type { NodeName } from "../names.js";
 import type { Members, Standing } from "../parts.js";

@@ -5,7 +5,8 @@ import { existsSync } from "node:fs";
 import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { ClusterError, findProgram, hasCapability, scriptText, type Launch, type System } from "../index.js";
+import { scriptText } from "../../common/index.js";
+import { ClusterError, findProgram, hasCapability, type Launch, type System } from "../index.js";
 import { filesOf, sharedMemory, viewSteps } from "./view.js";
 
 export interface Confinement {

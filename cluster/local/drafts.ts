@@ -1,7 +1,8 @@
 // Minos writes a draft and renames it. A kill between the two steps leaves the draft behind.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { fateOfProcess, messageOf, namesIn, startTimeOf, writerOfDraft, type CleanReport } from "../index.js";
+import { messageOf, writerOfDraft } from "../../common/index.js";
+import { fateOfProcess, namesIn, startTimeOf, type CleanReport } from "../index.js";
 
 /** Removes the drafts of dead processes below a folder. It enters no link and no node's data. */
 export function removeDeadDrafts(folder: string): CleanReport {

@@ -6,12 +6,12 @@ import { rmdir, symlink, unlink } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { PassThrough } from "node:stream";
 import { promisify } from "node:util";
+import { messageOf } from "../../common/index.js";
 import {
   findProgram,
   hasCapability,
   diskHolderCommand,
   LoopDisk,
-  messageOf,
   whyNoDiskHolder,
   type CutResult,
   type LoopDiskOptions,

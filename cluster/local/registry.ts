@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
+import { draftOf, writeAtomically, orElse } from "../../common/index.js";
 import {
   currentOwner,
   formatOwner,
@@ -15,9 +16,6 @@ import {
   operatingSystem,
   ownerSchema,
   readText,
-  draftOf,
-  writeAtomically,
-  orElse,
   type ProcessTable,
 } from "../index.js";
 import { markedEnvironment, markOf, takeCensus, withDescendants } from "./marks.js";

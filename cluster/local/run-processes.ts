@@ -1,7 +1,8 @@
 // Finds and ends all processes of a run, also those that have left their group or their parent.
 import type { ChildProcess } from "node:child_process";
 import { setTimeout as elapse } from "node:timers/promises";
-import { messageOf, operatingSystem, sendSignal, type OperatingSystem } from "../index.js";
+import { messageOf } from "../../common/index.js";
+import { operatingSystem, sendSignal, type OperatingSystem } from "../index.js";
 import { RunRegistration, survivorsOf, type ChildRecord, type RunRecord } from "./registry.js";
 
 const goneWithinMs = 5_000;

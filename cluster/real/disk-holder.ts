@@ -1,5 +1,5 @@
 // Starts `cluster/scripts/disk-holder.pl`, the program that holds one node's disk.
-import { scriptText } from "../common/script-text.js";
+import { scriptText } from "../../common/index.js";
 import type { PowerCut } from "../parts.js";
 import { findProgram } from "./programs.js";
 

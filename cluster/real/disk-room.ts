@@ -1,6 +1,6 @@
 // A disk that no fault has filled is the machine's failure, and not that of its nodes.
 import { statfsSync } from "node:fs";
-import { orElse } from "../common/or-else.js";
+import { orElse } from "../../common/index.js";
 
 /** Not zero, because a node that ends frees a few blocks and files. */
 const fullBelowBytes = 1024 * 1024;

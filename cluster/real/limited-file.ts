@@ -1,6 +1,6 @@
 // A file that grows while a node runs. Neither a full disk nor a node in a loop may end the run.
 import { appendFileSync, closeSync, openSync } from "node:fs";
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 
 export class LimitedFile {
   /** How much has been appended. */

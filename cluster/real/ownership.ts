@@ -1,7 +1,7 @@
 // Identifies the owner of a run, so that another process can check whether it is alive. Pids are
 // reused, so an owner also has a start time and a boot id. Nothing is removed unless its owner is certainly dead.
 import * as v from "valibot";
-import { pidNamespaceOf, placeOfProcess } from "../../history/index.js";
+import { pidNamespaceOf, placeOfProcess } from "../../common/index.js";
 import { operatingSystem, readText } from "./os/index.js";
 
 export const ownerSchema = v.object({

@@ -8,7 +8,7 @@ import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs
 import { homedir, hostname, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { isMainThread } from "node:worker_threads";
-import { messageOf, placeOfProcess } from "../../history/index.js";
+import { messageOf, placeOfProcess } from "../../common/index.js";
 import { ClusterError } from "../cluster.js";
 import { fateOfProcess, startTimeOf, type CleanReport } from "./ownership.js";
 import { namesIn, operatingSystem } from "./os/index.js";

@@ -1,8 +1,7 @@
 // What clusters of processes and of containers share: boot, teardown, links and expected exits.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { messageOf } from "../../history/index.js";
-import { allOrFirstError } from "../common/all-or-first-error.js";
+import { messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
 import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
@@ -13,7 +12,6 @@ import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage
 import { ExpectedExits } from "../expected-exits.js";
 import { blameInterceptor } from "./interceptor/program.js";
 import { RealInterceptors } from "./interceptor/real-interceptors.js";
-import { withLimit } from "../common/limit.js";
 import type { LinkProxies, Recreated, RealNode } from "./real-node.js";
 import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
@@ -26,7 +24,6 @@ import { SystemMembers } from "../clients/system-members.js";
 import type { Launch, NodeContext, NodeStatus } from "../system.js";
 import { nodeContext, type Addresses } from "./topology.js";
 import { RealVersions } from "./real-versions.js";
-import { UsageError } from "../usage-error.js";
 
 /** The time limit of every method except `boot`. */
 const callLimitMs = 10_000;

@@ -1,11 +1,8 @@
 // Knows which version each real node is to run, and which versions it was seen to run.
 import type { Checker } from "../../checker/index.js";
-import { messageOf } from "../../history/index.js";
-import { allOrFirstError } from "../common/all-or-first-error.js";
+import { messageOf, allOrFirstError, unlessAborted, withLimit, UsageError } from "../../common/index.js";
 import { made, SystemFailed, type Cluster, type ClusterEvent, type ClusterOptions } from "../cluster.js";
-import { unlessAborted, withLimit } from "../common/limit.js";
 import type { NodeName } from "../names.js";
-import { UsageError } from "../usage-error.js";
 import { upgradeStepsOf, type UpgradeStep, type Versions } from "../upgrades/contract.js";
 import { resultOfUpgrade } from "../upgrades/result.js";
 

@@ -1,9 +1,9 @@
 // Polls the status of every node, and writes it to `nodes/<n>/status.jsonl`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { masked, messageOf } from "../../history/index.js";
+import { messageOf, withLimit } from "../../common/index.js";
+import { masked } from "../../history/index.js";
 import type { Cluster } from "../cluster.js";
-import { withLimit } from "../common/limit.js";
 import { LimitedFile } from "./limited-file.js";
 import type { NodeName } from "../names.js";
 import type { GroupStatus, NodeStatus } from "../system.js";

@@ -12,7 +12,8 @@ import {
   type RequestRepeat,
   type InvocationEvents,
 } from "../index.js";
-import { brokenContract, outcomes, type Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import { brokenContract, outcomes } from "../../history/index.js";
 import type { SimulatedNode } from "./node.js";
 import { Machine } from "./machine.js";
 import type { EventQueue } from "./queue.js";

@@ -4,7 +4,7 @@
 // In some worlds the system's real storage code takes each batch, and writes it to simulated files.
 // Each start must then find exactly what that code had called durable, or one batch more.
 import type { DamagedFile, DeterministicSystem, DiskFault, DiskFile, NodeOutput } from "../index.js";
-import { messageOf, type Random } from "../../history/index.js";
+import { messageOf, type Random } from "../../common/index.js";
 import { SimulatedFiles } from "./files.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";

@@ -1,7 +1,7 @@
 // A folder of files in virtual time, for a system that brings its real storage code. Writes may be
 // short, syncs take time and may fail, and a crash may come between any two of them.
 import { MemoryFiles, type Files, type SlowCall } from "../index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { WorldSettings } from "./settings.js";
 
 /** What the disk below the files decides. */

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { Machine } from "./machine.js";
 
 const ask = () => [Date.now(), new Date().getTime(), performance.now(), process.hrtime.bigint(), Math.random()];

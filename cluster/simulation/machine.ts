@@ -2,7 +2,7 @@
 // `Date`, `performance.now`, `process.hrtime.bigint` and `Math.random` are virtual. So a system that
 // uses them sees clock faults, and its runs can be repeated.
 import type { ClockReading, ClockTrouble } from "../index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { EventQueue } from "./queue.js";
 
 /** The true time of day at which each world begins: 2020-01-01. */

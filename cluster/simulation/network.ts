@@ -4,7 +4,7 @@
 //
 // Nothing is encoded, so each frame and message counts as a fixed number of bytes.
 import type { CutMode, DeterministicLinks, LinkShape } from "../index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { firstPauseNs, longestPauseNs, defaultRules, Link, type Connection, type Frame } from "./link.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";

@@ -1,7 +1,7 @@
 // One node's process and disk, with its turns, ticks, pauses and crashes. Inputs that arrive during
 // a turn are handled in the next one.
 import type { DeterministicNode, DeterministicSystem, NodeInput, NodeName, NodeOutput } from "../index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { SimulatedDisk, type CrashOutcome } from "./disk.js";
 import { Machine } from "./machine.js";
 import type { EventQueue } from "./queue.js";

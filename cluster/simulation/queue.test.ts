@@ -1,7 +1,7 @@
 // Shows that virtual time goes forward only, in order, and that equal times keep the order of
 // planning.
 import { expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { EventQueue } from "./queue.js";
 
 function drain(queue: EventQueue): void {

@@ -1,6 +1,7 @@
 // The settings of a world. Each seed draws different links, disks and clocks (swarm testing). Each
 // setting can be pinned.
-import { createRandom, type JsonValue } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue } from "../../history/index.js";
 
 /** Times in nanoseconds unless the name says otherwise; chances between 0 and 1. */
 export type WorldSettings = Readonly<ReturnType<typeof drawAll>>;

@@ -16,7 +16,7 @@ import {
   type NodeOutput,
   type ProcessObservation,
 } from "../index.js";
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
 import { ClientConnections, SimulatedClient } from "./clients.js";
 import { DiskFailed, DiskRefused } from "./disk.js";
 import { Invariants, type InvariantViolation } from "./invariants.js";

@@ -1,5 +1,5 @@
 // Waiting for a condition in tests, in place of sleeping and hoping.
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 
 export interface UntilOptions {
   /** Default 30000. */

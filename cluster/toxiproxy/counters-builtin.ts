@@ -1,5 +1,6 @@
 // Byte counts of the built-in server, which counts them itself.
-import { getJson, withLimit } from "../index.js";
+import { withLimit } from "../../common/index.js";
+import { getJson } from "../index.js";
 import { linksIn, proxiesOf, type CounterSource, type MeshView } from "./counter-source.js";
 import { noCounts, type CountersReport, type ProxyCounters } from "./server/counters.js";
 import type { Link, LinkCounters } from "./types.js";

@@ -2,7 +2,7 @@
 // names, loses error texts and does not track toxics, so this file makes up for it. A request
 // cannot be aborted; after a time-out, its answer is ignored.
 import { Proxy, Toxic, Toxiproxy } from "toxiproxy-node-client";
-import { within } from "../index.js";
+import { within } from "../../common/index.js";
 import { messageOf } from "./message-of.js";
 import { formatAddress, parseAddress } from "./server/address.js";
 import { sameAttributes, type DesiredProxy, type DesiredToxic } from "./desired.js";

@@ -1,9 +1,8 @@
 // What a rolling upgrade needs of a system, and of a cluster (docs/upgrades.md).
 import type { Checker } from "../../checker/index.js";
-import { messageOf } from "../../history/index.js";
+import { messageOf, UsageError } from "../../common/index.js";
 import type { Address, NodeName } from "../names.js";
 import type { System } from "../system.js";
-import { UsageError } from "../usage-error.js";
 
 export const isOlder = (one: string, other: string): boolean => one.localeCompare(other, "en", { numeric: true }) < 0;
 

@@ -1,7 +1,8 @@
 // Fills the private copies of bind mounts. A container does it, because only its root can read and keep all owners.
 // The copies are volumes with the run's labels, so they are removed like all others.
 import { join } from "node:path";
-import { ClusterError, made, scriptText } from "../../cluster/index.js";
+import { scriptText } from "../../common/index.js";
+import { ClusterError, made } from "../../cluster/index.js";
 import { ask, imageLabelsOf, Images, labelsOf, readEngine, type RunInEngine } from "../index.js";
 import { maxCopy, statsOf } from "./file/host-paths.js";
 import { literal, mapValues, type Model, type Mount } from "./file/model.js";

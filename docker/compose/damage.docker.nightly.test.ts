@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { systemNamed } from "../../plan/systems.js";
-import { withStore } from "../../run/real/testing/disk-cases.js";
+import { withStore } from "../../run/execute/real/testing/disk-cases.js";
 import { ComposeCluster } from "./cluster.js";
 import { readProject } from "./file/project.js";
 import { describeWithCompose, writeProject } from "./testing/tiny-project.js";

@@ -2,7 +2,7 @@
 // which may be longer than a whole fault.
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
-import { unlessAborted } from "../../cluster/index.js";
+import { unlessAborted } from "../../common/index.js";
 import { startInside } from "../index.js";
 
 const maxQuotedCharacters = 200;

@@ -3,16 +3,12 @@ import { basename, dirname, join, relative } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
+import { allOrFirstError, messageOf, unlessAborted, within, withLimit } from "../../common/index.js";
 import {
-  allOrFirstError,
   assertionsInside,
   ClusterError,
   listeningSockets,
-  messageOf,
   type SystemFailed,
-  unlessAborted,
-  within,
-  withLimit,
   type LoopDisk,
   type RealNode,
 } from "../../cluster/index.js";

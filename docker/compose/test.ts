@@ -1,14 +1,12 @@
 // Joins a compose file and a client into the system and the backend of a test.
 import { isDeepStrictEqual } from "node:util";
+import { either, unknownName, UsageError } from "../../common/index.js";
 import {
-  either,
   hideCommand,
   hideSetting,
   needsLeader,
   nodeName,
   thresholdsIn,
-  unknownName,
-  UsageError,
   type Backend,
   type NodeName,
   type System,

@@ -1,5 +1,6 @@
 // Gives the nodes of a compose file another image. Their volumes and addresses stay.
-import { ClusterError, made, RealVersions, UsageError, type NodeName, type System } from "../../cluster/index.js";
+import { UsageError } from "../../common/index.js";
+import { ClusterError, made, RealVersions, type NodeName, type System } from "../../cluster/index.js";
 import { ask, inspect, type Images } from "../index.js";
 import { mapValues, without, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";

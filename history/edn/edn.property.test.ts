@@ -2,7 +2,7 @@
 // has. Failures print seed and path.
 import fc from "fast-check";
 import { test } from "vitest";
-import { createRandom } from "../random.js";
+import { createRandom } from "../../common/index.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Operation } from "../operation.js";
 import { operationsOf } from "../operations.js";

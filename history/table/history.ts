@@ -1,6 +1,6 @@
 // A history in about 90 bytes for each operation; as objects it takes 600. It makes operations and
 // events on demand, and gives single fields without making anything.
-import { countWhile } from "../count-while.js";
+import { countWhile } from "../../common/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, Phase } from "../event.js";
 import { outcomes, type JsonValue, type Operation, type Outcome, type TimeNs } from "../operation.js";
 import { operationsOf } from "../operations.js";

@@ -15,7 +15,8 @@ import {
 } from "../../campaign/index.js";
 import { allowingCode, readPlanFields } from "../../plan/index.js";
 import { asTyped, exitCodes, quoted } from "../../run/index.js";
-import { scratchFolder, parseDuration } from "../../cluster/index.js";
+import { parseDuration } from "../../common/index.js";
+import { scratchFolder } from "../../cluster/index.js";
 import { attachmentLines, type RunAttachment } from "./attach.js";
 
 /** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */

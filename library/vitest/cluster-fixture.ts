@@ -1,13 +1,13 @@
 // A cluster that a test controls, with recording clients, confirmed kills and a report on failure.
 import { rmSync } from "node:fs";
 import { rebuildReport, type PlanFields } from "../../campaign/index.js";
+import { UsageError, createRandom, type Random } from "../../common/index.js";
 import {
   createRunDirectory,
   describeEnvironment,
   historyHeader,
   runIdOf,
   storeVerdict,
-  UsageError,
   writeJson,
   type Plan,
 } from "../../run/index.js";
@@ -22,7 +22,7 @@ import {
   type ClusterEvent,
   type NodeName,
 } from "../../cluster/index.js";
-import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../../history/index.js";
+import { FileSink, Recorder, systemClock, type HistoryEvent } from "../../history/index.js";
 import { TestClient } from "./test-client.js";
 
 export interface ClusterFixture {

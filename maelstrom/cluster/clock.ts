@@ -1,5 +1,6 @@
 // The time of a cluster of programs. Nothing between the nodes reads another clock.
-import { systemClock, type Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import { systemClock } from "../../history/index.js";
 
 export interface Clock {
   /** Only differences are meaningful. */

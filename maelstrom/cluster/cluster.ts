@@ -17,7 +17,7 @@ import {
   type Processes,
   type TeardownReport,
 } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import type { FaultHost, ExecutorRun } from "../../nemesis/index.js";
 import { programChecker } from "../checkers/checkers.js";
 import { ProgramHost, type ProgramsInside } from "../rough/fault-host.js";

@@ -10,7 +10,7 @@ import {
   type PacketCounts,
   type SendFate,
 } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { Clock } from "./clock.js";
 import type { ProgramSettings } from "./settings.js";
 

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { mkdirSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
+import { messageOf } from "../../common/index.js";
 import {
   ClusterError,
   LimitedFile,
@@ -12,7 +13,6 @@ import {
   LogFollower,
   LogTimes,
   logTimesFile,
-  messageOf,
   operatingSystem,
   sendSignal,
   steadyUnixMs,

@@ -1,7 +1,7 @@
 // The router carries lines unchanged, faults affect them, and each mistake gets its sentence.
 import { expect, test, vi } from "vitest";
 import { nodeName } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { programWorkloads } from "../workloads/registry.js";
 import { acknowledged } from "./calls.js";
 import { RealClock } from "./clock.js";

@@ -1,6 +1,6 @@
 // Reads each line that a node writes, and carries it to a node, a service or a client.
 import type { NodeName, SendFate } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { Traffic } from "../rough/traffic.js";
 import { Caller } from "./callers.js";
 import type { Clock } from "./clock.js";

@@ -1,6 +1,6 @@
 // Each service shows the anomalies that its name allows, and no others.
 import { expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import type { Body } from "./protocol.js";
 import { createServices } from "./services.js";
 

@@ -1,6 +1,7 @@
 // The services that nodes can use: three key-value stores and a source of timestamps. Each shows the
 // anomalies that its name allows. Source: doc/services.md of Maelstrom.
-import type { JsonValue, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue } from "../../history/index.js";
 import { errorCodes, exactText, exactValue, identityOf, type Body, type ErrorName } from "./protocol.js";
 
 /** Answers the request of one node. */

@@ -1,6 +1,6 @@
 // Skimming may give up on any line, but it must never differ from parsing.
 import { expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { cases } from "../../test/testing/cases.js";
 import type { Message } from "./protocol.js";
 import { skimMessage } from "./skim.js";

@@ -1,7 +1,7 @@
 // Programs as processes, on the real clock.
 import { join, resolve } from "node:path";
 import type { CapabilityName, ClusterOptions, Processes } from "../../cluster/index.js";
-import { writeAtomically } from "../../history/index.js";
+import { writeAtomically } from "../../common/index.js";
 import { RunProcesses } from "../../cluster/local/index.js";
 import { RealClock } from "./clock.js";
 import { ProgramCluster, type Program } from "./cluster.js";

@@ -1,5 +1,5 @@
 // One incarnation of a program, from its start to its exit or its kill.
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { Modules } from "./code/modules.js";
 import type { GuestProgram } from "./code/program.js";
 import type { GuestDisk } from "./files/disk.js";

@@ -1,5 +1,5 @@
 // Virtual time for programs. All promises continue after each event, before time moves on.
-import { splitMix, type Random } from "../../history/index.js";
+import { splitMix, type Random } from "../../common/index.js";
 import { EventQueue } from "../../cluster/simulation/index.js";
 import type { Clock } from "../cluster/clock.js";
 import { drain } from "../guest/index.js";

@@ -14,7 +14,7 @@ import {
   type Runtime,
   type StatusSample,
 } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { roughOptions } from "../../nemesis/index.js";
 import { quoted } from "../../run/index.js";
 import { createSimulatedDriver, type DrivenClient } from "../../cluster/simulation/index.js";

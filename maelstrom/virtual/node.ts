@@ -1,6 +1,6 @@
 // One node in virtual time: a guest between two pipes. Its disk and its log outlive a kill.
 import { ClusterError, type ProcessObservation } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "../cluster/node.js";
 import { shortened } from "../cluster/protocol.js";
 import { startGuest, type Guest, type GuestDisk, type GuestEnd, type GuestProgram } from "../guest/index.js";

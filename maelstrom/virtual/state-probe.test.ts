@@ -1,7 +1,7 @@
 // Which files show that a program claims to survive a kill.
 import { expect, test } from "vitest";
 import { EventQueue } from "../../cluster/simulation/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { guestProgramOf, startGuest } from "../guest/index.js";
 import { twoDisks, writeProgram } from "../guest/testing/host.js";
 import { StateProbe } from "./state-probe.js";

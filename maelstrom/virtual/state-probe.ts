@@ -5,7 +5,7 @@
 // reads bytes from it that the node could not have made anew, and then sends other messages than on an empty disk.
 import { basename, relative } from "node:path";
 import { EventQueue } from "../../cluster/simulation/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { startGuest, type GuestDisk, type GuestProgram } from "../guest/index.js";
 
 type Files = ReadonlyMap<string, Buffer>;

@@ -1,7 +1,8 @@
 // Logs with offsets: clients send messages, poll them, and commit how far they have come.
 import { anyAnswer, getOrCreate, type Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
-import type { JsonValue, Operation, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import { nearest, offsetLog, precedes, type Generator, type Task, type TaskSource } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { programWorkload, retireAfter } from "./load.js";

@@ -1,6 +1,7 @@
 // Registers that clients read, write and compare-and-set.
 import { linearizable } from "../../checker/index.js";
-import { fieldOf, type JsonValue, type Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import { fieldOf, type JsonValue } from "../../history/index.js";
 import { once, wholeNumber, type Task, type TaskSource } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { programWorkload } from "./load.js";

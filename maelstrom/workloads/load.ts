@@ -1,7 +1,7 @@
 // What Maelstrom's workloads share. Their keys and values are those that its programs expect.
 import type { Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import {
   burstOption,
   finalReads,

@@ -1,7 +1,7 @@
 // Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
 // https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
 import { anyAnswer } from "../../checker/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { once, type Task } from "../../workloads/index.js";
 import { programCheckers } from "../checkers/checkers.js";
 import { calls } from "../cluster/calls.js";

@@ -1,6 +1,7 @@
 // Transactions over lists or registers, with whole numbers as keys.
 import { isolation } from "../../checker/index.js";
-import type { Random, TransactionModel } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { TransactionModel } from "../../history/index.js";
 import { limitsOfTransactions, stepOptions, Transactions, type Beginning, type Task } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { atOnce, inTurn, programWorkload, retireAfter, type ProgramLoad } from "./load.js";

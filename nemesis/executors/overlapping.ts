@@ -3,7 +3,8 @@
 // It uses the actions of the confirming executor, but not its fixed schedule or its confirmations. Those keep
 // faults apart, and need a part of a second to see one. Overlapping faults may last a millisecond.
 import { ClusterError, type NodeName } from "../../cluster/index.js";
-import { messageOf, type FaultStage, type JsonValue } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
+import { type FaultStage, type JsonValue } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { Planner } from "./planner.js";
 import { confirm, type Polling } from "../faults/confirm.js";

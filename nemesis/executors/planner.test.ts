@@ -1,7 +1,7 @@
 // Tests which links each shape cuts, how targets resolve, and when a fault is skipped.
 import { describe, expect, test } from "vitest";
 import { linkName, nodeNames, type DirectedLink, type LinkShape, type NodeName } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { planFault } from "../testing/schedule-limits.js";
 import { provedDelayMs, confirmDelayed } from "../faults/latency.js";
 import type { Fault, PartitionShape, Target } from "../faults/index.js";

@@ -1,5 +1,5 @@
 // Turns a fault into an action on concrete targets, given the cluster's current state. Pure.
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { isStep } from "../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";

@@ -1,5 +1,6 @@
 // Asks the system for one of its admin actions, such as a compaction. Its description confirms it.
-import { allOrFirstError, needsLeader, partOf, type NodeName } from "../../cluster/index.js";
+import { allOrFirstError } from "../../common/index.js";
+import { needsLeader, partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";

@@ -1,7 +1,7 @@
 // A kill or a partition in the middle of a membership change. A fixed schedule cannot place it there,
 // because a plan cannot know when a change begins, or which nodes stay.
 import type { Cluster, GroupLayout, NodeName } from "../../cluster/index.js";
-import { messageOf, type Random } from "../../history/index.js";
+import { messageOf, type Random } from "../../common/index.js";
 import type { FaultAction } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { nodeName, type ClockReading, type ClockTolerance, type Cluster } from "../../cluster/index.js";
-import { createRandom, type JsonValue } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue } from "../../history/index.js";
 import { parseBuiltIn, planFault } from "../testing/schedule-limits.js";
 import type { Baseline } from "./actions.js";
 import type { NodeControl } from "./node-control.js";

@@ -7,7 +7,8 @@ import {
   type InterceptorOrder,
   type NodeName,
 } from "../../cluster/index.js";
-import { createRandom, type JsonValue } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue } from "../../history/index.js";
 import type { FaultRecord } from "../executors/contract.js";
 import { createExecutor } from "../executors/confirming.js";
 import type { Pace } from "../executors/pace.js";

@@ -1,6 +1,7 @@
 // Injects a fault into a node just before it changes a file or writes a log line. Its interceptor confirms the point.
 import * as v from "valibot";
-import { allOrFirstError, callErrors, partOf, pointCalls } from "../../cluster/index.js";
+import { allOrFirstError } from "../../common/index.js";
+import { callErrors, partOf, pointCalls } from "../../cluster/index.js";
 import type { CutResult, NodeName, Point } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";

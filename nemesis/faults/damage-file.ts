@@ -1,7 +1,7 @@
 // Damages a file of a stopped node, and starts the node on it (docs/durability.md).
 import * as v from "valibot";
-import { allOrFirstError, partOf, type Cluster, type NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import { allOrFirstError, type Random } from "../../common/index.js";
+import { partOf, type Cluster, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Damage } from "./damage/damager.js";
 import type { NodeControl } from "./node-control.js";

@@ -2,7 +2,7 @@
 // title in the report follow from this.
 import * as v from "valibot";
 import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { PlannedFault } from "./planning.js";
 import { resolveTarget } from "./targets.js";
@@ -54,7 +54,7 @@ export const minStepMs = 200;
 /** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
 
-/** The ids of what only a fault can test. run/not-tested/ describes them, and decides whether a fault has. */
+/** The ids of what only a fault can test. run/judge/not-tested/ describes them, and decides whether a fault has. */
 export type TestedByFault =
   | "recovery-from-disk"
   | "missing-fsyncs"

@@ -1,6 +1,7 @@
 // Kills a node at the moment when the leader has finished an admin action, so the node may be in its last steps.
 // The writes rest meanwhile, because a later write can repair what the action has left on the disk.
-import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
+import { allOrFirstError } from "../../common/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault } from "./planning.js";

@@ -1,6 +1,7 @@
 // Kills nodes again while they recover. Unlike `crash-loop`, it does not wait until they are ready.
 import * as v from "valibot";
-import { allOrFirstError, type NodeName, type NodeStatus } from "../../cluster/index.js";
+import { allOrFirstError } from "../../common/index.js";
+import { type NodeName, type NodeStatus } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";

@@ -1,6 +1,6 @@
 // Faults for a system that has no leader, such as Galera.
 import type { GroupLayout } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { Fault } from "./index.js";
 import { needsLeader, shapeLinks } from "./partition-shapes.js";
 import { castRoles, namesOf, played, roleOf } from "./roles.js";

@@ -1,7 +1,8 @@
 // Makes a running node catch up from a snapshot, while its clients stay connected.
 // Many systems keep a long log in memory, whatever their thresholds say. They forget it when they restart.
 import * as v from "valibot";
-import { allOrFirstError, partOf, type NodeName } from "../../cluster/index.js";
+import { allOrFirstError } from "../../common/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { linksAround, planLinkFault } from "./planning.js";
 import { unlessThreeMembers } from "./view.js";

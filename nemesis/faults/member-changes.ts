@@ -4,7 +4,7 @@
 // asked for until it is acknowledged, and only then undone. The pending steps of a fault stay on a list, which
 // the final heal works off.
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 import type { Changing } from "./view.js";
 import { observationOfAll, type Observation } from "./confirmation.js";
 

@@ -1,7 +1,7 @@
 // Plans of changes keep a group alive, and only the members' own lists confirm a change.
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName, type Members, type RemovedNode } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { MemberChanges, seeChange } from "./member-changes.js";
 import { whyNotHarmed, withClaims } from "./planning.js";
 import { limitsOf, problemsOf } from "../testing/schedule-limits.js";

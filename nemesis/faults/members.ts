@@ -1,6 +1,6 @@
 // Faults that change the members of a group, and undo that at their end. The nodes' lists of members confirm both.
 import type { CapabilityName, Cluster, NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { NodeControl } from "./node-control.js";

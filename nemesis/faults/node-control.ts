@@ -1,6 +1,7 @@
 // What faults do to nodes in several calls: stop and wait, and restart.
 import { partOf, type Cluster, type NodeName, type NodeStatus, type System } from "../../cluster/index.js";
-import { messageOf, type JsonValue } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
+import { type JsonValue } from "../../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import { confirm, type Polling } from "./confirm.js";
 import type { ExecutorLimits } from "../executors/contract.js";

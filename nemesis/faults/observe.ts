@@ -1,6 +1,6 @@
 // Samples targets. Reads take time, so a sample records when they began and ended. Code that
 // measures an interval must use the end that weakens its claim.
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 import {
   linkName,
   partOf,

@@ -2,7 +2,8 @@
 // parser, draws, executor and report.
 import * as v from "valibot";
 import type { Cluster, NodeName } from "../../cluster/index.js";
-import { fieldOf, messageOf, type JsonValue } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
+import { fieldOf, type JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";

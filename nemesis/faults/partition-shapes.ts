@@ -1,6 +1,6 @@
 // Partition shapes: which directed links each one cuts. Pure.
 import { nodeName, type DirectedLink, type NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { linksAmong, linksBetween, majoritySize, uniqueLinks } from "./view.js";
 import { linksAround, linksFrom } from "./planning.js";
 

@@ -1,7 +1,7 @@
 // Links that are cut, in a shape and a mode. Byte counts and refused connections confirm it.
 import * as v from "valibot";
 import { linkName, nodeNamePattern, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { Sample } from "./observe.js";
 import { planLinkFault, type PlannedFault } from "./planning.js";
 import { resolveGroup, resolveLeader } from "./targets.js";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import type { NodeControl } from "./node-control.js";
 import { peersOf, startUpToDateLast } from "./peers.js";
 import type { ClusterView } from "./view.js";

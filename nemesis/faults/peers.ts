@@ -1,7 +1,7 @@
 // A group hides what one member has lost. A fault with `behind_ms` kills the others around its
 // injection, so that the group must rely on the target node.
-import { allOrFirstError, type Cluster, type NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import { allOrFirstError, type Random } from "../../common/index.js";
+import { type Cluster, type NodeName } from "../../cluster/index.js";
 import type { NodeControl } from "./node-control.js";
 import { majoritySize, tiersOf, type ClusterView } from "./view.js";
 

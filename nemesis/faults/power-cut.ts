@@ -1,13 +1,6 @@
 // Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
-import {
-  allOrFirstError,
-  partOf,
-  unsyncedFates,
-  type CutResult,
-  type NodeName,
-  type PowerCut,
-} from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import { allOrFirstError, type Random } from "../../common/index.js";
+import { partOf, unsyncedFates, type CutResult, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
 import { confirmAll, confirmNodes, confirmGathered, type Confirmation } from "./confirmation.js";

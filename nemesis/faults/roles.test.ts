@@ -1,7 +1,7 @@
 // Tests how roles are parsed, assigned to nodes and replaced in faults.
 import { describe, expect, test } from "vitest";
 import { nodeName, nodeNames } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import type { Fault } from "./index.js";
 import { castRoles, groupOfRoles, played, roleName, roleOf, groupsDisturbed } from "./roles.js";
 

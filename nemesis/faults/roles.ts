@@ -1,7 +1,7 @@
 // Roles name the members of a group in a sequence of faults. Role 1 is the leader when the sequence
 // begins; the others are drawn. A role means the same node for the whole series.
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { Fault } from "./index.js";
 
 export interface Role {

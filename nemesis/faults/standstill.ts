@@ -1,5 +1,6 @@
 // Faults in which a part of a node stands still while the rest of it runs on. The node never notices that it was away.
-import { allOrFirstError, partOf, type NodeName, type Point } from "../../cluster/index.js";
+import { allOrFirstError } from "../../common/index.js";
+import { partOf, type NodeName, type Point } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { confirmGathered } from "./confirmation.js";

@@ -1,6 +1,6 @@
 // Resolves a target to nodes when its fault starts.
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import type { Target } from "./fields.js";
 import { majoritySize, type ClusterView } from "./view.js";
 

@@ -2,7 +2,7 @@
 // fault from being confirmed, nor hide one that failed.
 import { expect, test } from "vitest";
 import { linkName, nodeName, nodeNames, type LinkObservation } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import type { Action } from "./actions.js";
 import { delaying } from "./latency.js";
 import { planFault } from "../testing/schedule-limits.js";

@@ -1,6 +1,6 @@
 // Replaces nodes with another version. The running node confirms its version.
-import { allOrFirstError, partOf, type NodeName, type Versions } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
+import { allOrFirstError, messageOf } from "../../common/index.js";
+import { partOf, type NodeName, type Versions } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
 import { notYet, confirmGathered, type Observation, type Confirmation } from "./confirmation.js";

@@ -1,6 +1,6 @@
 // Draws faults and quiet times in turn, as Maelstrom does. A program's clients wait seconds for an
 // answer, so the presets would fit no fault into a short run.
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
 import { parseListed, type Nemesis } from "./nemesis.js";
 
 const oneNode = { by: "random", count: 1 };

@@ -1,6 +1,7 @@
 // A nemesis decides which faults a run gets, and when. An executor carries its schedule out.
 import { nodeNames } from "../../cluster/index.js";
-import { messageOf, type JsonValue } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
+import { type JsonValue } from "../../history/index.js";
 import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
 import type { Fault, FaultDefinition } from "../faults/index.js";
 import { parseFaults } from "../parse.js";

@@ -14,7 +14,7 @@ import {
   type DirectedLink,
   type Links,
 } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { parseBuiltIn, problemsOf, systemWith } from "./schedule-limits.js";

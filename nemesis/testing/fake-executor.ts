@@ -1,6 +1,6 @@
 // Sets up the executor on a fake cluster in virtual time, with sample faults.
 import { nodeNames, type NodeName, type SystemTiming } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { builtInKinds, type Fault } from "../faults/index.js";
 import type { ClientControl } from "../faults/client-control.js";
 import { limitsOf, type FaultRecord } from "../executors/contract.js";

@@ -1,7 +1,8 @@
 // Cluster limits and capabilities for the tests of schedules.
 import { nodeNames, type Capabilities, type System } from "../../cluster/index.js";
 import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
-import type { JsonValue, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue } from "../../history/index.js";
 import { builtInKinds, definitionOf, type BuiltInFault, type Fault } from "../faults/index.js";
 import { faults } from "../generators/index.js";
 import { parseFaults } from "../parse.js";

@@ -1,6 +1,7 @@
 // The assumptions behind the verdict on a recorded history.
 import { touchedKeys } from "../../checker/index.js";
-import { isTransactionModel, plural, type HistoryDocument, type JsonValue, type LeftOut } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { isTransactionModel, type HistoryDocument, type JsonValue, type LeftOut } from "../../history/index.js";
 
 export type Assumed = Readonly<Omit<ReturnType<typeof assumedOf>, "format"> & { format: string }>;
 

@@ -7,7 +7,7 @@ import type { CatalogueEntry } from "../../system/index.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { parsePlanFile } from "../plan-file.js";
 import { realSystem } from "./catalogue.js";
-import { prepare } from "../../run/prepare.js";
+import { prepare } from "../../run/prepare/prepare.js";
 import { testOf } from "../prepare.js";
 import { systemNamed } from "../systems.js";
 

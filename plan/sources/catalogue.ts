@@ -3,7 +3,8 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { packageInfo, type System } from "../../cluster/index.js";
+import { packageInfo, unknownName, UsageError } from "../../common/index.js";
+import { type System } from "../../cluster/index.js";
 import {
   catalogue,
   installedReleases,
@@ -12,7 +13,6 @@ import {
   type CatalogueEntry,
   type Release,
 } from "../../system/index.js";
-import { unknownName, UsageError } from "../../run/index.js";
 import { chosenSettings, pairsIn } from "../settings.js";
 import type { SystemChoice } from "./source.js";
 

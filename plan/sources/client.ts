@@ -2,7 +2,7 @@
 import { hideSetting, settingsText } from "../../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../../cluster/clients/command/index.js";
 import { systemOfPlan } from "../../reports/index.js";
-import { unknownName, UsageError } from "../../run/index.js";
+import { unknownName, UsageError } from "../../common/index.js";
 import { password } from "../../system/index.js";
 import { pairsIn } from "../settings.js";
 import { commandAdvice } from "./advice.js";

@@ -2,7 +2,8 @@
 import { settingsText, unmasked } from "../../cluster/index.js";
 import { compose, composeInputs, composeName } from "../../docker/compose/index.js";
 import { systemOfPlan } from "../../reports/index.js";
-import { UsageError, type Plan, type SystemWithParts } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
+import { type Plan, type SystemWithParts } from "../../run/index.js";
 import { pairsIn } from "../settings.js";
 import { composeAdvice } from "./advice.js";
 import { clientSource } from "./client.js";

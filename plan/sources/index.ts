@@ -1,6 +1,6 @@
 // Finds the source of a system. `source.ts` has the interface.
 import { hideCommand, keepSecretsOf, unmasked } from "../../cluster/index.js";
-import { UsageError } from "../../run/index.js";
+import { UsageError } from "../../common/index.js";
 import { extensions } from "../checkers.js";
 import { clientSource, namesRunning, runningSource } from "./client.js";
 import { assertNoServices, composeSource } from "./compose.js";

@@ -2,17 +2,10 @@
 import { resolve } from "node:path";
 import * as v from "valibot";
 import type { Backend, System } from "../../cluster/index.js";
-import { hideEnvironment, messageOf } from "../../history/index.js";
+import { messageOf, UsageError } from "../../common/index.js";
+import { hideEnvironment } from "../../history/index.js";
 import { kindsWith, type FaultDefinition } from "../../nemesis/index.js";
-import {
-  actAs,
-  ModuleError,
-  sha256Of,
-  systemOf,
-  UsageError,
-  workloadOf,
-  type SystemWithParts,
-} from "../../run/index.js";
+import { actAs, ModuleError, sha256Of, systemOf, workloadOf, type SystemWithParts } from "../../run/index.js";
 import type { Workload, WorkloadDefinition } from "../../workloads/index.js";
 import { exportsOf } from "../load-module.js";
 import { backendsOf, workloadsOf } from "../names.js";

@@ -1,7 +1,7 @@
 // The sources of the systems that `--system` names: the store, an entry of the catalogue, and a module.
-import { plural } from "../../history/index.js";
+import { plural, UsageError } from "../../common/index.js";
 import { systemOfPlan } from "../../reports/index.js";
-import { UsageError, type Plan } from "../../run/index.js";
+import { type Plan } from "../../run/index.js";
 import { store } from "../../system/index.js";
 import { entryNamed, realSystem } from "./catalogue.js";
 import { systemOfModule } from "./module.js";

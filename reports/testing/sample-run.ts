@@ -1,7 +1,8 @@
 // Synthetic runs for tests and screenshots: six nodes in two groups, twelve threads, eight faults.
 // The valid run is linearizable, and the violation is one stale read. The same options give the
 // same run.
-import { createRandom, type HistoryEvent } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type HistoryEvent } from "../../history/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import type { ReportInput, ReportPlan } from "../index.js";
 import { faultEvents, faultsOf, name, second, statusSamples, window } from "./sample-faults.js";

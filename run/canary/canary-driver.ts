@@ -1,7 +1,8 @@
 // Wraps a driver so that its clients falsify some answers. The history records what they report.
 import { allowsStaleReads } from "../../checker/index.js";
 import type { Driver, Invocation, InvocationEvents, System } from "../../cluster/index.js";
-import { createRandom, type JsonValue, type TimeNs } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type TimeNs } from "../../history/index.js";
 import { canaryKinds, type Call, type CanaryName } from "./kinds.js";
 
 export type FalsifiedAnswer = {

@@ -2,7 +2,8 @@
 // The seed decides when it falsifies an answer: about once in `oneIn` opportunities. So most answers are true.
 import { allowsStaleReads, getOrCreate, listOf } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
-import { fieldOf, type JsonValue, type Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import { fieldOf, type JsonValue } from "../../history/index.js";
 
 interface CanaryKind {
   readonly meaning: string;

@@ -11,9 +11,9 @@ import { store } from "../../system/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { builtInWorkloads } from "../../workloads/index.js";
 import { canaryOf, withCanary } from "../canary/index.js";
-import { prepare } from "../prepare.js";
-import type { Test } from "../test.js";
-import { verdictOf } from "../verdict.js";
+import { prepare } from "../prepare/prepare.js";
+import type { Test } from "../prepare/test.js";
+import { verdictOf } from "../judge/verdict.js";
 import { simulate } from "./simulate.js";
 
 const load = { timeLimitMs: 1_500, ratePerS: 40, keys: 2, recoveryBoundMs: 2_000 };

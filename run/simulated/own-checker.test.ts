@@ -10,10 +10,10 @@ import { store } from "../../system/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { defineWorkload, type WorkloadDefinition } from "../../workloads/index.js";
 import { judgeDocument } from "../../plan/recorded/judge-document.js";
-import { prepare } from "../prepare.js";
-import type { Test } from "../test.js";
+import { prepare } from "../prepare/prepare.js";
+import type { Test } from "../prepare/test.js";
 import { jsonLines } from "../stored-runs/results-folder.js";
-import { verdictOf } from "../verdict.js";
+import { verdictOf } from "../judge/verdict.js";
 import { simulate } from "./simulate.js";
 
 /** Counters on the store's lists: `add` and `raise` append 1, `get` and `poll` count. `raise` answers a status of its own. */

@@ -2,7 +2,8 @@
 // a majority.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
-import { createRandom, type JsonValue } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue } from "../../history/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { membersThatServe } from "../../nemesis/executors/simulated/play-scenes.js";

@@ -7,9 +7,9 @@ import { deterministicOf } from "../../plan/systems.js";
 import { simulation } from "../../cluster/simulation/index.js";
 import { store } from "../../system/index.js";
 import { workloads } from "../../workloads/index.js";
-import { prepare } from "../prepare.js";
-import type { Test } from "../test.js";
-import { verdictOf } from "../verdict.js";
+import { prepare } from "../prepare/prepare.js";
+import type { Test } from "../prepare/test.js";
+import { verdictOf } from "../judge/verdict.js";
 import { simulate } from "./simulate.js";
 
 function workloadOf(name: string) {

@@ -1,7 +1,7 @@
 // Shows that a seed decides everything of a simulated run: each seed is run here and once more in a
 // thread of its own, and history, trace, decided logs and statuses are equal byte for byte.
 import { expect, test } from "vitest";
-import { startWorker } from "../../history/index.js";
+import { startWorker } from "../../common/index.js";
 import { bytesOfSeeds, type SeedBytes } from "./testing/simulated-bytes.js";
 
 const seeds = Array.from({ length: 200 }, (_, at) => 501 + at);

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { nodesOn, type DeterministicSystem, type Inside, type NodeName } from "../../cluster/index.js";
 import { WorldCluster, type WorldClusterOptions } from "../../cluster/simulation/index.js";
-import { Execution, type Executed, type ExecutionInput } from "../execution.js";
-import type { PreparedTest } from "../test.js";
+import { Execution, type Executed, type ExecutionInput } from "../execute/execution.js";
+import type { PreparedTest } from "../prepare/test.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 
 export interface SimulateInput

@@ -1,7 +1,7 @@
 // Shows that directed faults survive being written and read, and target the node of the event they
 // wait for.
 import { expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";

@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { basename } from "node:path";
 import * as v from "valibot";
 import { InputTooLarge, maxBytesOf, readBounded } from "../../history/index.js";
-import { UsageError } from "../exit-code.js";
+import { UsageError } from "../../common/index.js";
 
 /** A stored file does not hold what Minos wrote. */
 export class DamagedFile extends UsageError {

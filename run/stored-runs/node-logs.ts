@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
 import type { CompleteEvent, FaultEvent, HistoryEvent, NodeEvent, RunnerEvent } from "../../history/index.js";
 import type { Environment } from "../environment.js";
-import { UsageError } from "../exit-code.js";
+import { UsageError } from "../../common/index.js";
 import { lineStart, readLines } from "../read-lines.js";
 import type { RunDirectory } from "./results-folder.js";
 import { readStored, parsedJson } from "./damage.js";

@@ -14,10 +14,9 @@ import {
 import { dirname, join, relative, resolve, normalize, sep } from "node:path";
 import { rm } from "node:fs/promises";
 import * as v from "valibot";
-import { parse } from "yaml";
 import { isNodeName, namesIn, type NodeName } from "../../cluster/index.js";
-import { draftOf, maskedValue, maxBytesOf, messageOf, readBounded, writeAtomically } from "../../history/index.js";
-import { UsageError, orUsageError } from "../exit-code.js";
+import { draftOf, messageOf, writeAtomically, UsageError, orUsageError } from "../../common/index.js";
+import { maskedValue, maxBytesOf, readBounded } from "../../history/index.js";
 import { DamagedFile, orDamage, readStoredText, parsedJson } from "./damage.js";
 
 /** The files of one run's directory. */
@@ -121,13 +120,6 @@ function pointLatestAt(resultsFolder: string, path: string): void {
     if (existsSync(temporary)) rmSync(temporary, { force: true });
   }
 }
-
-/** Reads a file that the user named. Throws UsageError that calls it `name`. */
-export const readText = (path: string, name = path): string =>
-  orUsageError(`${name} cannot be read`, () => readBounded(path, maxBytesOf.settings).toString());
-
-export const parseYaml = (text: string, path: string, schema = "core"): unknown =>
-  orUsageError(`${path} is neither YAML nor JSON`, () => parse(text, { schema }));
 
 /** Throws UsageError that names the file. */
 export const readJson = (path: string, maxBytes = maxBytesOf.document): unknown =>

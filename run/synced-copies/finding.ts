@@ -1,6 +1,6 @@
 // Counts the synced copies of each write, and describes the counts.
 import { grouped, type Result, type Verdict } from "../../checker/index.js";
-import { plural } from "../../history/index.js";
+import { plural } from "../../common/index.js";
 import type { DiskTrace } from "./disk-trace.js";
 import type { Write } from "./tags.js";
 

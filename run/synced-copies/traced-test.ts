@@ -1,8 +1,8 @@
 // Changes a test so that it counts synced copies: its system gets tags, and its cluster gets tracers.
 import { resolve } from "node:path";
 import type { Result } from "../../checker/index.js";
-import { made, steadyUnixMs, UsageError, type Backend, type Cluster, type System } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
+import { UsageError, messageOf } from "../../common/index.js";
+import { made, steadyUnixMs, type Backend, type Cluster, type System } from "../../cluster/index.js";
 import { faults } from "../../nemesis/index.js";
 import type { Test } from "../index.js";
 import { checkerName, countCopies, notCounted, resultOfCopies } from "./finding.js";

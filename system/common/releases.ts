@@ -3,11 +3,11 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { packageInfo } from "../../common/index.js";
 import {
   cacheFolder,
   findProgram,
   namesIn,
-  packageInfo,
   quotedForShell,
   type Executable,
   type ImageProgram,

@@ -1,11 +1,11 @@
 // Transactions in SQL, for every database of the catalogue.
 import { Socket } from "node:net";
+import { unlessAborted } from "../../common/index.js";
 import {
   pooledRequester,
   libraryClient,
   NotSent,
   transactionFunction,
-  unlessAborted,
   type Address,
   type Client,
   type ClientRequest,

@@ -1,5 +1,6 @@
 // The steps in which a project supports a rolling upgrade.
-import { isOlder, UsageError } from "../../cluster/index.js";
+import { UsageError } from "../../common/index.js";
+import { isOlder } from "../../cluster/index.js";
 
 export interface UpgradePath {
   /** The lines of releases in their order, such as `3.5`. A step may not skip one. */

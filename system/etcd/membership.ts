@@ -1,6 +1,7 @@
 // Membership changes as https://etcd.io/docs/v3.5/op-guide/runtime-configuration/ describes them.
 // A new member begins as a learner with an empty disk. Source of the field numbers: etcd's rpc.proto.
-import { unlessAborted, type Membership, type MemberSite, type NodeName } from "../../cluster/index.js";
+import { unlessAborted } from "../../common/index.js";
+import { type Membership, type MemberSite, type NodeName } from "../../cluster/index.js";
 import { range } from "./grpc/fields.js";
 import { Channel } from "./grpc/channel.js";
 import { Message } from "./grpc/protobuf.js";

@@ -1,5 +1,6 @@
 // What Minos may expect of Galera, and how it observes the nodes.
-import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
+import { withLimit } from "../../common/index.js";
+import { type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
 import { asker, sqlClient, sqlDigest, sqlFunctions } from "../common/sql.js";

@@ -1,7 +1,8 @@
 // Starts a node of Galera so that all its traffic passes the proxies. README.md gives the reasons.
 import { existsSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
-import { scriptText, textOf, type Address, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
+import { scriptText } from "../../common/index.js";
+import { textOf, type Address, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { createTable } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";

@@ -1,6 +1,6 @@
 // What Minos must know about Kafka. README.md gives the reasons.
+import { withLimit } from "../../common/index.js";
 import {
-  withLimit,
   type Address,
   type DocumentedWeakness,
   type LibraryFlaw,

@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { dirname } from "node:path";
-import { scriptText, textOf, type Launch, type NodeContext } from "../../cluster/index.js";
+import { scriptText } from "../../common/index.js";
+import { textOf, type Launch, type NodeContext } from "../../cluster/index.js";
 import type { Release } from "../common/entry.js";
 import { findJava, leanJavaOptions } from "../common/java.js";
 import { shellScript } from "../common/shell-script.js";

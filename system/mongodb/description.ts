@@ -1,13 +1,7 @@
 // What Minos must know about MongoDB. README.md gives the reasons.
 import { realpathSync } from "node:fs";
-import {
-  textOf,
-  withLimit,
-  type Address,
-  type DocumentedWeakness,
-  type NodeContext,
-  type System,
-} from "../../cluster/index.js";
+import { withLimit } from "../../common/index.js";
+import { textOf, type Address, type DocumentedWeakness, type NodeContext, type System } from "../../cluster/index.js";
 import { defaultFields, failoverFaults, lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";

@@ -1,6 +1,7 @@
 // Requests of JetStream's API. Source: https://docs.nats.io/reference/reference-protocols/nats_api_reference
 import { createInbox, type NatsConnection } from "@nats-io/transport-node";
-import { unlessAborted, type NodeName, type AdminActionSite, type System } from "../../cluster/index.js";
+import { unlessAborted } from "../../common/index.js";
+import { type NodeName, type AdminActionSite, type System } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
 import { dial, hangUp, operator, streamName, user } from "./client.js";
 import { jetStreamAt, nodeOfServer } from "./monitoring.js";

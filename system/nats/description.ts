@@ -1,5 +1,6 @@
 // A cluster of NATS servers that all hold a replica of one stream.
-import { isOlder, textOf, watchFunctions, withLimit, type NodeContext, type System } from "../../cluster/index.js";
+import { withLimit } from "../../common/index.js";
+import { isOlder, textOf, watchFunctions, type NodeContext, type System } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";

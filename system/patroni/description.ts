@@ -1,8 +1,8 @@
 // What Minos may expect of PostgreSQL under Patroni, and how it observes the nodes.
+import { withLimit } from "../../common/index.js";
 import {
   textOf,
   ClusterError,
-  withLimit,
   type Address,
   type DocumentedWeakness,
   type NodeName,

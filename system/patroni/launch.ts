@@ -1,7 +1,8 @@
 // Each node runs Patroni, which starts PostgreSQL, and a member of etcd as its companion.
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { scriptText, textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
+import { scriptText } from "../../common/index.js";
+import { textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { shellScript } from "../common/shell-script.js";
 import { memberArgs, urlOf } from "../etcd/member.js";

@@ -1,12 +1,6 @@
 // How Minos starts one PostgreSQL server.
-import {
-  scriptText,
-  withLimit,
-  type DocumentedWeakness,
-  type Launch,
-  type NodeContext,
-  type System,
-} from "../../cluster/index.js";
+import { scriptText, withLimit } from "../../common/index.js";
+import { type DocumentedWeakness, type Launch, type NodeContext, type System } from "../../cluster/index.js";
 import { lostTransactionClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { asker, createTable, sqlClient, sqlFunctions } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";

@@ -1,7 +1,8 @@
 // Where the files of an installed RabbitMQ are.
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { namesIn, orElse } from "../../cluster/index.js";
+import { orElse } from "../../common/index.js";
+import { namesIn } from "../../cluster/index.js";
 
 export const serverScript = "rabbitmq-server";
 

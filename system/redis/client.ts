@@ -1,9 +1,9 @@
 // ioredis on one node. Like a client of Sentinel, it takes answers only from a primary.
 import { Redis, type ChainableCommander } from "ioredis";
+import { unlessAborted } from "../../common/index.js";
 import {
   libraryClient,
   storedValue,
-  unlessAborted,
   type Address,
   type Client,
   type ClientRequest,

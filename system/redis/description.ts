@@ -1,8 +1,7 @@
 // How Minos starts Redis: each node is a server with a Sentinel as its companion.
 import { createHash } from "node:crypto";
+import { unlessAborted, withLimit } from "../../common/index.js";
 import {
-  unlessAborted,
-  withLimit,
   type Address,
   type DocumentedWeakness,
   type NodeContext,

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import * as fs from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { packageInfo } from "../../cluster/index.js";
+import { packageInfo } from "../../common/index.js";
 
 /** A build as its manifest describes it; file names are relative to `directory`. */
 export interface SystemBuild {

@@ -3,7 +3,7 @@
 // group serves again within four heartbeat periods and their replies.
 import { expect, test } from "vitest";
 import type { CutMode, NodeName } from "../../cluster/index.js";
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
 import { createSimulatedDriver, World } from "../../cluster/simulation/index.js";
 import { deterministicSystem } from "./runtime/deterministic.js";
 import { tickMs, timing } from "./runtime/timing.js";

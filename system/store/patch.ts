@@ -2,7 +2,7 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import * as v from "valibot";
-import { UsageError } from "../../cluster/index.js";
+import { UsageError } from "../../common/index.js";
 import { buildSystem, shippedSources, type SystemBuild } from "./build.js";
 
 /** A one-place patch: `find` occurs exactly once in `file`, and is replaced by `replace`. */

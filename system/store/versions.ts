@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { getText, unknownName, type Upgradable } from "../../cluster/index.js";
+import { unknownName } from "../../common/index.js";
+import { getText, type Upgradable } from "../../cluster/index.js";
 import type { SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
 import type { Patch } from "./patch.js";

@@ -1,5 +1,6 @@
 // What Minos must know about ZooKeeper. README.md gives the reasons.
-import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
+import { withLimit } from "../../common/index.js";
+import { type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";

@@ -3,7 +3,8 @@
 // A server hangs up on a peer with a lower number, and calls back at the address in that peer's
 // greeting. That is where the peer listens, so the votes would pass every cut. This relay takes the
 // address out of each greeting. The server then calls the address in its own configuration.
-import { scriptText, type Address, type Launch } from "../../cluster/index.js";
+import { scriptText } from "../../common/index.js";
+import { type Address, type Launch } from "../../cluster/index.js";
 
 /** A companion that accepts peers at `outer`, and passes them to the server at `inner`. */
 export const electionRelay = (outer: Address, inner: Address): Pick<Launch, "program" | "args"> => ({

@@ -2,7 +2,8 @@
 //
 // `reconfig` gives all servers one list of addresses, and each listens on its own entry. So the list has
 // names. Each server resolves them to loopback addresses of its own, and a relay leads from there to its proxies.
-import { scriptText, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
+import { scriptText } from "../../common/index.js";
+import { type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 
 const ports = { peer: 2890, election: 3890 } as const;
 

@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import zookeeper, { type Client, type Exception, type Stat } from "node-zookeeper-client";
-import { unlessAborted, type Address } from "../../cluster/index.js";
+import { unlessAborted } from "../../common/index.js";
+import { type Address } from "../../cluster/index.js";
 
 export interface Znode {
   readonly data: Buffer;

@@ -1,6 +1,6 @@
 // On each backend, a fault of clocks is confirmed and harms no correct node, or it is refused before the load.
 import { expect, test } from "vitest";
-import { UsageError } from "../../cluster/index.js";
+import { UsageError } from "../../common/index.js";
 import { docker } from "../../docker/backend.js";
 import { describeWithDocker } from "../../docker/testing/require-docker.js";
 import { local } from "../../cluster/local/backend.js";

@@ -3,7 +3,8 @@
 // judged. It also covers invalid requests.
 import { expect, test } from "vitest";
 import { check } from "../../checker/index.js";
-import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { deterministicSystem } from "../../system/store/runtime/deterministic.js";
 import { MaelstromNode, type MaelstromBody, type MaelstromMessage } from "./node.js";
 import { isNightly } from "../testing/cases.js";

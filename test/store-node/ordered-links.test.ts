@@ -2,7 +2,7 @@
 // reorders, and that a session that is given up is reported to both ends: two ends in virtual time,
 // the network's faults from a seed.
 import { expect, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { OrderedLinks, type LinkMessage } from "./ordered-links.js";
 
 interface End {

@@ -1,8 +1,7 @@
 // Draws a case from a seed: what runs, what interrupts it, and when.
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { packageInfo } from "../../cluster/index.js";
-import { createRandom, type Random } from "../../history/index.js";
+import { packageInfo, createRandom, type Random } from "../../common/index.js";
 
 interface Traits {
   readonly command: "run" | "campaign" | "hunt" | "serve";

@@ -1,7 +1,7 @@
 import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { damageOne } from "./files.js";
 import { killAllIn, start } from "./processes.js";

@@ -1,7 +1,7 @@
 // Lists and damages the files of a case, and fills its disk.
 import { appendFileSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 import { traitsOf, type Subject } from "./cases.js";
 
 /** All paths below a folder, which may change meanwhile. It follows no link. */

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { exitCodes } from "../../run/index.js";
-import { createRandom } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
 import { composeFolder, isSignal, phases, planOf, type Case } from "./cases.js";
 import type { Engine } from "./engine.js";
 import { damageOne, diskMiBOf, fillDisk, hasContent, isDraft, pathsIn, textOf } from "./files.js";

@@ -1,7 +1,8 @@
 // Performs many cases side by side, and sums them up.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findProgram, messageOf, nodeNames } from "../../cluster/index.js";
+import { messageOf } from "../../common/index.js";
+import { findProgram, nodeNames } from "../../cluster/index.js";
 import { writeProject } from "../../docker/compose/testing/tiny-project.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { table } from "../table.js";

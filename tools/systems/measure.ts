@@ -7,7 +7,7 @@ import { parseSeeds } from "../../campaign/index.js";
 import { systemNamed } from "../../plan/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
-import { messageOf } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 import type { SyncedCopies } from "../../run/synced-copies/index.js";
 import { catalogue, installedReleases, type CatalogueEntry } from "../../system/index.js";
 import { machineName } from "../real-rates.js";

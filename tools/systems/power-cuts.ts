@@ -19,7 +19,8 @@ import {
   type System,
   type Capabilities,
 } from "../../cluster/index.js";
-import { createRandom, itemAt } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { itemAt } from "../../history/index.js";
 import { createLocalCluster } from "../../cluster/local/index.js";
 import {
   agreedLeader,

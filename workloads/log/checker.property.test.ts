@@ -1,7 +1,8 @@
 // The checker against a search through all logs that could explain a small history.
 import { expect, test } from "vitest";
 import type { Recorded } from "../../checker/index.js";
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { checkOffsetLog, offsetLog } from "./checker.js";
 import type { Pair } from "./operations.js";

@@ -10,7 +10,8 @@ import {
   type CheckerResult,
   type Recorded,
 } from "../../checker/index.js";
-import { countWhile, itemAt, plural, those } from "../../history/index.js";
+import { countWhile, plural } from "../../common/index.js";
+import { itemAt, those } from "../../history/index.js";
 import { judgeCoverage } from "./coverage.js";
 import { isPolled } from "./log.js";
 import { Logs } from "./logs.js";

@@ -10,7 +10,8 @@ import {
   type Recorded,
   type UnknownReason,
 } from "../../checker/index.js";
-import { countWhile, type Operation, type Sequence } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
+import { type Operation, type Sequence } from "../../history/index.js";
 import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";
 import { batchesOf } from "./operations.js";

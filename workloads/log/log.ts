@@ -1,6 +1,7 @@
 // What the answers say about one log. It names operations by their index, and keeps none of them.
 import { ByValue } from "../../checker/index.js";
-import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 
 /** An answer that puts a value at an offset. */
 export interface Observation {

@@ -2,7 +2,8 @@
 // test with final polls: after the last send, consumers go back to the beginning of all logs.
 import { endOf, grouped, nodeOf, sequencesOf, show, unhealedFault } from "../../checker/index.js";
 import type { Recorded, UnknownReason } from "../../checker/index.js";
-import { countWhile, itemAt, listed, made, plural, type Operation } from "../../history/index.js";
+import { countWhile, plural } from "../../common/index.js";
+import { itemAt, listed, made, type Operation } from "../../history/index.js";
 import { patienceNs } from "./coverage.js";
 import { isPolled, type Log } from "./log.js";
 import type { Logs } from "./logs.js";

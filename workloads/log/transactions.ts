@@ -1,7 +1,8 @@
 // Judges what only the whole history shows about transactions, for consumers at Kafka's `read_committed`.
 // The anomalies, and what Kafka allows, are those of "Jepsen: Redpanda 21.10.1" and "Bufstream 0.1.0".
 import { endOf, nodeOf, show, type UnknownReason } from "../../checker/index.js";
-import { listed, plural, type Operation } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { listed, type Operation } from "../../history/index.js";
 import { cycleOf, type Dependency } from "./cycles.js";
 import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";

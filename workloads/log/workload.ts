@@ -1,6 +1,7 @@
 // Clients send unique values to logs, and poll them by offset.
 import { anyAnswer } from "../../checker/index.js";
-import type { JsonValue, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue } from "../../history/index.js";
 import { returns } from "../effects.js";
 import { generatedWorkload, withoutStaleReads, type Beginning } from "../generated-workload.js";
 import { pickerOf, shapeOptions } from "../load-shape.js";

@@ -1,6 +1,7 @@
 // Shared by the workloads that call a system's own functions in place of get, put and cas.
 import type { ClientRequest } from "../../cluster/index.js";
-import type { JsonValue, Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
+import type { JsonValue } from "../../history/index.js";
 import { generatedWorkload, withoutStaleReads, type Beginning } from "../generated-workload.js";
 import { burstOption, pickerOf, shapeOptions } from "../load-shape.js";
 import { share, valueOf, type OwnOption } from "../options.js";

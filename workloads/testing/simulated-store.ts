@@ -1,7 +1,8 @@
 // A map in virtual time with a run loop, which turns a generator into a history. It is correct
 // unless an option makes it misbehave.
 import type { ClientReply } from "../../cluster/index.js";
-import { createRandom, type HistoryEvent, type JsonValue, type Operation, operationsOf } from "../../history/index.js";
+import { createRandom } from "../../common/index.js";
+import { type HistoryEvent, type JsonValue, type Operation, operationsOf } from "../../history/index.js";
 import type { Generator, PlannedOperation } from "../generator.js";
 
 export interface StoreBehaviour {

@@ -5,7 +5,8 @@
 // an answer goes past it, or if it becomes known only after an answer has covered its revision.
 import { getOrCreate } from "../../checker/index.js";
 import type { EntryBefore, Events, WatchEvent } from "../../cluster/index.js";
-import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
+import { countWhile } from "../../common/index.js";
+import { type JsonValue, type Operation } from "../../history/index.js";
 import { changesOf, type EntryChange, type WatcherInput } from "./calls.js";
 import type { Mistake, Observation, Progress, Received } from "./mistakes.js";
 

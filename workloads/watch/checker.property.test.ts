@@ -1,15 +1,8 @@
 // The checker against a search that tries every revision for every write.
 import { expect, test } from "vitest";
 import type { EntryInput, Events, WatchEvent, WatchInput } from "../../cluster/index.js";
-import {
-  createRandom,
-  operationsOf,
-  type HistoryEvent,
-  type JsonValue,
-  type Operation,
-  type Outcome,
-  type Random,
-} from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
+import { operationsOf, type HistoryEvent, type JsonValue, type Operation, type Outcome } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import { orderedWatches } from "./checker.js";
 import { verdictOfSteps, type Step } from "./testing/listed.js";

@@ -13,7 +13,8 @@ import {
   type Result,
   type UnknownReason,
 } from "../../checker/index.js";
-import { plural, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { plural } from "../../common/index.js";
+import { type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { judgedFunctions, problemOfInput, problemOfAnswer } from "./calls.js";
 import { reach } from "./directory.js";
 import { explain } from "./explain.js";

@@ -1,6 +1,6 @@
 // What the load knows of one key. It chooses the next change, and the revision at which a watcher starts.
 import type { ClientReply, ClientRequest, EntryInput } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
+import type { Random } from "../../common/index.js";
 
 const entriesInUse = 8;
 /** A system may keep only the last changes of an entry, and drop others without an error. NATS keeps 64. */

@@ -1,7 +1,7 @@
 // The load of `watch`. The first threads of each node watch, and the others write.
 // No thread does both, because an indeterminate write ends its client, and so its watcher.
 import type { ClientRequest } from "../../cluster/index.js";
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom, type Random } from "../../common/index.js";
 import type { Arrival, ArrivalSource } from "../arrivals.js";
 import { nextStep, type Beginning } from "../generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "../generator.js";

@@ -2,7 +2,8 @@
 import { isUtf8 } from "node:buffer";
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
-import { findProgram, hideCredentials, unmasked, upwards } from "../../../cluster/index.js";
+import { upwards } from "../../../common/index.js";
+import { findProgram, hideCredentials, unmasked } from "../../../cluster/index.js";
 import { hide, hideInFile, placeholder, privateKey, standInOf, withStandIns } from "../../../history/index.js";
 import { codeOf, sourceOf, withRelativePaths } from "../../../plan/index.js";
 import type { Plan } from "../../../run/index.js";

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, extname, join, sep } from "node:path";
-import { messageOf } from "../../../history/index.js";
+import { messageOf } from "../../../common/index.js";
 
 /** A folder has no content. `leftOut` says why a file, or all in a folder, is missing. */
 export type Input = { readonly content?: Buffer | string; readonly mode?: number; readonly leftOut?: string };

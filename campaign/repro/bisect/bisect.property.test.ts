@@ -1,7 +1,7 @@
 // Tests the search on generated commit histories. It must name the right commit within its
 // confidence, despite rare failures, untestable commits and other bugs.
 import { expect, test } from "vitest";
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import { tickAtEachClockRead } from "../../../test/testing/clock.js";
 import type { Plan } from "../../../run/index.js";
 import { bisect, Untestable, type AtCommit, type BisectReport } from "./bisect.js";

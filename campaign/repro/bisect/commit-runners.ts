@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { scratchFolder, type System } from "../../../cluster/index.js";
-import { messageOf } from "../../../history/index.js";
+import { messageOf } from "../../../common/index.js";
 import {
   isSimulated,
   loadBuild,

@@ -2,9 +2,8 @@
 import { execFile } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { messageOf } from "../../../history/index.js";
+import { messageOf, UsageError } from "../../../common/index.js";
 import { ClusterError } from "../../../cluster/index.js";
-import { UsageError } from "../../../run/index.js";
 
 export interface Commit {
   readonly hash: string;

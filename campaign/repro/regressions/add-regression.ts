@@ -13,7 +13,8 @@ import {
   withKnownBad,
   withRelativePaths,
 } from "../../../plan/index.js";
-import { UsageError, writeJson, type Plan } from "../../../run/index.js";
+import { UsageError } from "../../../common/index.js";
+import { writeJson, type Plan } from "../../../run/index.js";
 import { unpackPlan } from "../replay-file.js";
 import { assertBugOfBuild, assertViolation, noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
 import { makeCase } from "./case-regression.js";

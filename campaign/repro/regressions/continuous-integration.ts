@@ -1,6 +1,6 @@
 // Reads the environment of a CI job: its commit, and whether it tests a pull request.
 import { Repository } from "../bisect/repository.js";
-import { UsageError } from "../../../run/index.js";
+import { UsageError } from "../../../common/index.js";
 
 /** The commit under test, from GitHub, GitLab or git; null outside a repository. */
 export async function commitHere(): Promise<string | null> {

@@ -4,7 +4,8 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { operationsOf, readHistory } from "../../../history/index.js";
-import { readJson, UsageError, type Plan } from "../../../run/index.js";
+import { UsageError } from "../../../common/index.js";
+import { readJson, type Plan } from "../../../run/index.js";
 import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
 import { outcomeOfCurrent, runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";

@@ -2,7 +2,8 @@
 // (the kind `campaign`), a few seeds do, and that build must fail in one of them. Without one (the kind
 // `repeats`), Minos measures how often the plan fails while the bug is still there, and derives the number.
 import { join } from "node:path";
-import { UsageError, type Plan } from "../../../run/index.js";
+import { UsageError } from "../../../common/index.js";
+import { type Plan } from "../../../run/index.js";
 import { sourceOf } from "../../../plan/index.js";
 import { classesOf } from "../../batch/run-summary.js";
 import { cleanRunsNeeded, rateLowerBound, type Rate } from "../rates.js";

@@ -3,7 +3,8 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
-import { quoted, readJson, unknownName, UsageError, writeJson, foldersIn } from "../../../run/index.js";
+import { unknownName, UsageError } from "../../../common/index.js";
+import { quoted, readJson, writeJson, foldersIn } from "../../../run/index.js";
 import { readReplayFile, type ReplayFile } from "../replay-file.js";
 import { isPath } from "../../../plan/index.js";
 import { measureNames } from "./measures.js";

@@ -1,10 +1,10 @@
 // A regression that is a simulated schedule: your system must pass, the known-bad build must fail,
 // and both must reach the same events.
 import { relative } from "node:path";
-import { messageOf } from "../../../history/index.js";
+import { messageOf, UsageError } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { Trace } from "../../../cluster/simulation/index.js";
-import { finalReadsOption, listOption, UsageError, type Plan } from "../../../run/index.js";
+import { finalReadsOption, listOption, type Plan } from "../../../run/index.js";
 import {
   deterministicOf,
   isPath,

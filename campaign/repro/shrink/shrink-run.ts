@@ -2,7 +2,8 @@
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import { messageOf, type FaultEvent } from "../../../history/index.js";
+import { messageOf, UsageError, orUsageError } from "../../../common/index.js";
+import { type FaultEvent } from "../../../history/index.js";
 import { timingOf, type FaultKinds } from "../../../nemesis/index.js";
 import { isVirtualBackend, planFileOf, prepareRun, assertNoCode, type ClusterSettings } from "../../../plan/index.js";
 import {
@@ -11,9 +12,7 @@ import {
   runDirectoryAt,
   runWithHistoryAt,
   scheduleLimits,
-  UsageError,
   writeJson,
-  orUsageError,
   type RunDirectory,
 } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";

@@ -1,7 +1,8 @@
 // Counters: every answer lies between the certain sum and the possible sum of additions. This
 // follows Jepsen's counter checker, and also handles negative additions and adds that return the
 // new value.
-import { countWhile, type Operation, type Sequence } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
+import { type Operation, type Sequence } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
 import type { Found } from "./answer.js";
 

@@ -1,6 +1,7 @@
 // Compares the direct checks with a try of every order, on small histories that are right or damaged.
 import { expect, test } from "vitest";
-import { createRandom, drainPlaceOf, type JsonValue, type Operation, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { drainPlaceOf, type JsonValue, type Operation } from "../../../history/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import type { Collection } from "../../common/model.js";
 import { listOf } from "../../common/values.js";

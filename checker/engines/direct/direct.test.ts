@@ -1,6 +1,7 @@
 // What the direct checks say about histories that no search could judge. The property test proves their verdicts.
 import { expect, test } from "vitest";
-import { createRandom, readHistory, type Operation } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
+import { readHistory, type Operation } from "../../../history/index.js";
 import { tickAtEachClockRead } from "../../../test/testing/clock.js";
 import { linearizable } from "../../built-in.js";
 import { check } from "../../check.js";

@@ -1,6 +1,7 @@
 // A packed history makes a new object at each read. The direct checks must not rely on the identity of operations.
 import { expect, test } from "vitest";
-import { createRandom, History, listed, type Operation, type Sequence } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
+import { History, listed, type Operation, type Sequence } from "../../../history/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import { collectionHistory } from "../../testing/collection-history.js";
 import { eventsOf } from "../../testing/events-of.js";

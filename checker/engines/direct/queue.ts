@@ -7,7 +7,8 @@
 // dequeue takes the value that was acknowledged first, and so on. No other choice frees the queue sooner.
 //
 // If values repeat, it is a guess which enqueue a dequeue belongs to. A guess can prove, but not refute.
-import { countWhile, drainPlaceOf, filtered, listed } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
+import { drainPlaceOf, filtered, listed } from "../../../history/index.js";
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import { grouped } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";

@@ -4,7 +4,8 @@
 // - stale: known, missing from a later read, and then shown again.
 // - phantom: shown before any add of it began.
 // - duplicated: shown twice by one read.
-import { countWhile, itemAt, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
+import { itemAt, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { phantom, type Found } from "./answer.js";

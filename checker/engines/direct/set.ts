@@ -7,7 +7,8 @@
 //
 // An element that a client removes is judged by itself, as a register. That is exact without reads
 // of the whole set, because linearizability is local.
-import { countWhile, placesBelow, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
+import { placesBelow, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";

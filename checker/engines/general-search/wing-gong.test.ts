@@ -1,7 +1,8 @@
 // Tests the general search's calls to its model, its dead ends under hash collisions, and its
 // reports for invalid and unfinished histories.
 import { describe, expect, test } from "vitest";
-import { createRandom, type Operation } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
+import { type Operation } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { casRegister } from "../../models/index.js";

@@ -9,7 +9,8 @@
 //
 // If strings were only written twice, the gets that show them are dropped. The rest splits
 // uniquely, and a violation in it is a violation of the whole. All other cases need the search.
-import { countWhile, itemAt, type JsonValue, type Operation } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
+import { itemAt, type JsonValue, type Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import { casKind, emptyColumns, firstRows, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";

@@ -1,7 +1,8 @@
 // Places many failed cas without an observed value among few writes, and compares with brute force.
 // A failure prints its seed; createRandom(seed) rebuilds the history.
 import { expect, test } from "vitest";
-import { createRandom, type Operation, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { type Operation } from "../../../history/index.js";
 import { bruteForce } from "../../testing/brute-force.js";
 import { cas, failedCas, get, operations, put } from "../../testing/builders.js";
 import { compareEngines } from "../../testing/compare-engines.js";

@@ -1,7 +1,7 @@
 // Places failed cas that report no observed value. Such an F(e) says that the value was not e at
 // some moment of its interval. It only adds a constraint, so it goes into a gap of the
 // linearization of all other operations.
-import { countWhile } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
 import { casKind, notKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";

@@ -2,7 +2,7 @@
 // register would record, which is valid, and the same with one read gone wrong. The seed of a
 // failure is in its message.
 import { describe, expect, test } from "vitest";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { Budget } from "../../common/budget.js";
 import { judgeOperations } from "../engine.js";
 import { casRegister } from "../../models/index.js";

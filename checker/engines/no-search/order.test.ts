@@ -1,7 +1,7 @@
 // The radix sort against the language's own: every length and range of keys, with many ties, must
 // come out the same and stable.
 import { expect, test } from "vitest";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { Scratch } from "../../common/scratch.js";
 import { CountingScratch } from "../../testing/counting-scratch.js";
 import { orderOf } from "./order.js";

@@ -1,7 +1,8 @@
 // The greedy pass orders small histories and most valid ones with unknown operations. Brute force
 // and the verifier confirm its answers.
 import { expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
+import { type JsonValue, type Operation } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";
 import { withScratch } from "../../common/scratch.js";
 import { bruteForce } from "../../testing/brute-force.js";

@@ -2,7 +2,8 @@
 // and on longer ones against each other; depth first also with so little memory that it must
 // forget. Every linearization is replayed. The seed of a failure is in its message.
 import { expect, test } from "vitest";
-import { createRandom, type JsonValue, type Operation } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
+import { type JsonValue, type Operation } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { Scratch } from "../../common/scratch.js";

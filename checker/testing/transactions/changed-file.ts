@@ -1,5 +1,6 @@
 // One case of the property test of the readers of transactions: a small history with one change.
-import { createRandom, type JsonValue, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { type JsonValue } from "../../../history/index.js";
 import { checkTransactions, type GivenTransactions } from "../../check-transactions.js";
 import { isolationLevels, type IsolationLevel } from "../../common/isolation.js";
 import type { Validity } from "../../common/verdict.js";

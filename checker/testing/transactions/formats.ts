@@ -1,7 +1,8 @@
 // Writes a sample in each format of transactions, as rows of fields that a test can change.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readHistory, readTransactions, type JsonValue, type Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
+import { readHistory, readTransactions, type JsonValue } from "../../../history/index.js";
 import { grouped } from "../../common/values.js";
 import { microOperationOf, type Sample, type Step, type Transaction } from "./generate.js";
 import * as meanings from "./meanings.js";

@@ -1,6 +1,7 @@
 // One case of the fuzz of transactions. A wrong answer throws, with the seed and the history.
 import assert from "node:assert/strict";
-import { createRandom, type Random, type TransactionHistory } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { type TransactionHistory } from "../../../history/index.js";
 import { isolationLevels, type Counterexample, type IsolationLevel } from "../../common/isolation.js";
 import { stepsIn } from "../../transactions/common/facts.js";
 import { judgeTransactions } from "../../transactions/judge-transactions.js";

@@ -1,9 +1,9 @@
 // Generates histories of a database at a chosen isolation level, and small damaged ones.
+import type { Random } from "../../../common/index.js";
 import {
   TransactionHistoryBuilder,
   type MicroOperation,
   type Outcome,
-  type Random,
   type TransactionHistory,
 } from "../../../history/index.js";
 

@@ -1,6 +1,6 @@
 // Decides whether some order of versions meets a requirement. From parallel snapshot isolation up, that
 // takes a search: serializability is NP-complete (Papadimitriou, 1979).
-import { plural } from "../../../history/index.js";
+import { plural } from "../../../common/index.js";
 import { BudgetExhausted, type Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
 import { needsSearch } from "../common/levels.js";

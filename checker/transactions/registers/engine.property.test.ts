@@ -1,13 +1,8 @@
 // The engine for version numbers judges every order of the writes. A level must hold exactly if it
 // holds for one of them.
 import { expect, test } from "vitest";
-import {
-  createRandom,
-  TransactionHistoryBuilder,
-  type MicroOperation,
-  type Random,
-  type TransactionHistory,
-} from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { TransactionHistoryBuilder, type MicroOperation, type TransactionHistory } from "../../../history/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import { Budget } from "../../common/budget.js";
 import { isolationLevels, type IsolationLevel } from "../../common/isolation.js";

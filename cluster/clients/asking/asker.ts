@@ -1,7 +1,7 @@
 // Questions outside of the history, such as a node's status, on connections that stay open.
 // A new connection costs more than ten questions.
 import type { Socket } from "node:net";
-import { unlessAborted } from "../../common/limit.js";
+import { unlessAborted } from "../../../common/index.js";
 import type { Address } from "../../names.js";
 
 export const textOf = ({ host, port }: Address): string => `${host}:${port}`;

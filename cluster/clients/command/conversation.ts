@@ -1,6 +1,7 @@
 // One process of a client: one request at a time, each with one reply.
-import { within, type ClientProcess } from "../../index.js";
-import { messageOf, type JsonValue } from "../../../history/index.js";
+import { within, messageOf } from "../../../common/index.js";
+import { type ClientProcess } from "../../index.js";
+import { type JsonValue } from "../../../history/index.js";
 import { exit, mistake, maxLineLength, replyIn, shown, silence } from "./protocol.js";
 import type { Asked, Reply, Request, Trouble } from "./protocol.js";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { UsageError } from "../../index.js";
+import { UsageError } from "../../../common/index.js";
 import { inVirtualTime } from "../../../test/testing/clock.js";
 import { describeClient, systemOfClient, withClient } from "./index.js";
 import { described, scripted, type Script } from "./testing/scripted.js";

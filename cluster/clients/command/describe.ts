@@ -1,6 +1,7 @@
 // Asks a client what it can do. A plan needs that before any node runs.
 import * as v from "valibot";
-import { UsageError, within, type AdminAction, type StartClient } from "../../index.js";
+import { UsageError, within } from "../../../common/index.js";
+import { type AdminAction, type StartClient } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import { seeProtocol, shown, type Reply } from "./protocol.js";

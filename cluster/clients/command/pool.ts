@@ -1,5 +1,6 @@
 // The processes of one cluster's clients. Starts are slow, so a process serves one client after another.
-import { messageOf, Relay, within, type NodeName, type RelayedOperation } from "../../index.js";
+import { messageOf, within } from "../../../common/index.js";
+import { Relay, type NodeName, type RelayedOperation } from "../../index.js";
 import { noProcess } from "../../../history/index.js";
 import type { Conversation, OutputCheck } from "./conversation.js";
 import { problemOfOpen } from "./describe.js";

@@ -1,6 +1,7 @@
 // Waits until a system that has just started serves its clients.
 import { statSync } from "node:fs";
-import { servingOf, SystemFailed, unlessAborted, withLimit } from "../../index.js";
+import { unlessAborted, withLimit } from "../../../common/index.js";
+import { servingOf, SystemFailed } from "../../index.js";
 import type { ClientRequest, ClientSite, NodeName } from "../../index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
 import { prefixed } from "./client.js";

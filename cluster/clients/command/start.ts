@@ -1,7 +1,8 @@
 // Starts a client's command on this machine.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { sendSignal, UsageError, type ClientProcess } from "../../index.js";
+import { UsageError } from "../../../common/index.js";
+import { sendSignal, type ClientProcess } from "../../index.js";
 import type { RunProcesses } from "../../local/index.js";
 
 /** Throws UsageError on Windows, which has neither the shell nor the process groups. */

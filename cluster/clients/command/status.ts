@@ -1,5 +1,6 @@
 // The status of a node, as far as a client knows it.
-import { unlessAborted, type Address, type ClientSite, type NodeName, type NodeStatus } from "../../index.js";
+import { unlessAborted } from "../../../common/index.js";
+import { type Address, type ClientSite, type NodeName, type NodeStatus } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Lease, type Pool } from "./pool.js";
 import { shown } from "./protocol.js";

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, rmSync, symlinkSync } from "node:fs";
 import { release } from "node:os";
 import { join } from "node:path";
 import { ClusterError, SystemFailed } from "../../cluster.js";
-import { packageInfo } from "../../common/package-root.js";
+import { packageInfo } from "../../../common/index.js";
 import { isProgram } from "../programs.js";
 
 export const interceptorArchitectures: readonly string[] = ["x64", "arm64"];

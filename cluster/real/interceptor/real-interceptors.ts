@@ -1,11 +1,10 @@
 // The interceptors of a real cluster. docs/deep.md explains them.
 import { join } from "node:path";
-import { allOrFirstError } from "../../common/all-or-first-error.js";
+import { allOrFirstError, UsageError } from "../../../common/index.js";
 import type { CapabilityName } from "../../capabilities.js";
 import { made, type ClusterEvent } from "../../cluster.js";
 import type { ExpectedExits } from "../../expected-exits.js";
 import type { NodeName } from "../../names.js";
-import { UsageError } from "../../usage-error.js";
 import type { LoopDisk } from "../loop-disk.js";
 import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Interceptors, Point } from "./contract.js";
 import { NodeInterceptor } from "./node-interceptor.js";

@@ -1,6 +1,6 @@
 // What a local cluster needs to know from the operating system. `proc.ts` reads it from Linux's
 // /proc, and `portable.ts` asks ps and lsof.
-import { messageOf } from "../../../history/index.js";
+import { messageOf } from "../../../common/index.js";
 import type { Address } from "../../names.js";
 
 export interface ProcessFacts {

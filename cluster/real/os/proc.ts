@@ -2,9 +2,8 @@
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import { scriptText } from "../../common/script-text.js";
+import { scriptText, orElse } from "../../../common/index.js";
 import type { Address } from "../../names.js";
-import { orElse } from "../../common/or-else.js";
 import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
 import { oneAtATime } from "./turns.js";
 

@@ -1,7 +1,8 @@
 // What the mounts of a compose file lead to on this machine.
 import { lstatSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { linkOf, namesIn, orElse, UsageError } from "../../../cluster/index.js";
+import { orElse, UsageError } from "../../../common/index.js";
+import { linkOf, namesIn } from "../../../cluster/index.js";
 import type { Model, Mount } from "./model.js";
 
 export const maxCopy = { bytes: 2 ** 30, files: 200_000 };

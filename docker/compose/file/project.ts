@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { ClusterError, either, unknownName, UsageError } from "../../../cluster/index.js";
+import { either, unknownName, UsageError } from "../../../common/index.js";
+import { ClusterError } from "../../../cluster/index.js";
 import { ask, cachedImageLabels, connectEngine, repository } from "../../index.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";

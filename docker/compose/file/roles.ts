@@ -1,17 +1,8 @@
 // Which services get faults, which get clients, and which are left alone: `x-minos`, and the options
 // that replace its lists.
 import * as v from "valibot";
-import {
-  either,
-  messageOf,
-  nodeName,
-  nodeNamePattern,
-  unknownName,
-  UsageError,
-  type NodeName,
-  type System,
-  parseDuration,
-} from "../../../cluster/index.js";
+import { either, messageOf, unknownName, UsageError, parseDuration } from "../../../common/index.js";
+import { nodeName, nodeNamePattern, type NodeName, type System } from "../../../cluster/index.js";
 import { guessRoles, type Observations } from "./guess.js";
 import { jobsOf, replicasOf, withSingleContainers, type Model } from "./model.js";
 import { allowances, type Allowance } from "./safety.js";

@@ -1,5 +1,5 @@
 // Refuses a file that reaches a part of this machine for which a run cannot get a private one, unless told so.
-import { UsageError } from "../../../cluster/index.js";
+import { UsageError } from "../../../common/index.js";
 import { hostPathOf, isSocketOrDevice } from "./host-paths.js";
 import type { Model, Resource, Service } from "./model.js";
 

@@ -1,5 +1,5 @@
 // Starts `docker/scripts/filter.pl`, the program that filters what its peers send to a service.
-import { scriptText } from "../../../cluster/index.js";
+import { scriptText } from "../../../common/index.js";
 
 /** The filters probe and dial each other here. It lies above the ports that the kernel hands out. */
 const filterPort = 65_431;

@@ -1,6 +1,7 @@
 // The links between services. The link a>b is cut, delayed and counted in the filter of b. At the
 // sender, a dropped datagram would make `send` fail, which no real network does.
-import { allOrFirstError, ClusterError, linkName } from "../../../cluster/index.js";
+import { allOrFirstError } from "../../../common/index.js";
+import { ClusterError, linkName } from "../../../cluster/index.js";
 import type { CutMode, DirectedLink, LinkObservation, LinkProxies, LinkShape } from "../../../cluster/index.js";
 import type { NodeName, Packets, Recreated } from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";

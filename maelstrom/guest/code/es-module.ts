@@ -2,7 +2,7 @@
 // its first step hands over the exports, and its second runs the code. Imports are getters in a `with`,
 // so they stay live. Spaces take the place of `import` and `export`, so all code keeps its position.
 import type { AnyNode, ExportDefaultDeclaration, ExportNamedDeclaration, Identifier, Literal } from "acorn";
-import { messageOf } from "../../../history/index.js";
+import { messageOf } from "../../../common/index.js";
 import { acorn } from "./tools.js";
 
 /** Stands for `import` in `import()` and `import.meta`, and is as long. */

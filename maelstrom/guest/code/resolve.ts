@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { orElse } from "../../../cluster/index.js";
+import { orElse } from "../../../common/index.js";
 import { isTypeScript } from "./source.js";
 import { esbuild } from "./tools.js";
 

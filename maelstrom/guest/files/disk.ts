@@ -5,7 +5,8 @@
 // programs that rely on this are safe in practice. The journal may also have committed by itself, just before the cut.
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { orElse, type NodeName } from "../../../cluster/index.js";
+import { orElse } from "../../../common/index.js";
+import { type NodeName } from "../../../cluster/index.js";
 import { refuse } from "../incarnation/not-simulated.js";
 import { Content } from "./content.js";
 

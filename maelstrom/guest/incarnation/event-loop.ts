@@ -1,5 +1,5 @@
 // The event loop of one incarnation: its time, what it waits for, its pauses and its end.
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { drain } from "./turn.js";
 
 /** Events of equal time must happen in the order in which they were planned, and never inside of a promise. */

@@ -2,7 +2,7 @@
 // real queues of Node.js for these, so the order is that of Node.js. They also use its real streams,
 // which call the real `process`. So a few of its members belong to the guest during a turn.
 import { turns } from "../../../cluster/index.js";
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import type { Modules } from "../code/modules.js";
 import type { OpenFiles } from "../files/open-files.js";
 import type { GuestProcess } from "../node/process.js";

@@ -3,7 +3,7 @@ import { constants, Dirent, Stats, type PathLike } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
-import { orElse } from "../../../cluster/index.js";
+import { orElse } from "../../../common/index.js";
 import type { Entry } from "../files/disk.js";
 import { fail, type OpenFiles } from "../files/open-files.js";
 import { refuse } from "../incarnation/not-simulated.js";

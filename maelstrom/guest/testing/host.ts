@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { EventQueue } from "../../../cluster/simulation/index.js";
 import { createDisks, guestProgramOf, startGuest, type Guest, type GuestDisk, type GuestEnd } from "../index.js";
 

@@ -1,6 +1,6 @@
 // What a trigger or a scene does, as a fault. It is injected at once, whatever else is on.
 import { linkName, type CutMode, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import type { World } from "../../../cluster/simulation/index.js";
 import { builtInKinds, definitionOf, type Fault } from "../../faults/index.js";
 import type { ClusterView } from "../../faults/view.js";

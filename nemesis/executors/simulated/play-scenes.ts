@@ -1,7 +1,8 @@
 // Plays scenes: waits for a healthy group, injects faults step by step, and checks availability.
 import { linkName, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import { keysOf } from "../../../checker/index.js";
-import type { HistoryEvent, JsonValue, Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
+import type { HistoryEvent, JsonValue } from "../../../history/index.js";
 import {
   isConnectivity,
   type ConnectivityScene,

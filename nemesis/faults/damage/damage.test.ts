@@ -1,7 +1,7 @@
 // Tests the pieces, the choice of files and the preset, without a cluster.
 import { expect, test } from "vitest";
 import { nodeName, type Disks } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { damageWays, pieceWays } from "../damage-file.js";
 import type { Fault } from "../index.js";
 import { n1, n2, never, setUp, timed } from "../../testing/fake-executor.js";

@@ -1,7 +1,7 @@
 // Chooses and damages files of stopped nodes, and remembers the last damage of each.
 // The ways follow Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (FAST 2017), and Jepsen.
 import { ClusterError, partOf, type Cluster, type DamagedFile, type NodeName } from "../../../cluster/index.js";
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import type { DamageWay } from "../damage-file.js";
 import { sourceOfPattern } from "../points/coverage.js";
 

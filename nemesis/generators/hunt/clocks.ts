@@ -1,5 +1,5 @@
 // Draws the clock faults of a seed. A system with leases gets only those that it claims to survive.
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { HuntInput } from "./random-faults.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
 import { cutInGroup } from "../../faults/partitions.js";

@@ -1,6 +1,6 @@
 // Draws the membership changes of a seed, with partitions and triggers around them. A separate
 // random stream keeps the rest of the seed unchanged.
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { logUniform, timedUntil, type HuntInput } from "./random-faults.js";
 import { cutModes } from "../../faults/partitions.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";

@@ -2,7 +2,7 @@
 // they are.
 import type { DeterministicSystem } from "../../../cluster/index.js";
 import { drawSettings } from "../../../cluster/simulation/index.js";
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { builtInKinds, type Fault } from "../../faults/index.js";
 import { parseFaults } from "../../parse.js";

@@ -1,6 +1,6 @@
 // Rests keep the order of faults, end overlapping ones, and leave short schedules unchanged.
 import { expect, test } from "vitest";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { drawRests, putRests, restMs } from "./nemesis.js";
 import { drawRandomFaults } from "./random-faults.js";
 

@@ -1,5 +1,5 @@
 // Draws many overlapping faults, which only a simulation can inject and confirm.
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
 import { cutInGroup, cutModes } from "../../faults/partitions.js";
 

@@ -1,6 +1,6 @@
 // Shows that scenes are drawn from the seed alone, and how many a load has.
 import { expect, test } from "vitest";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { isConnectivity, type Scene } from "../../index.js";
 import { drawScenes } from "./scenes.js";
 

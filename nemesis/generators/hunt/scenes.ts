@@ -1,5 +1,5 @@
 // Draws the scenes of a seed. Every hunt draws from the same set with the same weights.
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { cutModes } from "../../faults/partitions.js";
 import {
   connectivityCases,

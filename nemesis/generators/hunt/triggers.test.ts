@@ -1,6 +1,6 @@
 // Shows that directed faults are drawn from the seed alone.
 import { expect, test } from "vitest";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { type Trigger } from "../../index.js";
 import { drawTriggers } from "./triggers.js";
 

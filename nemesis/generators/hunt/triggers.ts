@@ -1,5 +1,5 @@
 // Draws the triggers of a seed: faults that wait for an event of the protocol.
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { logUniform } from "./random-faults.js";
 import { cutModes } from "../../faults/partitions.js";
 import { newFile, type Trigger } from "../../triggers.js";

@@ -1,6 +1,6 @@
 // The preset `clocks`: wrong clocks alone, and together with the absence of a leader, when leases matter.
 import type { GroupLayout } from "../../../cluster/index.js";
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { toleratedKinds } from "../../faults/clocks.js";
 import type { Fault } from "../../faults/index.js";

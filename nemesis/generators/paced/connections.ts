@@ -1,6 +1,6 @@
 // The preset `connections`: the faults between clients and servers, one after the other, on a healthy cluster.
 import type { GroupLayout } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { connectionFaults, type ConnectionFault } from "../../faults/client-control.js";
 import type { Fault } from "../../faults/index.js";

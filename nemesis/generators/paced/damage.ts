@@ -1,6 +1,7 @@
 // The preset `damage`: rounds of paced faults. Each damages the same minority, and then gives it chances to lead.
 import type { GroupLayout, NodeName } from "../../../cluster/index.js";
-import { createRandom, itemAt, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { itemAt } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { damageWays } from "../../faults/damage-file.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";

@@ -1,6 +1,7 @@
 // The preset `deep`: rounds of paced faults. It knows a system only by its description (docs/deep.md).
 import { needsLeader, type CapabilityName, type GroupLayout } from "../../../cluster/index.js";
-import { createRandom, itemAt, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { itemAt } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { needsOf, type BuiltInFault, type Fault, type Target } from "../../faults/index.js";
 import { maxUpMs } from "../../faults/kill-again.js";

@@ -1,7 +1,7 @@
 // The preset `explore`: the faults of one run of a hunt in real nodes. A run takes only some families of faults, since
 // a constant mix lets one kind repair what another has broken (Groce et al., "Swarm Testing", 2012).
 import type { GroupLayout } from "../../../cluster/index.js";
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { connectionFaults } from "../../faults/client-control.js";
 import type { Fault } from "../../faults/index.js";

@@ -1,6 +1,6 @@
 // The preset `members`: rounds of paced changes, with kills and partitions between and during them.
 import { UnsupportedFault, type GroupLayout } from "../../../cluster/index.js";
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { maxAmidMs } from "../../faults/amid.js";
 import type { Fault } from "../../faults/index.js";

@@ -2,7 +2,7 @@
 // executor scales them to those that it sees. No draw names a system, but we tuned their ranges and chances on the
 // published bugs of bench/YARDSTICK.md.
 import { needsLeader, type CutMode, type GroupLayout } from "../../../cluster/index.js";
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
 import { offsetWithin, rateWithin } from "../../faults/clocks.js";

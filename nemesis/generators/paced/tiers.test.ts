@@ -1,7 +1,7 @@
 // Draws the presets for three masters, three volume servers, a lone filer and a gateway.
 import { expect, test } from "vitest";
 import { nodeName, type System } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { BuiltInFault } from "../../faults/index.js";
 import { peersOf } from "../../faults/peers.js";

@@ -1,6 +1,6 @@
 // Services of different tiers are no replicas of each other. So each tier gets rounds of faults of its own.
 import { needsLeader, type GroupLayout } from "../../../cluster/index.js";
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { definitionOf, type Fault } from "../../faults/index.js";
 import { tiersOf } from "../../faults/view.js";

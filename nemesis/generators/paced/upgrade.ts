@@ -1,6 +1,6 @@
 // The preset `upgrade`: a rolling upgrade, with paced faults while the versions are mixed (docs/upgrades.md).
 import { UnsupportedFault, type NodeName } from "../../../cluster/index.js";
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { Fault, Target } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";

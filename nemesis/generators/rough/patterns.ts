@@ -2,7 +2,7 @@
 // votes, and names no type of message. "Leader" means the node that sends most.
 //
 // Durations come from lists, because powers differ between releases of Node.js.
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { roleName } from "../../faults/roles.js";
 import { shapeNamed } from "../../faults/partition-shapes.js";
 import type { Fault, PartitionShape, Target } from "../../faults/index.js";

@@ -1,6 +1,6 @@
 // Fills a load with rounds of rough faults. After each round the nodes get a quiet period, to show what it has done to
 // them.
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { anyFault, exile, patterns, type Round } from "./patterns.js";
 import { maxTriggers } from "../../triggers.js";
 import type { HuntNemesis } from "../nemesis.js";

@@ -1,5 +1,5 @@
 // The nemeses that fill a fixed schedule from fault templates: most presets, and kinds that are asked for by name.
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import { UnsupportedFault } from "../../../cluster/index.js";
 import { kindsOn, type Template } from "./templates.js";
 import type { ScheduleLimits } from "../../check-schedule.js";

@@ -1,6 +1,6 @@
 // A preset is a mix of fault templates, and says which test-strength requirements its faults cannot meet.
 import type { CutMode, GroupLayout } from "../../../cluster/index.js";
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { again, kindsOn, one, type Template, type DrawFaults } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { PartitionShape } from "../../faults/index.js";

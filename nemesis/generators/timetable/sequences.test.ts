@@ -1,7 +1,7 @@
 // Tests the order and timing of each sequence, for many seeds and groups of three and five.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { builtInKinds, type Fault } from "../../faults/index.js";
 import type { Slot } from "./templates.js";
 import {

@@ -1,6 +1,6 @@
 // Draws fault templates into the slots of a fixed schedule. All choices come from one random stream, so the seed
 // determines the schedule.
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import type { Template, Slot } from "./templates.js";
 import {
   confirmationMs,

@@ -1,7 +1,7 @@
 // A fault template draws one disturbance of one group. Each kind says how its fields are drawn, so a template only
 // chooses the kinds, their times, and the features that they may draw from.
 import type { CapabilityName, NodeName } from "../../../cluster/index.js";
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { confirmationMs } from "../../check-schedule.js";
 import { repeated } from "../../compositions.js";
 import { oneNode, type Draw, type Role } from "../../faults/definition.js";

@@ -2,7 +2,7 @@
 // kinds. schedule.test.ts checks its schedules against the rules.
 import { expect, test } from "vitest";
 import { nodeNames, type Capabilities } from "../../../cluster/index.js";
-import { createRandom } from "../../../history/index.js";
+import { createRandom } from "../../../common/index.js";
 import { builtInKinds, type Fault } from "../../faults/index.js";
 import { drawn, systemWith } from "../../testing/schedule-limits.js";
 import { allCapabilities } from "../../testing/fake-cluster.js";

@@ -1,7 +1,7 @@
 // The preset `varied`. Faults can mask each other: frequent elections hide the bugs of a long-lived
 // leader. So each seed first enables some kinds, modes, shapes and targets, and draws only those.
 // This is swarm testing, after A. Groce, C. Zhang, E. Eide, Y. Chen and J. Regehr (ISSTA 2012).
-import type { Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
 import { again, one, type Template, type Slot } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { Fault } from "../../faults/index.js";

@@ -1,6 +1,7 @@
 // One case of the readers' property test: a small history in one format, with one change.
 import { check, type Validity } from "../../../checker/index.js";
-import { createRandom, readHistory, type JsonValue, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import { readHistory, type JsonValue } from "../../../history/index.js";
 import { judgeDocument } from "../judge-document.js";
 import {
   eventLayout,

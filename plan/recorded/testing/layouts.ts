@@ -1,6 +1,7 @@
 // Writes small histories as records of each format, and states what such records can mean after a
 // change. A list of no meanings says that the records must be refused.
-import { fieldOf, jsonToEdn, outcomes, type JsonValue, type Outcome, type Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
+import { fieldOf, jsonToEdn, outcomes, type JsonValue, type Outcome } from "../../../history/index.js";
 import { functionsOf, isRead, type Kind, type Step } from "./small-history.js";
 
 /** One line. A name such as `Input.Key` stands for a field of a field. */

@@ -1,6 +1,7 @@
 // Small histories of five kinds of objects, and a search of all their orders. It shares no code
 // with the readers, the models or the engines.
-import type { JsonValue, Outcome, Random } from "../../../history/index.js";
+import type { Random } from "../../../common/index.js";
+import type { JsonValue, Outcome } from "../../../history/index.js";
 
 export const kinds = ["register", "keyed", "set", "counter", "queue"] as const;
 export type Kind = (typeof kinds)[number];

@@ -1,5 +1,5 @@
 // What the viewer's script and the run's data both need to be unpacked.
-import { messageOf } from "../../../history/message-of.js";
+import { messageOf } from "../../../common/message-of.js";
 
 /** Throws if the text is not in base 64. */
 export function fromBase64(text: string): Uint8Array {

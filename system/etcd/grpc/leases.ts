@@ -1,6 +1,7 @@
 // Gives each client a channel. A few clients of a member get one each. Many share one, because a
 // system call for each request costs etcd and Minos more than the request itself.
-import { textOf, unlessAborted, type Address } from "../../../cluster/index.js";
+import { unlessAborted } from "../../../common/index.js";
+import { textOf, type Address } from "../../../cluster/index.js";
 import { Channel } from "./channel.js";
 
 export interface Lease {

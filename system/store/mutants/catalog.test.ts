@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseOption } from "../../../run/index.js";
-import { UsageError } from "../../../cluster/index.js";
+import { UsageError } from "../../../common/index.js";
 import { applyPatch } from "../patch.js";
 import { mutants } from "./index.js";
 import { expectedOf } from "./testing/expected.js";

@@ -1,7 +1,8 @@
 // Correct logs for `simulate`. They share one counter, so their offsets have holes.
 import { getOrCreate } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
-import { countWhile, type JsonValue } from "../../../history/index.js";
+import { countWhile } from "../../../common/index.js";
+import { type JsonValue } from "../../../history/index.js";
 import type { Pair } from "../operations.js";
 
 export interface BrokerState {

@@ -1,5 +1,5 @@
 // A small Kafka with transactions and a consumer group, and clients that write a history in Jepsen's form.
-import { createRandom, type Random } from "../../../history/index.js";
+import { createRandom, type Random } from "../../../common/index.js";
 
 export const defects = [
   "shows aborted messages",

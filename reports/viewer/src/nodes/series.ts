@@ -1,5 +1,5 @@
 // Decodes the nodes' samples, and derives each node's lag and its state at a given moment.
-import { countWhile } from "../../../../history/count-while.js";
+import { countWhile } from "../../../../common/count-while.js";
 import type { GroupRecord, LeaderRecord } from "../../../payload.js";
 import type { NodeSeries } from "../../../nodes.js";
 

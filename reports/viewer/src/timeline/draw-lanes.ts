@@ -1,7 +1,7 @@
 // Draws the operations. A sparse row shows each operation. A dense row shades each pixel by its
 // load, with ticks for failures and indeterminate outcomes. The work depends on the size of the picture,
 // not of the run.
-import { countWhile } from "../../../../history/count-while.js";
+import { countWhile } from "../../../../common/count-while.js";
 import { outcomeFail, outcomeOk } from "../../../columns.js";
 import { cross, drawBackground, drawViolationLines, drawName, tintFaults, type Chart } from "../canvas.js";
 import { badgeOf, coreIn, labelOf } from "../load.js";

@@ -1,6 +1,6 @@
 // Exports the timeline as a picture or as a history file.
 import { useState } from "preact/hooks";
-import { messageOf } from "../../../../history/message-of.js";
+import { messageOf } from "../../../../common/message-of.js";
 import { plural } from "../format.js";
 import { Button } from "../parts.js";
 import type { Viewed } from "../view.js";

@@ -1,7 +1,7 @@
 // Lays out the operations. A lane is a thread, a key or a node, and it has as many rows as its
 // overlapping operations need. Rows have running sums, so a pixel that covers thousands of
 // operations costs only two binary searches.
-import { countWhile } from "../../../../history/count-while.js";
+import { countWhile } from "../../../../common/count-while.js";
 import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../columns.js";
 import { byName } from "../../../order.js";
 import type { LaneKind, View } from "../view.js";

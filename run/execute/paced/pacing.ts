@@ -1,0 +1,105 @@
+// Joins a paced schedule and the load of a run.
+import { allowsStaleReads, isCrash } from "../../../checker/index.js";
+import type { ClientRequest, Runtime } from "../../../cluster/index.js";
+import type { Recorder } from "../../../history/index.js";
+import { timingOf, type Pace } from "../../../nemesis/index.js";
+import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
+import { withLoad } from "../listed-load.js";
+import { servingIn, workloadOptionsOf } from "../../prepare/prepare.js";
+import type { Recording } from "../recording.js";
+import type { PreparedTest } from "../../prepare/test.js";
+import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "../written-once.js";
+import type { StatusWatch } from "../status-watch.js";
+import { PacedLoad } from "./paced-load.js";
+
+interface Surroundings extends WrittenOnceOptions {
+  readonly leaders: Leaders;
+  readonly runtime: Pick<Runtime, "nowMs" | "delay">;
+  readonly recorder: Pick<Recorder, "subscribe">;
+  readonly recording: Recording;
+  /** A check of the growing history has seen a violation. */
+  readonly isViolated: () => boolean;
+}
+
+/** Of keys that come and go, only the newest are still written. A sweep reads this many for each one in use. */
+const generations = 4;
+
+/** The run with its reads after each fault, and the pace of the faults. Any other schedule leaves its load as it is. */
+export function pacing(
+  test: PreparedTest,
+  run: WorkloadRun,
+  { leaders, runtime, recorder, recording, isViolated, ...clients }: Surroundings,
+): { readonly run: WorkloadRun; readonly pace?: Pace; readonly writtenOnce?: WrittenOnce | undefined } {
+  const { plan, workload } = test;
+  const isPaced = timingOf(plan.nemesis) === "paced";
+  // Under a model with stale reads, only a key that is written once shows that a fault has lost a write.
+  const writtenOnce =
+    isPaced || allowsStaleReads(plan.consistency) ? writeOnce(test, { ...clients, runtime }) : undefined;
+  if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
+  if (!isPaced) return { run, writtenOnce };
+  const groups = leaders.groups();
+  const options = workloadOptionsOf(test, groups);
+  const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
+  const reads = (): readonly ClientRequest[] =>
+    readsOf(workload.createsKeys === true ? run.keys.slice(-generations * plan.keys) : run.keys, options).filter(
+      (request) => workload.reads?.includes(request.function) ?? true,
+    );
+  const boundMs = plan.recovery_bound_ms;
+  const load = new PacedLoad({
+    load: run.load,
+    reads,
+    readFunctions: workload.reads,
+    serving: servingIn(test),
+    runtime,
+    boundMs,
+    onStall(nodes) {
+      recording.note(`the system has not served for ${boundMs / 1000} s, so no further fault begins`);
+      const detail = { nodes, groups: nodes.length > 0 ? [] : groups.map(({ group }) => group), waited_ms: boundMs };
+      recording.record({ type: "runner", what: "not-settled", detail });
+    },
+  });
+  const endsAtViolation = plan.on_violation !== "continue";
+  recorder.subscribe((event) => {
+    load.see(event);
+    // Nothing restarts a node that has crashed, so all further waits would only run out.
+    if (endsAtViolation && event.type === "node" && event.what === "exited" && isCrash(event))
+      queueMicrotask(() => recording.decide(`${event.node} has ended`));
+  });
+  // The load goes on for a moment after a violation, and a further fault would blur its cause.
+  const goesOn = (): boolean => !endsAtViolation || !isViolated();
+  const pace: Pace = {
+    timeLimitMs: plan.time_limit_ms,
+    holdLoad: (forMs) => load.hold(forMs),
+    async untilServed(signal) {
+      if (!(await load.untilServed(signal))) return false;
+      if (writtenOnce !== undefined) await writtenOnce.sweep(signal);
+      await untilLeadersAreFresh(leaders, runtime, signal);
+      return goesOn();
+    },
+  };
+  return { run: withLoad(run, load), pace, writtenOnce };
+}
+
+export type Leaders = Pick<StatusWatch, "groups" | "leaderOf" | "statusOf">;
+
+/** Each node is asked for its status at least twice in this time. */
+const freshWithinMs = 1_000;
+const pollEveryMs = 10;
+
+/**
+ * Waits while a majority names a leader that does not name itself, and gives up quietly. A system may serve under a
+ * new leader before the statuses show it. The next fault would then hit the old one.
+ */
+export async function untilLeadersAreFresh(
+  { groups, leaderOf, statusOf }: Leaders,
+  runtime: Pick<Runtime, "nowMs" | "delay">,
+  signal: AbortSignal,
+): Promise<void> {
+  const isStale = ({ group }: { readonly group: number }): boolean => {
+    const leader = leaderOf(group);
+    return leader !== null && statusOf(leader, group)?.leader !== leader;
+  };
+  const giveUpMs = runtime.nowMs() + freshWithinMs;
+  while (groups().some(isStale) && runtime.nowMs() < giveUpMs && !signal.aborted)
+    await runtime.delay(pollEveryMs, signal);
+}

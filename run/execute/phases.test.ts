@@ -1,0 +1,86 @@
+// Clients continue after a node's return until the system has settled. So late bugs are found, and
+// a slow but correct system passes.
+import { expect, test } from "vitest";
+import type { Fault } from "../../nemesis/index.js";
+import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { deterministicOf } from "../../plan/systems.js";
+import { lateSystem, type Lateness } from "../../campaign/testing/late-systems.js";
+import type { Plan } from "../../cluster/index.js";
+
+async function run(late: Lateness, fault: Fault, loadAfterReturnMs: number, more: Partial<Plan> = {}) {
+  const system = lateSystem(late, loadAfterReturnMs);
+  const deterministic = await deterministicOf(system);
+  const drawn = huntPlan(1, { system, deterministic, timeLimitMs: 4_000, ratePerS: 100 });
+  const size = { nodes: 3, replication: 3, concurrency: 9, keys: 3 };
+  const plan: Plan = { ...drawn, ...size, nemesis: { name: "schedule", options: {}, faults: [fault] }, ...more };
+  const hunted = await simulateAndJudge(plan, system, deterministic);
+  const { events } = hunted.run;
+  const phase = (name: string): number =>
+    events.flatMap((event) => (event.type === "phase" && event.phase === name ? [event.time / 1e9] : []))[0] ?? NaN;
+  const classes = new Set(hunted.verdict.violations.map((violation) => violation.class));
+  return {
+    ...hunted,
+    phase,
+    classes,
+    unsettled: events.filter((event) => event.type === "runner" && event.what === "not-settled"),
+  };
+}
+
+const target = { by: "name", nodes: ["n1"] } as const;
+const pause: Fault = { kind: "pause", target, at_ms: 1_500, for_ms: 1_500 };
+const kill: Fault = { kind: "kill", target, at_ms: 1_500, for_ms: 1_500 };
+
+test("a deposed leader that serves on for five seconds and then forgets is detected by its lost writes", async () => {
+  const { verdict, classes } = await run({ stepsDownAfterMs: 5_000 }, pause, 10_000, { on_violation: "continue" });
+  expect(verdict.valid).toBe(false);
+  expect([...classes]).toContain("lost write");
+});
+
+test("a violation ends the load, and the gap before the final reads is not unavailability", async () => {
+  const { classes, phase, run: played } = await run({ stepsDownAfterMs: 5_000 }, pause, 10_000);
+  // Until the next check, the deposed leader also takes writes that it then loses.
+  expect([...classes].toSorted()).toEqual(["lost write", "stale read"]);
+  const seen = played.events.findIndex((event) => JSON.stringify(event).includes('"live_violation"'));
+  const later = played.events.slice(seen).filter((event) => event.type === "invoke" && event.phase !== "final-read");
+  expect([seen > 0, later]).toEqual([true, []]);
+  expect(phase("final-read") - phase("quiet")).toBeGreaterThan(9.5);
+});
+
+test("clients go on for the time that the system asks for after its last return", async () => {
+  const { run: played, phase } = await run({ stepsDownAfterMs: null }, pause, 6_000);
+  const asked = played.events.flatMap((event) =>
+    event.type === "invoke" && event.phase === "load" ? [event.time] : [],
+  );
+  expect(Math.max(...asked) / 1e9).toBeGreaterThan(3 + 6);
+  expect(phase("final-read")).toBeGreaterThan(3 + 6);
+});
+
+test("a correct system that refuses everything for six seconds after a start is valid, and is read only then", async () => {
+  const { verdict, phase, unsettled } = await run({ stepsDownAfterMs: null, refusesMs: 6_000 }, kill, 500);
+  expect(verdict.violations).toEqual([]);
+  expect(unsettled).toEqual([]);
+  expect(verdict.valid, verdict.summary).toBe(true);
+  expect(phase("final-read")).toBeGreaterThan(9);
+});
+
+test("a system that exceeds the recovery bound is reported as not settled, without lost writes", async () => {
+  const { classes, unsettled } = await run({ stepsDownAfterMs: null, refusesMs: 60_000 }, kill, 500);
+  expect([...classes]).toEqual(["unavailable"]);
+  expect(unsettled).toMatchObject([{ detail: { nodes: ["n1", "n2", "n3"], groups: [0] } }]);
+});
+
+test("a system whose followers refuse everything settles and is valid, if its description says so", async () => {
+  const { verdict, unsettled } = await run({ stepsDownAfterMs: null, onlyLeaderServes: true }, kill, 500);
+  expect(unsettled).toEqual([]);
+  expect(verdict.valid, verdict.summary).toBe(true);
+});
+
+test("without a fault nothing is waited for", async () => {
+  const { phase, verdict } = await run({ stepsDownAfterMs: null }, pause, 10_000, {
+    nemesis: { name: "none", options: {}, faults: [] },
+  });
+  expect(verdict.valid).toBe(true);
+  // Virtual time advances a little before a promise resolves.
+  expect(phase("final-read")).toBeLessThan(4 + 10);
+});

@@ -1,0 +1,260 @@
+// The phases of every run: load with faults, final heal, settling, and final reads.
+import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../../cluster/index.js";
+import { transactionFunction, type Recorder } from "../../history/index.js";
+import type { HealReport, Executor } from "../../nemesis/index.js";
+import type { WorkloadRun } from "../../workloads/index.js";
+import type { Recording } from "./recording.js";
+import type { RunLoop } from "./run-loop.js";
+import { Settling } from "./settling.js";
+import { endsUnsettled, growingRun, isWeaker, linearizable, resultsOf } from "../../checker/index.js";
+
+export interface PhasesOptions {
+  readonly plan: Pick<Plan, "recovery_bound_ms" | "consistency" | "convergence">;
+  readonly system: Pick<System, "timing" | "initialValue" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery">;
+  /** The servers that must each answer. */
+  readonly nodes: readonly NodeName[];
+  readonly groups: () => readonly GroupLayout[];
+  readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
+  readonly recorder: Pick<Recorder, "subscribe" | "history">;
+  /** Takes the records, and tells whether and why the run ends early. */
+  readonly recording: Recording;
+  readonly loop: RunLoop;
+  readonly run: WorkloadRun;
+  /** Runs additional clients until the signal aborts. */
+  readonly background?: (signal: AbortSignal) => Promise<void>;
+  readonly writtenOnce?: { readFinally(signal: AbortSignal): Promise<void> } | undefined;
+  readonly nemesis: Executor;
+  /** The clock that stamps events. */
+  readonly nowNs: () => number;
+  readonly runtime: Pick<Runtime, "delay" | "loadOver">;
+  /** Ends the final reads. */
+  readonly interrupted: AbortSignal;
+  /** Resolves when the faults may begin, or to false if they never may. It is called before the load begins. */
+  readonly untilFaults?: () => Promise<boolean>;
+  /** The faults are over. Resolves when the final heal may begin. */
+  readonly faultsOver?: () => Promise<void>;
+  /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
+  readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
+}
+
+const pollEveryMs = 20;
+const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(pollEveryMs, new AbortController().signal);
+const notNeeded: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
+
+/** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
+const unaskedMs = 1_000;
+
+/** Default load after a node returns. Redis loses writes 8 s after a deposed primary is back. */
+const defaultAfterReturnMs = 10_000;
+
+/**
+ * Performs all phases; returns null if the run was aborted. Else returns the groups without
+ * refusing nodes, and whether all replicas caught up.
+ */
+export async function performPhases(options: PhasesOptions) {
+  const { recorder, recording, run, groups, statusOf, nowNs, interrupted, writtenOnce } = options;
+  const settling = new Settling({
+    nodes: options.nodes,
+    groups,
+    groupOfKey: (key) => options.system.groupOfKey(key, groups()),
+    reads: run.setup?.declared?.reads,
+    afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultAfterReturnMs,
+  });
+  const unsubscribe = recorder.subscribe((event) => settling.see(event));
+  const boundMs = options.plan.recovery_bound_ms;
+  const nowMs = (): number => nowNs() / 1e6;
+  const { sinceNs, refused, corrupt } = await loadAndHeal(options, settling).finally(unsubscribe);
+  const dropped = run.load.droppedArrivals?.() ?? 0;
+  if (dropped > 0) recording.record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
+  options.runtime.loadOver?.();
+  // After a violation, the final reads still show which conflicting value survived.
+  if (recording.brokenOff !== null || recording.decided.signal.aborted) return null;
+  recording.record({ type: "phase", phase: "final-read" });
+  const [silent] = await Promise.all([readFinally(options, refused, corrupt), writtenOnce?.readFinally(interrupted)]);
+  const left = groups().map(({ group, members }) => ({
+    group,
+    members: members.filter((member) => !refused.has(member) && !silent.has(member)),
+  }));
+  const caughtUp = await waitForCatchUp({
+    groups: left,
+    statusOf,
+    boundMs: Math.max(0, sinceNs / 1e6 + boundMs - nowMs()),
+    nowMs,
+    pause: () => pause(options),
+    signal: interrupted,
+  });
+  return { groups: left, caughtUp };
+}
+
+/** Makes the final reads. Returns the nodes with damaged files that left one unanswered, and so have refused. */
+async function readFinally(options: PhasesOptions, refused: Quiet["refused"], corrupt: Quiet["corrupt"]) {
+  const { recorder, recording, loop, run, plan, interrupted } = options;
+  const asked = new Map<number, NodeName | undefined>();
+  const silent = new Set<NodeName>();
+  // A read is repeated until it is answered, so a node's last outcome tells.
+  const unsubscribe = recorder.subscribe((event) => {
+    const damaged = event.type === "invoke" ? corrupt.find((one) => one === event.node) : undefined;
+    if (event.type === "invoke") asked.set(event.process, damaged);
+    const node = "process" in event ? asked.get(event.process) : undefined;
+    if (node === undefined) return;
+    if (event.type === "ok") silent.delete(node);
+    else silent.add(node);
+  });
+  const reads = run.finalReads(plan.recovery_bound_ms, notServing(options, refused));
+  await loop.drive(reads, interrupted).finally(unsubscribe);
+  const detail = { reason: "its files were damaged, and it did not answer all final reads" };
+  for (const node of silent) recording.record({ type: "node", node, what: "refused", expected: true, detail });
+  const without = () => new Set([...notServing(options, refused), ...silent]);
+  await untilConverged(options, () => loop.drive(run.finalReads(plan.recovery_bound_ms, without()), interrupted));
+  return silent;
+}
+
+/** Load and faults, the final heal, and the time that the system needs after it. */
+async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<Quiet> {
+  const { loop, run, nemesis, recording, nowNs } = options;
+  const [noMoreFaults, noMoreLoad] = [recording.stop.signal, recording.stopLoad.signal];
+  const failures: unknown[] = [];
+  const fail = (error: unknown): void => {
+    failures.push(error);
+    recording.cutByError(error);
+  };
+  const ended = new AbortController();
+  const endLoad = (): void => ended.abort();
+  noMoreLoad.addEventListener("abort", endLoad, { once: true });
+  if (noMoreLoad.aborted) endLoad();
+  let [isOver, isLoaded] = [false, true];
+  recording.record({ type: "phase", phase: "load" });
+  const mayBegin = options.untilFaults?.();
+  const loading = loop
+    .drive(run.load, ended.signal, () => !isOver)
+    .catch(fail)
+    .finally(() => {
+      isLoaded = false;
+    });
+  const backgroundOver = new AbortController();
+  const background = options.background?.(backgroundOver.signal).catch(fail);
+  if (mayBegin === undefined || (await mayBegin)) await nemesis.run(noMoreFaults).catch(fail);
+  await options.faultsOver?.();
+  recording.record({ type: "phase", phase: "heal" });
+  // Never interrupt healing: it must not leave paused nodes or cut links.
+  const report = recording.decided.signal.aborted ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
+  const quiet = { sinceNs: nowNs(), refused: options.healed(report), corrupt: report.corrupt ?? [] };
+  // The checkers require no recovery of a run that was interrupted.
+  for (const detail of report.stillOn ?? []) recording.record({ type: "runner", what: "interrupted", detail });
+  // Whatever was still broken is back only now.
+  if (!report.healed) settling.returned(quiet.sinceNs);
+  recording.record({ type: "phase", phase: "quiet" });
+  if (options.system.guaranteesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoaded);
+  isOver = true;
+  // Most of the load may still lie ahead, so a later violation must end it too.
+  noMoreFaults.addEventListener("abort", endLoad, { once: true });
+  if (noMoreFaults.aborted) endLoad();
+  await loading;
+  noMoreFaults.removeEventListener("abort", endLoad);
+  backgroundOver.abort();
+  await background;
+  noMoreLoad.removeEventListener("abort", endLoad);
+  if (failures.length > 0) throw failures[0];
+  return quiet;
+}
+
+/** The nodes that need not answer now. A follower is among them only while it names another leader. */
+function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused: Quiet["refused"]): Quiet["refused"] {
+  if (system.onlyLeaderServes !== true) return refused;
+  const follows = (node: NodeName): boolean =>
+    groups().every(({ group, members }) => !members.includes(node) || (statusOf(node, group)?.leader ?? node) !== node);
+  return new Set([...refused, ...nodes.filter(follows)]);
+}
+
+/** The state after the final heal. */
+interface Quiet {
+  readonly sinceNs: number;
+  readonly refused: ReadonlySet<NodeName>;
+  readonly corrupt: readonly NodeName[];
+}
+
+/** Waits until every node answers and every group accepts a write, or records a time-out. */
+async function untilSettled(
+  options: PhasesOptions,
+  settling: Settling,
+  { sinceNs, refused, corrupt }: Quiet,
+  isLoaded: () => boolean,
+): Promise<void> {
+  const { nowNs, recording, plan } = options;
+  for (;;) {
+    const fromNs = settling.countsFromNs;
+    if (fromNs === null || recording.brokenOff !== null) return;
+    const sinceMs = (nowNs() - fromNs) / 1e6;
+    const without = new Set([...notServing(options, refused), ...corrupt]);
+    const missing = settling.missing({ asked: sinceMs >= unaskedMs, without });
+    const isWhole = missing.nodes.length === 0 && missing.groups.length === 0;
+    if (sinceMs >= 0 && (isWhole || !isLoaded())) return;
+    const waitedMs = nowNs() / 1e6 - Math.max(fromNs, sinceNs) / 1e6;
+    if (waitedMs >= plan.recovery_bound_ms) {
+      const detail = { ...missing, waited_ms: Math.round(waitedMs) };
+      return recording.record({ type: "runner", what: "not-settled", detail });
+    }
+    await pause(options);
+  }
+}
+
+interface CatchUpOptions {
+  readonly groups: readonly GroupLayout[];
+  /** The node's current status in the group; null if it does not answer. */
+  readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex"> | null;
+  /** Time limit, counted from the call. */
+  readonly boundMs: number;
+  readonly nowMs: () => number;
+  readonly pause: () => Promise<void>;
+  readonly signal?: AbortSignal;
+}
+
+/** Gives lagging replicas time to get what their group has decided by now, before they are judged. False on time-out. */
+export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
+  const { groups, statusOf, boundMs, nowMs, pause, signal } = options;
+  // Skip nodes that report no index, but wait for nodes that do not answer.
+  const decided = (node: NodeName, group: number): number | null => {
+    const status = statusOf(node, group);
+    return status === null ? 0 : (status.decidedIndex ?? null);
+  };
+  const required = groups.flatMap(({ group, members }) => {
+    const target = members.reduce((max, node) => Math.max(max, decided(node, group) ?? 0), 0);
+    return members.map((node) => ({ node, group, target }));
+  });
+  const isBehind = ({ node, group, target }: (typeof required)[number]): boolean =>
+    (decided(node, group) ?? target) < target;
+  // The judge compares samples, so the last one has to come from after the bound.
+  const deadline = nowMs() + boundMs + sampleAllowanceMs;
+  while (required.some(isBehind)) {
+    if (nowMs() >= deadline || signal?.aborted === true) return false;
+    await pause();
+  }
+  return true;
+}
+
+const sampleAllowanceMs = 1_000;
+
+// A system that is not linearizable may need time before its replicas agree, so its final reads are repeated.
+
+/** Calls `read` until the checker asks for no more time, or the recovery bound has passed. */
+async function untilConverged(options: PhasesOptions, read: () => Promise<unknown>): Promise<void> {
+  const { plan, system, recorder, recording, runtime, interrupted, nowNs } = options;
+  const { consistency } = plan;
+  if (!isWeaker(consistency) || recorder.history.hasFunction(transactionFunction)) return;
+  const note = (convergence: string) => recording.record({ type: "runner", what: "note", detail: { convergence } });
+  if (plan.convergence === "off" || system.guaranteesRecovery === false) return note("off");
+  const [{ history }, { initialValue: initial, onlyLeaderServes = false }] = [recorder, system];
+  const known = { mode: "run", consistency, initial, onlyLeaderServes, isUnsettled: endsUnsettled(history) } as const;
+  const lags = (): boolean =>
+    resultsOf(linearizable("register"), growingRun({ ...known, history, faults: [] })).some(({ unknown }) =>
+      unknown.some(({ code }) => code === "not-settled"),
+    );
+  const endNs = nowNs() + plan.recovery_bound_ms * 1e6;
+  for (let [pauseMs, isLast] = [100, false]; !interrupted.aborted && lags(); pauseMs *= 2) {
+    if (isLast) return note("missed");
+    const leftMs = Math.max(0, Math.ceil((endNs - nowNs()) / 1e6));
+    isLast = leftMs <= pauseMs;
+    await runtime.delay(Math.min(pauseMs, leftMs), interrupted);
+    await read();
+  }
+}

@@ -1,0 +1,74 @@
+// Records when a node waits for a processor. Minos itself may be punctual meanwhile, because nodes
+// can have another priority or a quota of their own. Only Linux tells this.
+import { namesIn, readText, type NodeName } from "../../../cluster/index.js";
+import type { OtherRecord } from "../../../history/index.js";
+import { readThrottling } from "./throttling.js";
+
+/** The totals of a thread, or of a control group, since it began. */
+interface Times {
+  readonly ranMs: number;
+  readonly waitedMs: number;
+}
+
+/** By thread. */
+export type NodeTimes = ReadonlyMap<string, Times>;
+
+const everyMs = 1_000;
+/** Each thread costs one small read. */
+const maxThreads = 256;
+
+/** Reads the kernel's counters (Documentation/scheduler/sched-stats.rst). Empty where there are none. */
+export function readTimes(pids: readonly number[]): NodeTimes {
+  if (process.platform !== "linux") return new Map();
+  const threads = pids.flatMap((pid) => namesIn(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
+  const times = new Map<string, Times>();
+  for (const thread of threads.slice(0, maxThreads)) {
+    const [ranNs, waitedNs] = readText(`${thread}/schedstat`)?.split(" ").map(Number) ?? [];
+    if (ranNs !== undefined && waitedNs !== undefined)
+      times.set(thread, { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 });
+  }
+  // Newer kernels do not count the time that a quota holds a thread back as its wait.
+  const quota = pids[0] === undefined ? null : readThrottling(pids[0]);
+  if (quota !== null) times.set(`quota of ${pids[0]}`, { ranMs: 0, waitedMs: quota.ms });
+  return times;
+}
+
+/**
+ * How long a node starved between two readings; null if it did not. Nodes that spin also wait for
+ * each other, but each of them still runs. That is their own fault, so it does not count.
+ */
+export function starvedBetween(before: NodeTimes, after: NodeTimes): Times | null {
+  let [ranMs, waitedMs] = [0, 0];
+  for (const [thread, now] of after) {
+    const then = before.get(thread) ?? now;
+    ranMs += now.ranMs - then.ranMs;
+    waitedMs = Math.max(waitedMs, now.waitedMs - then.waitedMs);
+  }
+  return waitedMs >= everyMs / 4 && waitedMs > 4 * ranMs ? { ranMs, waitedMs } : null;
+}
+
+/** Looks at each node once a second, one after another. Returns a function that stops it. */
+export function recordWaits(
+  nodes: readonly NodeName[],
+  pidsOf: (node: NodeName) => Promise<readonly number[]>,
+  record: (record: OtherRecord) => void,
+): () => void {
+  const latest = new Map<NodeName, NodeTimes>();
+  let [turn, isOver] = [0, false];
+  const poll = async (node: NodeName): Promise<void> => {
+    const now = readTimes(await pidsOf(node).catch(() => []));
+    const starved = starvedBetween(latest.get(node) ?? now, now);
+    latest.set(node, now);
+    if (starved === null || isOver) return;
+    const detail = { node, waited_ms: Math.round(starved.waitedMs), ran_ms: Math.round(starved.ranMs) };
+    record({ type: "runner", what: "lag", detail });
+  };
+  const timer = setInterval(() => {
+    const node = nodes[turn++ % nodes.length];
+    if (node !== undefined) void poll(node);
+  }, everyMs / nodes.length);
+  return () => {
+    isOver = true;
+    clearInterval(timer);
+  };
+}

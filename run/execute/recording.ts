@@ -1,0 +1,153 @@
+// Records a run, and why it ended early. A failure of the machine ends the run without a crash.
+import { setMaxListeners } from "node:events";
+import { messageOf } from "../../common/index.js";
+import { SinkError, type Recorder } from "../../history/index.js";
+import { ClientFailed, ExpectedExits, isMachineFailure, type Cluster, type ClusterEvent } from "../../cluster/index.js";
+import { isDiskFull } from "../disk-full.js";
+import { recordOfClusterEvent } from "./cluster-records.js";
+
+/** Why a run ended early. Unless it has a violation, its verdict is unknown. */
+export interface CutShort {
+  readonly reason: string;
+  readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
+}
+
+/** For this long after its end, a fault may still be the cause of an exit. */
+const afterFaultMs = 5_000;
+
+export class Recording {
+  /** Ends the faults. After a violation, clients continue until the system has settled. */
+  readonly stop = new AbortController();
+  /** Ends the load at once. */
+  readonly stopLoad = new AbortController();
+  /** A node's mistake has decided the verdict, so the run needs neither a heal nor final reads. */
+  readonly decided = new AbortController();
+  #recorder: Recorder | null = null;
+  #cutShort: CutShort | null = null;
+  /** Why nothing more could be written, if that happened. */
+  diskFull: string | null = null;
+  /** An SDK reports an assertion only once, so those of the boot wait here for the history. */
+  readonly #early: ClusterEvent[] = [];
+
+  constructor(readonly note: (text: string) => void) {
+    // All faults may wait on it at once.
+    setMaxListeners(0, this.stop.signal);
+  }
+
+  /** Why the run is incomplete; null if it finished or a violation ended it. */
+  get brokenOff(): CutShort | null {
+    return this.endedByViolation ? null : this.#cutShort;
+  }
+
+  get endedByViolation(): boolean {
+    return this.#cutShort?.cause === "violation";
+  }
+
+  /** Whether what happens now is recorded. */
+  get isOn(): boolean {
+    return this.#recorder !== null;
+  }
+
+  begin(recorder: Recorder): void {
+    this.#recorder = recorder;
+    for (const event of this.#early.splice(0)) this.see(event);
+  }
+
+  end(): void {
+    this.#recorder = null;
+  }
+
+  /** Later events stay in memory. */
+  closeFile(recorder: Recorder): void {
+    try {
+      recorder.close();
+    } catch (error) {
+      this.cutByError(error);
+    }
+  }
+
+  /** Does nothing before the beginning and after the end. */
+  record(record: Parameters<Recorder["record"]>[0]): void {
+    try {
+      this.#recorder?.record(record);
+    } catch (error) {
+      this.cutByError(error);
+    }
+  }
+
+  /** Records the cluster's events, and adds what only the run knows to the evidence about the ends of nodes. */
+  follow(cluster: Pick<Cluster, "exits" | "onEvent">, isFullNow: () => boolean): void {
+    const exits = cluster.exits ?? new ExpectedExits();
+    exits.addEvidence(() => {
+      if (this.isOn && isFullNow()) this.diskFull ??= "a node ended while the run's disk had no room";
+      const fullDisk = this.diskFull !== null && { fullDisk: "the run's disk had no room" };
+      return { isDuringFault: this.#isDuringFault(), ...fullDisk };
+    });
+    cluster.onEvent((event) => {
+      for (const judged of exits === cluster.exits ? [event] : exits.judge(event)) this.see(judged);
+    });
+  }
+
+  /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
+  see(event: ClusterEvent): void {
+    if (event.type === "output") return this.note(event.line);
+    if (event.type === "assertion" && !this.isOn) this.#early.push(event);
+    this.record(recordOfClusterEvent(event));
+    if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
+    if (event.type === "error" && event.endsRun === true)
+      this.cut({ reason: event.detail, cause: event.cause ?? "infrastructure" });
+    if (!this.isOn) return;
+    if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
+    if (event.type === "exited" && !event.expected)
+      this.note(`${event.node} exited by itself (${event.signal ?? `code ${event.code}`})`);
+    if ("unknown" in event && event.unknown !== undefined && isMachineFailure(event.unknown)) {
+      // A run goes on after a violation, and would then blame the node for its absence.
+      if (this.endedByViolation) this.#cutShort = null;
+      this.cut({ reason: `${event.node} has ended, and ${event.unknown.why}`, cause: "infrastructure" });
+    }
+    if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
+    this.decide(`${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`);
+  }
+
+  /** A node may act on a fault only when it is over, as when it wakes from a pause. */
+  #isDuringFault(): boolean {
+    const { others = [], endNs = 0 } = this.#recorder?.history ?? {};
+    const lastStages = new Map(
+      others.flatMap((event) => (event.type === "fault" ? [[event.fault, event] as const] : [])),
+    );
+    return [...lastStages.values()].some(({ stage, time }) =>
+      stage === "confirmed-off" || stage === "unconfirmed" ? endNs - time < afterFaultMs * 1e6 : stage !== "void",
+    );
+  }
+
+  /** Ends the run at once, because a node's mistake has decided its verdict. */
+  decide(reason: string): void {
+    this.decided.abort();
+    this.cut({ reason, cause: "violation" });
+    this.stopLoad.abort();
+  }
+
+  cutByError(error: unknown): void {
+    const reason = messageOf(error);
+    // The file may end in a torn line, so the run gets no last one.
+    if (error instanceof SinkError) this.end();
+    if (isDiskFull(error)) this.diskFull ??= reason;
+    this.cut({ reason, cause: error instanceof ClientFailed ? "client" : "infrastructure" });
+  }
+
+  /** Ends the run early. Keeps the first reason. */
+  cut(cut: CutShort): void {
+    if (this.#cutShort === null) {
+      this.#cutShort = cut;
+      this.note(`the run ends early: ${cut.reason}`);
+    }
+    this.stop.abort();
+    if (cut.cause !== "violation") this.stopLoad.abort();
+  }
+
+  /** Ends only the load. Faults continue until `cut`. */
+  cutLoad(cut: CutShort): void {
+    this.#cutShort ??= cut;
+    this.stopLoad.abort();
+  }
+}

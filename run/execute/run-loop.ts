@@ -1,0 +1,300 @@
+// The loop of real and simulated runs: sends generated operations to a driver and records them.
+import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../cluster/index.js";
+import { countWhile } from "../../common/index.js";
+import { type Recorder, type ReceiveTime } from "../../history/index.js";
+import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
+import { ClientFaults, deathAfterNs } from "./client-faults.js";
+import type { BrokenConnection } from "../judge/broken-connections.js";
+
+export interface RunLoopOptions {
+  readonly driver: Driver;
+  readonly recorder: Recorder;
+  /** The servers. */
+  readonly nodes: readonly NodeName[];
+  /** Each client chooses nodes by itself. It keeps its first server, and the history names none. Default: false. */
+  readonly clientsRoute?: boolean;
+  /** Number of threads. Thread t is pinned to node t mod n. */
+  readonly concurrency: number;
+  /** For runs with several loops: this loop's first thread, and the total number of threads. */
+  readonly among?: { readonly firstThread: number; readonly threads: number };
+  readonly operationTimeoutMs: number;
+}
+
+interface Thread {
+  readonly thread: number;
+  readonly node: NodeName;
+  /** The thread's current process. It changes after each `info`. */
+  process: number;
+  /** Where its client is connected, if it has one: its own node unless it roams. */
+  connected: NodeName;
+  open: PlannedOperation | null;
+  /** The call is stamped and the return is not. */
+  isUnderWay: boolean;
+}
+
+export class RunLoop {
+  readonly #threads: readonly Thread[];
+  /** The operations so far, as the history shows them. */
+  readonly counts = { called: 0, ok: 0, fail: 0, info: 0 };
+  #failure: Error | null = null;
+  /** What a nemesis does to the clients. */
+  readonly clients: ClientFaults;
+
+  constructor(private readonly options: RunLoopOptions) {
+    const { nodes, concurrency, driver, clientsRoute = false } = options;
+    const serversOf = (node: NodeName) => (clientsRoute || !nodes.includes(node) ? nodes : [node]);
+    this.clients = new ClientFaults((thread) => {
+      const die = (): void => {
+        if (this.clients.dies(thread)) driver.retire(thread);
+      };
+      if (driver.soon === undefined) driver.at(driver.now() + deathAfterNs, die);
+      else driver.soon(die);
+    }, serversOf);
+    if (nodes.length === 0) throw new Error("a run loop needs at least one node");
+    const first = options.among?.firstThread ?? 0;
+    this.#threads = Array.from({ length: concurrency }, (_, place) => {
+      const thread = first + place;
+      const node = nodes[thread % nodes.length];
+      if (node === undefined) throw new Error("unreachable: a thread without a node");
+      return { thread, node, connected: node, process: thread, open: null, isUnderWay: false };
+    });
+  }
+
+  /** Operations that are open in the history. Excludes clients that are still connecting. */
+  get operationsUnderWay(): number {
+    return this.#threads.filter((thread) => thread.isUnderWay).length;
+  }
+
+  /** Ends all open operations as indeterminate. */
+  hangUp(): void {
+    for (const { thread, open } of this.#threads) if (open !== null) this.options.driver.retire(thread);
+  }
+
+  /**
+   * Runs a generator until it is done or `signal` aborts, then waits for open operations.
+   * The generator receives `keepGoing`, so that late faults still happen under load. Rejects if the
+   * recorder cannot write.
+   */
+  drive(generator: Generator, signal: AbortSignal, keepGoing: () => boolean = () => false): Promise<void> {
+    const busy = this.#threads.find((thread) => thread.open !== null);
+    if (busy !== undefined) throw new Error(`thread ${busy.thread} is still busy with an earlier generator`);
+    return new Promise((resolve, reject) => {
+      const ended = (failure: Error | null): void => {
+        this.#failure ??= failure;
+        if (this.#failure === null) resolve();
+        else reject(this.#failure);
+      };
+      const shared = { ...this.options, threads: this.#threads, clients: this.clients, counts: this.counts };
+      new Drive(shared, generator, signal, keepGoing, ended).pump();
+    });
+  }
+}
+
+/** The loop's state that all generators share. */
+interface Shared extends RunLoopOptions {
+  readonly threads: readonly Thread[];
+  readonly clients: ClientFaults;
+  readonly counts: { called: number; ok: number; fail: number; info: number };
+}
+
+/** One generator being driven. */
+class Drive {
+  readonly #originNs: number;
+  /** Ascending. */
+  readonly #free: number[];
+  #timer: { readonly atMs: number; readonly cancel: () => void } | null = null;
+  #exhausted = false;
+  #ended = false;
+  #failure: Error | null = null;
+
+  constructor(
+    private readonly loop: Shared,
+    private readonly generator: Generator,
+    private readonly signal: AbortSignal,
+    private readonly keepGoing: () => boolean,
+    private readonly ended: (failure: Error | null) => void,
+  ) {
+    this.#free = loop.threads.map(({ thread }) => thread);
+    this.#originNs = loop.driver.now();
+    signal.addEventListener("abort", this.#onAbort, { once: true });
+  }
+
+  readonly #onAbort = (): void => this.pump();
+
+  #nowMs(): number {
+    return (this.loop.driver.now() - this.#originNs) / 1e6;
+  }
+
+  /** Starts everything that is due, then waits for a timer or a completion. */
+  pump(): void {
+    if (this.#ended) return;
+    let wakeMs: number | null = null;
+    if (this.signal.aborted || this.#failure !== null) this.#exhausted = true;
+    // If no thread is free, wait for a completion. Timers for each arrival would only waste time.
+    while (!this.#exhausted && this.#free.length > 0) {
+      const [keepGoing, { writesRest }] = [this.keepGoing(), this.loop.clients];
+      const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#free, keepGoing, writesRest });
+      if (step.type === "operation") {
+        this.#start(step.operation);
+        continue;
+      }
+      if (step.type === "done") this.#exhausted = true;
+      else wakeMs = step.untilMs;
+      break;
+    }
+    this.#wakeAt(wakeMs);
+    if (this.#exhausted && this.#free.length === this.loop.threads.length) this.#end();
+  }
+
+  /** Most answers leave the next arrival where it is, and its timer stays. */
+  #wakeAt(atMs: number | null): void {
+    if (this.#timer?.atMs === atMs) return;
+    this.#timer?.cancel();
+    const wake = (): void => {
+      this.#timer = null;
+      this.pump();
+    };
+    this.#timer =
+      atMs === null ? null : { atMs, cancel: this.loop.driver.at(this.#originNs + nanosecondsUntil(atMs), wake) };
+  }
+
+  #end(): void {
+    this.#ended = true;
+    this.signal.removeEventListener("abort", this.#onAbort);
+    this.ended(this.#failure);
+  }
+
+  #start(operation: PlannedOperation): void {
+    const thread = this.loop.threads[operation.thread - (this.loop.among?.firstThread ?? 0)];
+    if (thread === undefined || thread.open !== null) {
+      this.#fail(new Error(`the workload used thread ${operation.thread}, which is not free`));
+      return;
+    }
+    thread.open = operation;
+    this.#free.splice(placeIn(this.#free, thread.thread), 1);
+    const call = { called: false, index: 0, receiveTime: null as ReceiveTime | null };
+    const { driver, recorder, operationTimeoutMs, clients, counts, clientsRoute = false } = this.loop;
+    const node = clientsRoute ? thread.node : (operation.node ?? thread.node);
+    if (node !== thread.connected) {
+      driver.retire(thread.thread);
+      thread.connected = node;
+    }
+    const { function: name, key, input } = operation;
+    const record = (): void => {
+      call.called = true;
+      call.index = recorder.history.length;
+      counts.called += 1;
+      recorder.call({
+        process: thread.process,
+        thread: thread.thread,
+        node: clientsRoute ? null : node,
+        function: name,
+        key,
+        input,
+        intended: Math.max(0, this.#originNs + nanosecondsUntil(operation.intendedMs)),
+        phase: operation.phase,
+      });
+    };
+    const breaking = clients
+      .breakerFor(node)
+      ?.begin({ ...operation, timeoutMs: operationTimeoutMs }, onlyReads(operation));
+    driver.invoke(
+      {
+        thread: thread.thread,
+        node,
+        function: name,
+        key,
+        input,
+        timeoutMs: operationTimeoutMs,
+        phase: operation.phase,
+        repeat: clients.repeatFor(node),
+        relayed: breaking?.relayed,
+      },
+      {
+        called: () => {
+          if (call.called) throw new ClientFailed("a client stamped two calls for one invocation");
+          try {
+            record();
+          } catch (error) {
+            this.#fail(error);
+            throw error;
+          }
+          thread.isUnderWay = true;
+          clients.called(thread.thread, node, onlyReads(operation));
+        },
+        repeated: (what) => clients.repeated(node, what),
+        returned: () => {
+          call.receiveTime ??= recorder.receiveTime();
+          thread.isUnderWay = false;
+        },
+        done: (reply) => {
+          try {
+            if (!call.called) {
+              // Nothing was handed to the socket: the call is recorded late, with its end.
+              if (reply.outcome === "ok") throw new ClientFailed(neverCalled);
+              record();
+            }
+            recorder.complete(
+              {
+                type: reply.outcome,
+                process: thread.process,
+                function: name,
+                key,
+                output: reply.output,
+                attempts: reply.attempts,
+                error: reply.error ?? undefined,
+                systemIndex: reply.systemIndex ?? undefined,
+              },
+              reply.outcome === "info" ? null : call.receiveTime,
+            );
+            breaking?.completed(reply.outcome, (evidence) => this.#recordBreak({ operation: call.index, ...evidence }));
+          } catch (error) {
+            this.#fail(error);
+          }
+          clients.answered(node, operation, reply);
+          this.#completed(thread, operation, reply);
+        },
+      },
+    );
+  }
+
+  /** A late request reports from a socket's handler, where nothing may throw. */
+  #recordBreak(evidence: BrokenConnection): void {
+    try {
+      this.loop.recorder.record({ type: "runner", what: "broken-connection", detail: { ...evidence } });
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #completed(thread: Thread, operation: PlannedOperation, reply: Parameters<Generator["update"]>[0]["reply"]): void {
+    thread.open = null;
+    thread.isUnderWay = false;
+    this.#free.splice(placeIn(this.#free, thread.thread), 0, thread.thread);
+    this.loop.counts[reply.outcome] += 1;
+    this.loop.clients.completed(thread.thread, reply.outcome);
+    if (reply.outcome === "info") {
+      // Never reuse the process: its last operation may take effect at any time.
+      thread.process += this.loop.among?.threads ?? this.loop.concurrency;
+      this.loop.driver.retire(thread.thread);
+    }
+    this.generator.update({ nowMs: this.#nowMs(), operation, reply });
+    this.pump();
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= error instanceof Error ? error : new Error(String(error));
+    this.#exhausted = true;
+  }
+}
+
+/** Rounds up to nanoseconds despite floating-point errors, or virtual time could stall. */
+export function nanosecondsUntil(untilMs: number): number {
+  const nanoseconds = Math.ceil(untilMs * 1e6);
+  return nanoseconds / 1e6 < untilMs ? nanoseconds + 1 : nanoseconds;
+}
+
+/** The insertion index of a number in a sorted list. */
+function placeIn(ascending: readonly number[], wanted: number): number {
+  return countWhile(ascending.length, (at) => (ascending[at] ?? wanted) < wanted);
+}

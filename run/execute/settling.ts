@@ -1,0 +1,95 @@
+// Whether the system has settled after its faults. A leader that returns from a pause may serve old
+// values for seconds before it is deposed, and lose what it acknowledged. So clients go on for a
+// while, and only their later requests count.
+import { isRefusedCas, keysWritten } from "../../checker/index.js";
+import type { GroupLayout, NodeName } from "../../cluster/index.js";
+import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../../history/index.js";
+import { isConnectionFault } from "../../nemesis/index.js";
+
+export interface SettlingOptions {
+  readonly nodes: readonly NodeName[];
+  readonly groups: () => readonly GroupLayout[];
+  readonly groupOfKey: (key: JsonValue) => number;
+  /** The functions that change nothing, if the workload declares them. */
+  readonly reads?: readonly string[] | undefined;
+  /** How long clients continue after the last node returns. */
+  readonly afterReturnMs: number;
+}
+
+interface Heard<T> {
+  readonly asked: Set<T>;
+  readonly answered: Set<T>;
+}
+
+export class Settling {
+  readonly #calls = new Map<number, InvokeEvent>();
+  readonly #nodes: Heard<NodeName> = { asked: new Set(), answered: new Set() };
+  /** Counts only writes. */
+  readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
+  #returnedNs: TimeNs | null = null;
+  /** Every node and every group has answered, so further operations add nothing. */
+  #isWhole = false;
+  /** The final heal is over. A node that ends by design may start again and again, and must not prolong the run. */
+  #isQuiet = false;
+
+  constructor(private readonly options: SettlingOptions) {}
+
+  /** The time from which answers count; null while no fault has ended. */
+  get countsFromNs(): TimeNs | null {
+    return this.#returnedNs === null ? null : this.#returnedNs + this.options.afterReturnMs * 1e6;
+  }
+
+  /** A fault ended, or a node was started, at this time. */
+  returned(timeNs: TimeNs): void {
+    this.#returnedNs = timeNs;
+    this.#isWhole = false;
+    for (const { asked, answered } of [this.#nodes, this.#groups]) {
+      asked.clear();
+      answered.clear();
+    }
+  }
+
+  see(event: HistoryEvent): void {
+    if (event.type === "invoke") this.#called(event);
+    else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
+    else if (event.type === "phase") this.#isQuiet = event.phase === "quiet";
+    else if (event.type === "node" && event.what === "started" && !this.#isQuiet) this.returned(event.time);
+    // The final heal retries faults whose end was not confirmed.
+    else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed")) {
+      // No node was away during a fault of the clients' connections.
+      if (!isConnectionFault(event.kind)) this.returned(event.time);
+    }
+  }
+
+  /** Nodes that answered nothing, except `without`, and groups that accepted no write. `asked` ignores unasked ones. */
+  missing({ asked, without }: { readonly asked: boolean; readonly without: ReadonlySet<NodeName> }) {
+    const isMissing = <T>(heard: Heard<T>, one: T): boolean =>
+      !heard.answered.has(one) && (!asked || heard.asked.has(one));
+    return {
+      nodes: this.options.nodes.filter((node) => !without.has(node) && isMissing(this.#nodes, node)),
+      groups: this.options.groups().flatMap(({ group }) => (isMissing(this.#groups, group) ? [group] : [])),
+    };
+  }
+
+  #counts({ time }: InvokeEvent): boolean {
+    return time >= (this.countsFromNs ?? 0);
+  }
+
+  #called(call: InvokeEvent): void {
+    if (this.#isWhole || !this.#counts(call)) return;
+    this.#calls.set(call.process, call);
+    if (call.node !== null) this.#nodes.asked.add(call.node as NodeName);
+    for (const key of keysWritten(call, this.options.reads)) this.#groups.asked.add(this.options.groupOfKey(key));
+  }
+
+  #completed({ process, type, output }: CompleteEvent): void {
+    const call = this.#calls.get(process);
+    this.#calls.delete(process);
+    if (call === undefined || type !== "ok" || !this.#counts(call)) return;
+    if (call.node !== null) this.#nodes.answered.add(call.node as NodeName);
+    if (!isRefusedCas({ function: call.function, output }))
+      for (const key of keysWritten(call, this.options.reads)) this.#groups.answered.add(this.options.groupOfKey(key));
+    const { nodes, groups } = this.options;
+    this.#isWhole = this.#nodes.answered.size >= nodes.length && this.#groups.answered.size >= groups().length;
+  }
+}

@@ -1,0 +1,119 @@
+// Follows the nodes' statuses during a run: tracks the leaders and compares the replicas.
+import { Agreement } from "../../checker/index.js";
+import {
+  BootInterrupted,
+  SystemFailed,
+  LeaderWatch,
+  sparesOf,
+  type GroupLayout,
+  type GroupStatus,
+  type NodeName,
+  type Runtime,
+  type StatusSample,
+} from "../../cluster/index.js";
+import { judgedStatuses } from "../judged-statuses.js";
+import { recordOfLeaderChange } from "./cluster-records.js";
+import { ClusterView } from "./cluster-view.js";
+import type { Recording } from "./recording.js";
+import type { PreparedTest } from "../prepare/test.js";
+
+export interface StatusWatchOptions {
+  readonly runtime: Runtime;
+  readonly recording: Recording;
+  /** Gets each sample taken during the recording. */
+  readonly onSample: (sample: StatusSample) => void;
+  /** Called once, as soon as the samples show that replicas have diverged. */
+  readonly onDivergence: () => void;
+}
+
+export class StatusWatch {
+  /** The samples taken during the recording. */
+  readonly samples: StatusSample[] = [];
+  readonly #view = new ClusterView();
+  readonly #latest = new Map<NodeName, StatusSample>();
+  readonly #leaders: LeaderWatch;
+  /** Null after the first divergence, and where invariants see one sooner. */
+  #agreement: Agreement | null;
+
+  constructor(private readonly options: StatusWatchOptions) {
+    this.#agreement = options.runtime.inside === undefined ? new Agreement() : null;
+    this.#leaders = new LeaderWatch((change) => {
+      const record = recordOfLeaderChange(change);
+      if (record !== null) options.recording.record(record);
+    });
+  }
+
+  readonly groups = (): readonly GroupLayout[] => this.#view.groups;
+  readonly leaderOf = (group: number): NodeName | null => this.#view.leaderOf(group, this.options.runtime.nowMs());
+  readonly latest = (node: NodeName): StatusSample | null => this.#latest.get(node) ?? null;
+
+  readonly statusOf = (node: NodeName, group: number): GroupStatus | null => {
+    this.refresh(node);
+    return this.#view.statusOf(node, group);
+  };
+
+  /** Asks the node now, if that takes no time. */
+  refresh(node: NodeName): void {
+    const { inside, nowMs } = this.options.runtime;
+    if (inside !== undefined) this.#view.update(node, inside.statusOf(node), nowMs());
+  }
+
+  /**
+   * Starts sampling, and waits until every group is known and has a leader. Returns the groups that
+   * have none in time. Throws if groups are unknown.
+   */
+  async start({ plan, system }: PreparedTest, signal: AbortSignal, hint: string | null): Promise<GroupLayout[]> {
+    const { runtime } = this.options;
+    runtime.sample(
+      (samples) => this.#take(samples),
+      () => this.#isElecting(),
+    );
+    const expected = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
+    const limitMs = system.timing.bootTimeoutMs;
+    const deadlineMs = runtime.nowMs() + limitMs;
+    const needsLeader = (group: number): boolean =>
+      runtime.inside?.leaderless !== undefined || this.#view.reportsLeaders(group);
+    const leaderless = (): GroupLayout[] =>
+      this.groups().filter(({ group }) => this.leaderOf(group) === null && needsLeader(group));
+    while ((this.groups().length < expected || leaderless().length > 0) && runtime.nowMs() <= deadlineMs) {
+      if (signal.aborted) throw new BootInterrupted();
+      await runtime.idle();
+    }
+    const known = this.groups().length;
+    if (known < expected)
+      throw new SystemFailed(`only ${known} of ${expected} groups were known ${limitMs} ms after boot`, hint);
+    return leaderless();
+  }
+
+  /** Faults that target a new leader must learn of it soon. */
+  #isElecting(): boolean {
+    const lacksLeader = ({ group }: GroupLayout): boolean => {
+      const leader = this.leaderOf(group);
+      return leader === null ? this.#view.reportsLeaders(group) : this.#view.statusOf(leader, group) === null;
+    };
+    return this.groups().length === 0 || this.groups().some(lacksLeader);
+  }
+
+  #take(samples: readonly StatusSample[]): void {
+    const { runtime, recording } = this.options;
+    for (const sample of samples) {
+      this.#view.update(sample.node, sample.status, runtime.nowMs());
+      this.#latest.set(sample.node, sample);
+      if (recording.isOn) this.#keep(sample);
+    }
+    // Real samples come one by one, and a fault may be injected before the first of the load.
+    if (recording.isOn || runtime.inside === undefined) this.#leaders.update(samples[0]?.time_ns ?? 0, this.#latest);
+  }
+
+  #keep(sample: StatusSample): void {
+    this.samples.push(sample);
+    this.options.onSample(sample);
+    if (this.#agreement === null) return;
+    for (const status of judgedStatuses([sample])) this.#agreement.addStatus(status);
+    const [violation] = this.#agreement.result().violations;
+    if (violation === undefined) return;
+    this.#agreement = null;
+    this.options.recording.note(`a violation was seen: ${violation.sentence}`);
+    this.options.onDivergence();
+  }
+}

@@ -1,0 +1,133 @@
+import { expect, test } from "vitest";
+import { judge, linearizable } from "../../checker/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
+import type { BrokenConnection } from "./broken-connections.js";
+
+/** Reads see 7, 8 and 7 again. The put of 7 ends at `endMs`, and that of 8 begins at 10 ms. */
+const messageIfPutEndsAt = (endMs: number, broken: readonly BrokenConnection[] = []) =>
+  messageOf(
+    [
+      ["put", 7, 0, endMs],
+      ["get", 7, 2, 3],
+      ["put", 8, 10, 11],
+      ["get", 8, 12, 13],
+      ["get", 7, 30, 31],
+    ],
+    withClientCauses,
+    broken,
+  );
+
+function messageOf(
+  operations: readonly (readonly [name: string, value: JsonValue, fromMs: number, toMs: number])[],
+  advise = withClientCauses,
+  broken: readonly BrokenConnection[] = [],
+  killMs: readonly number[] = [],
+) {
+  const events = operations.flatMap(([name, value, fromMs, toMs], process) => {
+    const [input, output] = name === "put" ? [value, null] : [null, value];
+    const common = { process, function: name, key: "k0" };
+    return [
+      { ...common, type: "invoke", time: fromMs * 1e6, thread: process, node: null, input },
+      { ...common, type: "ok", time: toMs * 1e6, output },
+    ] as const satisfies readonly HistoryEvent[];
+  });
+  const breaks = broken.map(
+    (one, at) => ({ type: "runner", time: 20e9 + at, what: "broken-connection", detail: { ...one } }) as const,
+  );
+  const kills = killMs.map(
+    (ms) =>
+      ({
+        type: "fault",
+        time: ms * 1e6,
+        fault: 0,
+        kind: "kill",
+        stage: "requested",
+        targets: ["n1"],
+        spec: null,
+        evidence: null,
+      }) as const,
+  );
+  const history = History.of([...[...events, ...kills].toSorted((one, other) => one.time - other.time), ...breaks]);
+  const verdict = judge({ mode: "history", events: history, checker: linearizable("cas-register"), initial: null });
+  return advise(verdict, history).violations[0]?.sentence;
+}
+
+test("a value that returns may be a resent write only if that write was still under way", () => {
+  expect(messageIfPutEndsAt(20)).toMatch(/had replaced 7.* A write that took effect twice would fit/);
+  expect(messageIfPutEndsAt(5)).toMatch(/had replaced 7(?!.*twice)/);
+});
+
+const breakAt = (operation: number, more: Partial<BrokenConnection> = {}): BrokenConnection => ({
+  operation,
+  how: "answer-lost",
+  request: 1,
+  new_connections: 1,
+  later_requests: 1,
+  sent_again: false,
+  started_again: false,
+  ...more,
+});
+
+test.each<readonly [string, Partial<BrokenConnection>, RegExp]>([
+  [
+    "a request that is sent again",
+    { sent_again: true },
+    /answer to its request 1.*sent the same request again.*retries off/,
+  ],
+  ["a helper that starts again", { request: 3, started_again: true }, /started the operation again.*avoid the helper/],
+  ["a reconnect", { how: "closed-after-answer" }, /after the answer.*went on over a new connection.*reconnects off/],
+  ["a late request", { how: "request-held", sent_again: true, answered_late: true }, /next write, and answered.*twice/],
+  ["a request that never arrived", { how: "request-lost", sent_again: true }, /in place of its request 1(?!.*twice)/],
+])("the hint names the operation whose connection broke, and tells %s from the other causes", (_, more, hint) => {
+  const message = messageIfPutEndsAt(20, [breakAt(0, more)]);
+  expect(message).toContain("Possible cause: a broken connection. In the put of process 0 at 0.000 s, Minos");
+  expect(message).toMatch(hint);
+});
+
+test("a connection that is closed after the last answer of its operation is no cause", () => {
+  const closed = breakAt(0, { how: "closed-after-answer", later_requests: 0, new_connections: 0 });
+  expect(messageIfPutEndsAt(20, [closed])).not.toContain("broken connection");
+});
+
+test("a break long before a violation, before a kill, or in a read that has no part in it, is no cause", () => {
+  const [early, stale] = [
+    [
+      ["put", 5, 0, 1],
+      ["get", 5, 9_990, 9_991],
+      ["put", 6, 9_992, 9_993],
+    ],
+    [
+      ["put", 7, 10_000, 10_001],
+      ["put", 8, 10_002, 10_003],
+      ["get", 7, 10_004, 10_005],
+    ],
+  ] as const;
+  expect(messageOf([...early, ...stale], withClientCauses, [breakAt(0), breakAt(1)])).not.toContain(
+    "broken connection",
+  );
+  expect(messageOf([...early, ...stale], withClientCauses, [breakAt(2)])).toContain("broken connection");
+  expect(messageOf([...early, ...stale], withClientCauses, [breakAt(2)], [9_995])).not.toContain("broken connection");
+});
+
+test("if no get ever saw a value, the client may not write at all", () => {
+  expect(
+    messageOf([
+      ["put", 7, 0, 1],
+      ["get", null, 2, 3],
+    ]),
+  ).toContain("Possible cause: the client does not write or commit");
+});
+
+test("a flaw of a library is named only if the violation shows one of its functions", () => {
+  const withFlawIn = (name: string) =>
+    messageOf(
+      [
+        ["put", 7, 0, 1],
+        ["get", 8, 2, 3],
+      ],
+      (verdict, history) => withLibraryFlaws(verdict, [{ functions: [name], advice: "Toy 1.0 guesses." }], history),
+    );
+  expect(withFlawIn("get")).toMatch(/\. Possible cause: the client's library\. Toy 1\.0 guesses\.$/);
+  expect(withFlawIn("cas")).not.toContain("Possible cause");
+});

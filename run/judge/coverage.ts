@@ -1,0 +1,42 @@
+// Which faults hit which operations: pairs of a fault (kind and role) and a function.
+import { fieldOf, type History, type JsonValue } from "../../history/index.js";
+
+export interface Coverage {
+  readonly seen: readonly string[];
+  readonly possible: readonly string[];
+}
+
+/** The fault's target role, such as `leader`, or its shape. */
+function roleOf(spec: JsonValue): string {
+  const by = fieldOf(fieldOf(spec, "target"), "by");
+  const shape = fieldOf(spec, "shape");
+  return typeof by === "string" ? by : typeof shape === "string" ? shape : "unknown";
+}
+
+/** Finds the pairs in which a confirmed fault was requested during an open operation. */
+export function coverageOf(history: History, functions: readonly string[]): Coverage {
+  const events = history.others;
+  const [seen, possible] = [new Set<string>(), new Set<string>()];
+  const confirmed = new Set(
+    events.flatMap((event) => (event.type === "fault" && event.stage === "confirmed-on" ? [event.fault] : [])),
+  );
+  for (const event of events) {
+    if (event.type !== "fault" || event.stage !== "requested") continue;
+    const fault = `${event.kind} of ${roleOf(event.spec)}`;
+    for (const name of functions) possible.add(`${fault} amid ${name}`);
+    if (!confirmed.has(event.fault)) continue;
+    // The open operations are among the latest.
+    let left = history.openBetween(event.time, event.time);
+    for (let index = history.calledBy(event.time) - 1; left > 0 && index >= 0; index--) {
+      if (history.completedNs(index) < event.time) continue;
+      seen.add(`${fault} amid ${history.function(index)}`);
+      left -= 1;
+    }
+  }
+  return { seen: [...seen].sort(), possible: [...possible].sort() };
+}
+
+/** Upper 95 % bound of the violation rate after `runs` valid runs; null without runs. */
+export function violationBound(runs: number): number | null {
+  return runs === 0 ? null : 1 - 0.05 ** (1 / runs);
+}

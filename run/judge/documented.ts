@@ -1,0 +1,43 @@
+// Marks the violations that the system's own documentation allows. They stay violations.
+import { faultSpans, type FaultSpan, type Verdict, type Violation } from "../../checker/index.js";
+import type { DocumentedWeakness } from "../../cluster/index.js";
+import type { HistoryEvent } from "../../history/index.js";
+import { builtInKinds, type Fault } from "../../nemesis/index.js";
+
+/** The confirmed faults, once for each kind that they count as. A power cut after a flush, for example, is only a kill. */
+export function effectiveFaults(events: readonly HistoryEvent[]): readonly FaultSpan[] {
+  // The executor has recorded each fault as it was parsed.
+  const specs = new Map(
+    events.flatMap((one) => (one.type === "fault" ? [[one.fault, Object(one.spec) as Fault]] : [])),
+  );
+  return faultSpans(events).flatMap((span) => {
+    const spec = specs.get(span.fault);
+    if (span.confirmedOn === null || spec === undefined) return [];
+    return (builtInKinds.get(span.kind)?.countsAs?.(spec) ?? [span.kind]).map((kind) => ({ ...span, kind }));
+  });
+}
+
+/** Adds to each violation the first of the weaknesses that explains it. */
+export function withDocumentation(
+  verdict: Verdict,
+  weaknesses: readonly DocumentedWeakness[],
+  faults: readonly FaultSpan[],
+): Verdict {
+  const violations = verdict.violations.map((violation) => {
+    const weakness = weaknesses.find((one) => explains(one, violation, faults));
+    if (weakness === undefined) return violation;
+    // If the documentation allows a stale read, it is no sign of a loss.
+    const { name: _, ...unnamed } = violation;
+    return { ...unnamed, documented: { sentence: weakness.sentence, source: weakness.source } };
+  });
+  return { ...verdict, violations };
+}
+
+function explains(weakness: DocumentedWeakness, violation: Violation, faults: readonly FaultSpan[]): boolean {
+  const { classes, afterFaults, withinMs = Infinity } = weakness;
+  const timeNs = violation.timeNs ?? Infinity;
+  const isRecent = ({ requested, confirmedOff }: FaultSpan): boolean =>
+    (requested ?? 0) <= timeNs && timeNs <= (confirmedOff ?? Infinity) + withinMs * 1e6;
+  if (!classes.includes(violation.class)) return false;
+  return afterFaults === undefined || faults.some((fault) => afterFaults.includes(fault.kind) && isRecent(fault));
+}

@@ -1,0 +1,162 @@
+// Shows which violations an entry of the list explains, and above all which it does not.
+import { mkdirSync, readdirSync, existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import type { Verdict, Violation } from "../../checker/index.js";
+import { folderWith } from "../../cli/testing/perform.js";
+import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import { knownBugsOf } from "../prepare/known-bugs.js";
+import { withKnownBugs, withLoggedTimes } from "./known-bugs.js";
+import { runDirectoryAt } from "../stored-runs/results-folder.js";
+
+const link = "https://example.org/7";
+const entry = { title: "gap", link, system: "toy", versions: ["3.9"], log: "log has a gap at *." };
+const said = "ERROR the log has a gap at 17.";
+
+const testOf = (name: string, version: string, upgradeTo?: string) =>
+  ({ system: { name, version }, plan: { upgrade_to: upgradeTo } }) as Parameters<typeof knownBugsOf>[0];
+const fileOf = (text: string): string => join(folderWith({ "bugs.yaml": text }).cwd, "bugs.yaml");
+const bugsOf = (fields: object, tested = testOf("toy", "3.9.6")) =>
+  knownBugsOf(tested, fileOf(JSON.stringify([{ ...entry, ...fields }])));
+
+const violation = (name: string, atS: number, checker = name, shape = "") =>
+  ({ class: name, checker, timeNs: atS * 1e9, fingerprint: `${name}/${checker}/${shape}` }) as Violation;
+const event = (node: string, what: string, atS: number, detail: JsonValue = null) =>
+  ({ type: "node", node, what, time: atS * 1e9, expected: what === "started", detail }) as HistoryEvent;
+const exit = (node: string, atS: number, line: string) => event(node, "exited", atS, { log_tail: [line, "bye"] });
+
+function judged(fields: object, violations: Violation[], events: HistoryEvent[] = [], loggedS: number[] = []) {
+  const bugs = bugsOf(fields).map((bug) => ({ ...bug, loggedNs: loggedS.map((atS) => atS * 1e9) }));
+  return withKnownBugs({ valid: false, summary: "Violation.", violations } as unknown as Verdict, bugs, events);
+}
+const accepted = (...given: Parameters<typeof judged>) =>
+  judged(...given).violations.map(({ known }) => known?.isAccepted === true);
+
+describe("a crash", () => {
+  const crash = violation("crash", 30);
+
+  test("with the line is known, stays a violation, and does not cover a lost write beside it", () => {
+    const verdict = judged({}, [violation("lost write", 30), crash], [exit("n1", 30, said)], [29.9]);
+    expect(verdict.violations.map(({ known }) => known)).toEqual([undefined, { title: "gap", link, isAccepted: true }]);
+    expect(verdict).toMatchObject({
+      valid: false,
+      summary: `Known bug: gap (${link}). No known bug explains: lost write. Violation.`,
+    });
+  });
+
+  test("is not known by the line of another node, or of another life", () => {
+    const both = [violation("crash", 29.5), crash];
+    const [first, second] = [exit("n1", 29.5, said), exit("n1", 30, "another error")];
+    expect(accepted({}, both, [first, exit("n2", 30, "another error")], [29.4])).toEqual([true, false]);
+    expect(accepted({}, both, [first, event("n1", "started", 29.6), second], [29.4])).toEqual([true, false]);
+    expect(accepted({}, [crash], [exit("n1", 30, said), exit("n2", 30, "another error")])).toEqual([false]);
+  });
+
+  test("that is both a panic and an exit is known by the line of either", () => {
+    const events = [event("n1", "panic", 29.9, { line: said }), exit("n1", 30, "goroutine 7")];
+    expect(accepted({}, [violation("crash", 29.9), crash], events)).toEqual([true, true]);
+  });
+
+  test("explains an unavailable system only while it keeps every node down", () => {
+    const [both, down] = [
+      [crash, violation("unavailable", 45)],
+      [event("n1", "started", 0), exit("n1", 30, said)],
+    ];
+    expect(accepted({}, both, down, [29.9])).toEqual([true, true]);
+    for (const running of [event("n2", "started", 31), event("n1", "started", 31)])
+      expect(accepted({}, both, [...down, running], [29.9])).toEqual([true, false]);
+  });
+
+  test("is not known if the line also came without harm", () => {
+    expect(accepted({}, [crash], [exit("n1", 30, said)], [5, 29.9])).toEqual([false]);
+  });
+});
+
+test.each([
+  ["just before it", [7], 8, true],
+  ["just before it, and again after it", [25, 50], 30, true],
+  ["never", [], 30, false],
+  ["long before it", [15], 30, false],
+  ["after it", [35], 30, false],
+  ["just before it, but also long before", [15, 29], 30, false],
+  ["just before it, but also during the boot", [-1, 7], 8, false],
+])("a lost write whose line came %s (%j, for %i s) is known: %s", (_, loggedS, atS, isKnown) => {
+  expect(accepted({ classes: ["lost write"] }, [violation("lost write", atS)], [], loggedS)).toEqual([isKnown]);
+});
+
+test("an entry with only a class labels a violation, and does not accept it", () => {
+  const { violations } = judged({ log: undefined, classes: ["lost write"] }, [violation("lost write", 30)]);
+  expect(violations[0]?.known).toEqual({ title: "possibly gap", link, isAccepted: false });
+});
+
+test("an assertion explains its own failure and a crash of its node, and no other", () => {
+  const failures = ["one leader", "one leader at most"].map((id) => violation("assertion", 30, "assertions", id));
+  const violations = [...failures, violation("crash", 30.1), violation("crash", 30.2), violation("lost write", 31)];
+  const events = [event("n1", "assertion", 30, { id: "one leader" }), exit("n1", 30.1, ""), exit("n2", 30.2, "")];
+  const fields = { log: undefined, assertion: "one leader" };
+  expect(accepted(fields, violations, events)).toEqual([true, false, false, false, false]);
+  expect(accepted({ ...fields, classes: ["crash"] }, violations, events)).toEqual([true, false, true, false, false]);
+});
+
+test("the logs of all nodes give the times of a line", async () => {
+  const directory = runDirectoryAt(folderWith({}).cwd);
+  const folder = join(directory.path, "nodes", "n2");
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "log.txt"), `${said}\nfine\n${said}\n`);
+  writeFileSync(join(folder, "log-times.jsonl"), `[${said.length + 1},0,900]\n[100,900,3000]\n`);
+  expect(await withLoggedTimes(bugsOf({}), directory, 1000)).toMatchObject([{ loggedNs: [-1e8, 2e9] }]);
+});
+
+describe("an entry applies", () => {
+  test.each([
+    ["3.9", "3.9.6", true],
+    ["3.9", "3.90.0", false],
+    ["3.9.4..3.9.10", "3.9.6", true],
+    ["3.9.4..3.9.10", "3.9.3", false],
+    ["3.9.4..3.9.10", "3.9.11", false],
+    ["3.8..3.9", "3.10.0", false],
+    ["3.10", "3.1.0", false],
+    ["3.10", "3.10.1", true],
+    ["unversioned", "", true],
+    ["unversioned", "3.9.6", false],
+    ["3.9", "", false],
+  ])("with the versions %s to %j: %s", (range, version, applies) => {
+    const file = fileOf(`- { title: t, link: "${link}", system: toy, versions: [${range}], classes: [crash] }`);
+    expect(knownBugsOf(testOf("toy", version), file).length > 0).toBe(applies);
+  });
+
+  test("neither to another system, nor to an upgrade beyond its versions", () => {
+    expect([bugsOf({}, testOf("other", "3.9.6")), bugsOf({}, testOf("toy", "3.9.6", "4.0.0"))]).toEqual([[], []]);
+  });
+
+  test("to a module by its path from the list", () => {
+    const file = fileOf(JSON.stringify([{ ...entry, system: "./toy.ts" }]));
+    expect(knownBugsOf(testOf(join(file, "../toy.ts"), "3.9"), file)).toHaveLength(1);
+  });
+});
+
+test("a shipped list labels by default, and is accepted only on request", () => {
+  const gap = (accepts?: string) => knownBugsOf(testOf("zookeeper", "3.9.6"), accepts)[0];
+  expect([gap()?.isAccepted, gap("shipped")?.isAccepted]).toEqual([false, true]);
+  expect("java.lang.IllegalStateException: Committed proposal cached out of order: 0x4").toMatch(gap()?.line ?? "?");
+  const withList = readdirSync("system").filter((name) => existsSync(join("system", name, "known-bugs.yaml")));
+  for (const name of withList) expect(() => knownBugsOf(testOf(name, "1"))).not.toThrow();
+});
+
+test.each([
+  [{ link: undefined }, "entry 1: link: it is missing"],
+  [{ versions: "3.9" }, "entry 1: versions: expected a list, as in [a, b]"],
+  [{ versions: ["3.9.."] }, "entry 1: versions.0: expected 3.9.4, 3.8..3.9 or unversioned"],
+  [{ versions: [">=3.9"] }, "entry 1: versions.0: expected 3.9.4, 3.8..3.9 or unversioned"],
+  [{ log: "*Exception***" }, "entry 1: log: expected 12 or more characters of one line, besides each *"],
+  [{ log: undefined }, "entry 1 needs log, assertion or classes"],
+  [{ line: "x" }, "entry 1: line: no such field"],
+  [{ within: "10" }, 'entry 1: within: "10" is not a duration'],
+])("the entry %j is refused", (fields, message) => {
+  expect(() => bugsOf(fields)).toThrow(message);
+});
+
+test("a file that is missing, or is no list, is refused", () => {
+  expect(() => knownBugsOf(testOf("toy", "1"), "none.yaml")).toThrow("the list of known bugs none.yaml cannot be read");
+  expect(() => knownBugsOf(testOf("toy", "1"), fileOf("title: x"))).toThrow("expected a list of bugs");
+});

@@ -1,0 +1,72 @@
+// What a folder can add to the names that Minos knows. A user's module adds parts in the same way.
+import type { Operation } from "../../history/index.js";
+import type { Option } from "commander";
+import type { Checker } from "../../checker/index.js";
+import type { Backend, System, Plan } from "../../cluster/index.js";
+import type { Nemesis } from "../../nemesis/index.js";
+import type { Workload } from "../../workloads/index.js";
+import type { ExitCode } from "../exit-code.js";
+
+/** The values that flags and plans can name together with one system. */
+export interface Parts {
+  readonly workloads?: readonly Workload[];
+  readonly backends?: readonly Backend[];
+  /** The system works only with these parts, and not with those that ship with Minos. */
+  readonly isClosed?: boolean;
+  /** Reads the value of `--nemesis` in its own way. Throws UsageError. */
+  readonly nemesis?: (text: string) => Nemesis;
+  /** The plan that a hunt draws from a seed, for a virtual one of `backends`. Throws UsageError. */
+  readonly huntPlan?: (seed: number, options: HuntPlanOptions) => Plan;
+  /** The settings of a hunt, fitted to the pace of the system. `firstOkMs` runs a plan, and gives the time of its first success. */
+  readonly fitHunt?: (
+    options: HuntPlanOptions,
+    firstOkMs: (plan: Plan) => Promise<number | undefined>,
+  ) => Promise<string | undefined>;
+  /** Settings, as `NAME=VALUE`, that take chance out of such a plan. The shrinker tries each. */
+  readonly deterministicSettings?: readonly string[];
+}
+
+/** What all plans of a hunt share. Each seed draws what is missing. */
+export interface HuntPlanOptions {
+  readonly timeLimitMs?: number | undefined;
+  readonly ratePerS?: number | undefined;
+  readonly nodes?: number | undefined;
+  /** A number of clients, or `2n` for two at each node. */
+  readonly concurrency?: number | string | undefined;
+  readonly keys?: number | undefined;
+  /** The value of `--nemesis`. */
+  readonly nemesis?: string | undefined;
+  readonly consistency?: string | undefined;
+  /** As `NAME=VALUE,NAME=VALUE`. */
+  readonly settings?: string | undefined;
+}
+
+/** The parts travel with their system, so no registry has to remember them. */
+export interface SystemWithParts extends System {
+  readonly parts?: Parts;
+}
+
+/** A checker that `minos check` chooses by its `model`. */
+export interface FileModel {
+  readonly checker: Checker;
+  /** What is wrong with the shape of an operation that may have happened, or null. */
+  readonly validate: ((operation: Operation) => string | null) & { readonly functions?: readonly string[] };
+  /** It judges what the reads at the end of a run show. */
+  readonly needsFinalReads?: true;
+}
+
+/** What the command line lends to the command of an extension. */
+export interface CommandHost {
+  readonly numberOption: (
+    flags: string,
+    help: string,
+    range: readonly [number, number?],
+    defaultValue?: number,
+  ) => Option;
+  /** Does what `minos run` does with these flags, and sets the exit code. `rerun` repeats the run. */
+  readonly run: (
+    flags: { readonly results: string; readonly [flag: string]: unknown },
+    workloadOptions: Plan["workload"]["options"],
+    rerun: (seed: number) => string,
+  ) => Promise<ExitCode>;
+}

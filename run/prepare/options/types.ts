@@ -1,0 +1,116 @@
+// The types of options. A type gives the parser, the limits in the docs and the JSON Schemas at once.
+import * as v from "valibot";
+import { durationPattern, formatDuration, parseDuration, either } from "../../../common/index.js";
+
+export interface OptionType<Given, Stored = Given> {
+  /** Stands for the value in `--help`. */
+  readonly placeholder: string;
+  /** The limits, for people. */
+  readonly allowed: string;
+  /** What the flag means without a value. Default: it needs one. */
+  readonly bare?: Given;
+  /** Checks a value that a user gives. */
+  readonly schema: v.GenericSchema<Given>;
+  /** Checks the field of a stored plan. It has no upper limits, because a hunt draws values that no flag accepts. */
+  readonly stored: v.GenericSchema<Stored>;
+  /** Turns a flag's text, or what a file holds, into a value. It leaves mistakes to the schema. */
+  readonly read: (given: unknown) => unknown;
+  /** The text of a flag that gives this value. */
+  format(value: Given): string;
+}
+
+export type NumberType<Given = number, Stored = Given> = OptionType<Given, Stored> & {
+  readonly min: number;
+  readonly max: number;
+};
+
+const isNot =
+  (what: string) =>
+  ({ input }: v.BaseIssue<unknown>): string =>
+    `${JSON.stringify(input)} is not ${what}`;
+
+function between(min: number, max: number, kind: v.GenericSchema<number>, unit = "") {
+  const outside = ({ received }: v.BaseIssue<unknown>): string =>
+    `${received}${unit} is outside ${min}${unit} … ${max}${unit}`;
+  const schema = v.pipe(kind, v.minValue(min, outside), v.maxValue(max, outside));
+  return { min, max, schema, stored: min > 0 ? v.pipe(v.number(), v.gtValue(0)) : v.number() };
+}
+
+const matching =
+  (pattern: RegExp, read: (text: string) => number) =>
+  (given: unknown): unknown =>
+    typeof given === "string" && pattern.test(given) ? read(given) : given;
+
+export const number = (
+  min: number,
+  max: number,
+  kind: v.GenericSchema<number> = v.number(isNot("a number")),
+): NumberType => ({
+  ...between(min, max, kind),
+  placeholder: "n",
+  allowed: `${min} … ${max}`,
+  read: matching(/^\d+(\.\d+)?$/, Number),
+  format: String,
+});
+
+export const whole = (min: number, max: number): NumberType =>
+  number(min, max, v.pipe(v.number(isNot("a whole number")), v.integer(isNot("a whole number"))));
+
+/** A whole number that may be as large as `maxStored` in a stored plan. */
+export const wholeUpTo = (min: number, max: number, maxStored: number): NumberType => ({
+  ...whole(min, max),
+  stored: v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(maxStored)),
+});
+
+/** Also accepts a number for each node, such as `3n`. A plan holds the product. */
+export function orPerNode(type: NumberType): NumberType<number | string, number> {
+  const perNode = v.pipe(v.string(), v.regex(/^[1-9]\d{0,3}n$/, isNot("a whole number")));
+  return { ...type, schema: v.union([type.schema, perNode], isNot("a whole number")), format: String };
+}
+
+/** Also accepts `max`. */
+export const orMax = (type: NumberType): NumberType<number | "max"> => ({
+  ...type,
+  allowed: `${type.allowed}, or max`,
+  schema: v.union([type.schema, v.literal("max")], isNot('a number or "max"')),
+  stored: v.union([type.stored, v.literal("max")]),
+  format: String,
+});
+
+/** The name of a field carries its unit, so a bare number in a file means milliseconds. */
+export const duration = (minMs: number, maxMs: number): NumberType => ({
+  ...between(minMs, maxMs, v.number(isNot('a duration such as "60s", "500ms" or "2m"')), " ms"),
+  placeholder: "duration",
+  allowed: `${formatDuration(minMs)} … ${formatDuration(maxMs)}`,
+  read: matching(durationPattern, (text) => parseDuration(text, "")),
+  format: (ms) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`),
+});
+
+export const choice = <const T extends string>(choices: readonly T[]): OptionType<T> => ({
+  placeholder: "choice",
+  allowed: choices.join(", "),
+  schema: v.picklist(choices, ({ input }) => `unknown value ${JSON.stringify(input)}; use ${either(choices)}`),
+  stored: v.picklist(choices),
+  read: (given) => given,
+  format: String,
+});
+
+/** `on` or `off`. The flag alone means `on`. */
+export const onOrOff: OptionType<"on" | "off"> = { ...choice(["on", "off"]), bare: "on" };
+
+const asGiven = (given: string): string => given;
+
+/** `shown` gives what a refusal may quote of a text. */
+export function text(placeholder: string, pattern: RegExp, allowed: string, shown = asGiven): OptionType<string> {
+  const wrong = ({ input }: v.BaseIssue<unknown>): string =>
+    `${shown(JSON.stringify(input))} is not valid; expected ${allowed}`;
+  return {
+    placeholder,
+    allowed,
+    schema: v.pipe(v.string(wrong), v.regex(pattern, wrong)),
+    stored: v.string(),
+    // YAML takes a version such as 3.5 for a number.
+    read: (given) => (typeof given === "number" ? String(given) : given),
+    format: String,
+  };
+}

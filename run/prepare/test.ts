@@ -1,0 +1,160 @@
+// A test is a value: a system, where it runs, what its clients do, and what goes wrong meanwhile.
+import * as v from "valibot";
+import { consistencyModels, type Consistency, floorNames, type Floors } from "../../checker/index.js";
+import { thresholdsPattern, versionsPattern, type Backend, type System, type Plan } from "../../cluster/index.js";
+import type { Nemesis } from "../../nemesis/index.js";
+import type { Workload } from "../../workloads/index.js";
+import type { ReportSubject } from "../../reports/index.js";
+import { UsageError } from "../../common/index.js";
+import { assertFields, assertSpelling } from "./fields.js";
+import type { KnownBug } from "./known-bugs.js";
+import type { CopiedOptions } from "./options/options.js";
+import { optionTable } from "./options/table.js";
+
+/** What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
+export interface Test {
+  /** The system under test (docs/system-module.md). */
+  readonly system: System;
+  /** Where the nodes run, such as `local()`. */
+  readonly on: Backend;
+  /** What the clients do, and what judges their answers. */
+  readonly workload: Workload;
+  /** Draws the faults. Default: the workload's own schedule, the system's preset, or `standard`. */
+  readonly nemesis?: Nemesis | undefined;
+  /** The versions, or images, that replace the nodes in turn, as `A,B` (docs/upgrades.md). The default nemesis is then `upgrade`. */
+  readonly upgradeTo?: string | undefined;
+  /** Decides the load and the faults. Default: a random one, which the plan keeps. */
+  readonly seed?: number | undefined;
+  /** Names the run's folder. Default: the workload's name. */
+  readonly name?: string | undefined;
+  /** The number of nodes. Default: 6. */
+  readonly nodes?: number | undefined;
+  /** Nodes in one replication group. Default: 3, or all nodes if there is only one or the system has `defaults`. */
+  readonly replication?: number | undefined;
+  /** How long and how hard the clients work. */
+  readonly load?: Load;
+  /** Values for the system's `thresholds`, as `NAME=NUMBER,…`. They replace those that the seed draws. */
+  readonly thresholds?: string | undefined;
+  /** What the system promises (docs/models.md#consistency-models). Default: "linearizable" or "strict-serializable". */
+  readonly consistency?: Consistency | undefined;
+  /** With "off", the replicas need not agree after recovery. Default: "on". */
+  readonly convergence?: "on" | "off" | undefined;
+  /** Replaces minimums and limits of test strength. A run that misses one is unknown (docs/test-strength.md). */
+  readonly floors?: Partial<Floors> | undefined;
+  /** What the run does when it sees a violation. One of `end` (the default), `continue` and `freeze`. */
+  readonly onViolation?: "end" | "continue" | "freeze";
+  /** The checker's limits, beyond which the verdict is unknown. Default: `timeMs` 60,000 and `memoryMb` 2,048. */
+  readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
+  /** The path of a list of known bugs, or `shipped`. They stay violations (docs/campaigns.md#known-bugs). */
+  readonly knownBugs?: string | undefined;
+  /** Options that the plan keeps as they are, such as those that chose the system (docs/plans.md). */
+  readonly labels?: CopiedOptions;
+}
+
+/** The `load` of a test. docs/plans.md has the range of each number. */
+export interface Load {
+  /** How long clients load the system. The final heal and reads come after it. Default: 30,000. */
+  readonly timeLimitMs?: number | undefined;
+  /** Mean operations per second, of all clients together. `max`: as many as the system takes. Default: 200. */
+  readonly ratePerS?: number | "max" | undefined;
+  /** Client threads, at least one per node. Default: three per node. */
+  readonly concurrency?: number | undefined;
+  /** The number of keys. Default: 8. */
+  readonly keys?: number | undefined;
+  /** After this time, the outcome of an operation is unknown. Default: 500. */
+  readonly operationTimeoutMs?: number | undefined;
+  /** Every group must serve again within this time after the final heal. Default: 10,000. */
+  readonly recoveryBoundMs?: number | undefined;
+  /** The workload's own options (docs/workloads.md). */
+  readonly options?: Plan["workload"]["options"] | undefined;
+}
+
+/** A test whose plan decides everything. It runs exactly as the plan says, without further checks. */
+export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
+  readonly plan: Plan;
+  /** What the report says about the system. A test in code has none. */
+  readonly subject?: ReportSubject;
+  readonly bugs?: readonly KnownBug[];
+}
+
+function within(
+  { type: { min, max } }: { readonly type: { readonly min: number; readonly max: number } },
+  isWhole = true,
+  literal?: string,
+) {
+  const fits = (value: unknown): boolean =>
+    value === literal ||
+    (typeof value === "number" && value >= min && value <= max && (!isWhole || Number.isInteger(value)));
+  const orLiteral = literal === undefined ? "" : `, or "${literal}"`;
+  return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${min} to ${max}${orLiteral}`));
+}
+
+/** A part of a test. One method tells it from a name, a promise, or a function that was not called. */
+const part = (method: string, example: string) =>
+  v.custom((value) => typeof Reflect.get(Object(value), method) === "function", `expected ${example}`);
+
+/** Refuses unknown fields, because a misspelt one would silently take its default. */
+const fields = <const T extends v.ObjectEntries>(entries: T) =>
+  v.strictObject(entries, ({ expected }) =>
+    expected === "never" || expected === "Object"
+      ? `expected only the fields ${Object.keys(entries).join(", ")}`
+      : "a test needs this field",
+  );
+
+const testSchema = fields({
+  system: part("refuses", "a system, such as await store()"),
+  on: part("create", "a backend, such as local()"),
+  workload: part("create", "a workload, such as workloads.register"),
+  nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),
+  upgradeTo: v.optional(v.pipe(v.string(), v.regex(versionsPattern, "expected VERSION, or VERSION,VERSION"))),
+  seed: within(optionTable.seed),
+  name: v.optional(v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,63}$/, "expected lower-case letters, digits and -"))),
+  nodes: within(optionTable.nodes),
+  replication: within(optionTable.replication),
+  load: v.optional(
+    fields({
+      timeLimitMs: within(optionTable.time_limit_ms, false),
+      ratePerS: within(optionTable.rate_per_s, false, "max"),
+      concurrency: within(optionTable.concurrency),
+      keys: within(optionTable.keys),
+      operationTimeoutMs: within(optionTable.operation_timeout_ms, false),
+      recoveryBoundMs: within(optionTable.recovery_bound_ms, false),
+      options: v.optional(v.looseObject({})),
+    }),
+  ),
+  thresholds: v.optional(v.pipe(v.string(), v.regex(thresholdsPattern, "expected NAME=NUMBER,NAME=NUMBER"))),
+  consistency: v.optional(v.picklist(consistencyModels)),
+  convergence: v.optional(optionTable.convergence.type.schema),
+  floors: v.optional(fields(v.entriesFromList(floorNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
+  onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
+  budget: v.optional(
+    fields({ timeMs: within(optionTable.checker_time_ms, false), memoryMb: within(optionTable.checker_memory_mb) }),
+  ),
+  knownBugs: v.optional(v.string()),
+  labels: v.optional(v.looseObject({})),
+});
+
+/** Checks what the types promise, because a caller in JavaScript has none. Throws UsageError. */
+export function checkTest(test: Test): void {
+  assertFields(test);
+  if ("isolation" in Object(test)) throw new UsageError("test.isolation: unknown field", 'write "consistency"');
+  const [issue] = v.safeParse(testSchema, test, { abortEarly: true }).issues ?? [];
+  if (issue === undefined) return assertSpelling(test);
+  throw new UsageError(
+    `${["test", v.getDotPath(issue) ?? []].flat().join(".")}: ${issue.message}`,
+    "see docs/library.md",
+  );
+}
+
+/** Throws UsageError if a test has a plan, and also a field that the plan would overrule. */
+export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
+  if (!("plan" in Object(test))) return false;
+  const idle = Object.keys(testSchema.entries).find(
+    (name) => name in test && !["system", "on", "workload"].includes(name),
+  );
+  if (idle !== undefined) throw new UsageError(`test.${idle}: a test with a plan runs as that plan says`);
+  const { plan, workload } = test as PreparedTest;
+  assertSpelling(test);
+  if (plan.workload.name === workload.name) return true;
+  throw new UsageError(`test.workload: the plan is one of ${plan.workload.name}, not of ${workload.name}`);
+}
