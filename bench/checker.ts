@@ -103,7 +103,8 @@ async function recordedSection(porcupine: Porcupine | null): Promise<readonly st
     rows.push(row(`the log with the lowest ratio (${etcdNames[min] ?? ""})`, ours[min] ?? 0, theirs[min] ?? 0));
     const slower = ratios.filter((ratio) => ratio < 1).length;
     rows.push(["logs slower than Porcupine", String(slower), "", ""]);
-    const [work, peer] = ["[linearizability](#recorded-histories) of 52 etcd logs", "Porcupine"];
+    const work = "[linearizability](#recorded-histories) of 52 etcd logs";
+    const peer = "Porcupine";
     peerRatios.push(
       { work: `${work}: the first check`, peer, reading: "no", speedUp: (theirsCold ?? Number.NaN) / sum(cold) },
       { work: `${work}: warm`, peer, reading: "no", speedUp: sum(theirs) / sum(ours) },

@@ -75,7 +75,8 @@ function historyOf(draw: Draw): readonly Drawn[] {
     const [name, input, output, effect] = draw(index, random);
     const outcome = random.chance(unknownShare) && !Array.isArray(output) ? "info" : "ok";
     if (outcome === "ok" || random.chance(0.5)) effect?.();
-    const [callNs, returnNs] = [index - random.integer(0, spread), index + random.integer(0, spread)];
+    const callNs = index - random.integer(0, spread);
+    const returnNs = index + random.integer(0, spread);
     return { function: name, input, output, outcome, callNs, returnNs };
   });
 }
@@ -87,9 +88,11 @@ function write(operations: readonly Drawn[], path: string): void {
     { one, isCall: false, at: (one.returnNs ?? one.callNs) + 0.5 },
   ]);
   events.sort((one, other) => one.at - other.at);
-  const [idle, busy] = [[] as number[], new Map<Drawn, number>()];
+  const idle = [] as number[];
+  const busy = new Map<Drawn, number>();
   const file = openSync(path, "w");
-  let [text, processes] = ["", 0];
+  let text = "";
+  let processes = 0;
   for (const { one, isCall } of events) {
     const process = busy.get(one) ?? idle.pop() ?? processes++;
     if (isCall) busy.set(one, process);

@@ -14,16 +14,21 @@ const { values: flags } = parseArgs({
     write: { type: "boolean" },
   },
 });
-const [count, clients] = [Number(flags.operations), 10];
+const count = Number(flags.operations);
+const clients = 10;
 
 /** Rounds in which all clients overlap, and a final read of each key. The weaker checks gain nothing from its linearizability. */
 function eventsOf(keys: number, operations: number): readonly HistoryEvent[] {
-  const [random, values, events] = [createRandom(1), new Map<string, number>(), [] as HistoryEvent[]];
-  let [time, written] = [0, 0];
+  const random = createRandom(1);
+  const values = new Map<string, number>();
+  const events = [] as HistoryEvent[];
+  let time = 0;
+  let written = 0;
   const round = (steps: readonly { key: string; isPut: boolean }[], phase: "load" | "final-read"): void => {
     const answers = steps.map(({ key, isPut }, process) => {
       if (isPut) values.set(key, ++written);
-      const [about, value] = [{ process, key, function: isPut ? "put" : "get" }, values.get(key) ?? null];
+      const about = { process, key, function: isPut ? "put" : "get" };
+      const value = values.get(key) ?? null;
       events.push({
         type: "invoke",
         time: ++time,

@@ -71,11 +71,9 @@ const isQuick = flags.quick;
 if (isQuick && flags.write) refuse("a quick trial run gives no results to write");
 const wanted = new Set(chosen(flags.rows, [...rows.allRows, "none"]));
 const builds = flags.rows === "none" ? [] : chosen(flags.builds, rows.builds);
-const [rounds, capMs, seeds] = [
-  numberOf(flags.rounds),
-  numberOf(flags.cap) * 60_000,
-  flags.seeds.split(",").map(numberOf),
-];
+const rounds = numberOf(flags.rounds);
+const capMs = numberOf(flags.cap) * 60_000;
+const seeds = flags.seeds.split(",").map(numberOf);
 const checkoutOf = (build: Build): string =>
   build === "now" ? root : resolve(flags.before ?? refuse("--before is missing"));
 for (const checkout of builds.map(checkoutOf))

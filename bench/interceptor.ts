@@ -82,7 +82,8 @@ async function costUs(cluster: Cluster, clients: number): Promise<number> {
       (sum, { cpuTimeMs }) => sum + (cpuTimeMs ?? Number.NaN),
       0,
     );
-  const [beforeMs, endMs] = [await usedMs(), performance.now() + roundMs];
+  const beforeMs = await usedMs();
+  const endMs = performance.now() + roundMs;
   let puts = 0;
   const load = async (key: string) => {
     const client = await connectTo(cluster, system, node);
@@ -97,7 +98,8 @@ async function costUs(cluster: Cluster, clients: number): Promise<number> {
 }
 
 function clusterWith(size: number, ...prepare: readonly CapabilityName[]): Cluster {
-  const [runId, directory] = [`bench-${randomUUID().slice(0, 8)}`, scratchFolder("bench")];
+  const runId = `bench-${randomUUID().slice(0, 8)}`;
+  const directory = scratchFolder("bench");
   return createLocalCluster({ system, nodes: nodeNames(size), replication: size, runId, directory, prepare });
 }
 
@@ -105,7 +107,8 @@ function clusterWith(size: number, ...prepare: readonly CapabilityName[]): Clust
 async function rowsOfPuts(name: string, ability: CapabilityName, begin: (cluster: Cluster) => Promise<void>) {
   const rows: string[] = [];
   for (const size of [3, 1]) {
-    const [plain, intercepted] = [clusterWith(size), clusterWith(size, ability)];
+    const plain = clusterWith(size);
+    const intercepted = clusterWith(size, ability);
     try {
       for (const cluster of [plain, intercepted]) {
         await cluster.boot(AbortSignal.timeout(30_000));
@@ -116,7 +119,8 @@ async function rowsOfPuts(name: string, ability: CapabilityName, begin: (cluster
           throw new Error("the time must be that of etcd and of both processes of its interceptor");
       await begin(intercepted);
       for (const clients of [1, 16]) {
-        const [without, withIt] = [() => costUs(plain, clients), () => costUs(intercepted, clients)];
+        const without = () => costUs(plain, clients);
+        const withIt = () => costUs(intercepted, clients);
         rows.push(await compare(`a put with ${name}, µs (nodes: ${size}, clients: ${clients})`, without, withIt));
       }
     } finally {

@@ -30,7 +30,8 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   const checksMs: number[] = [];
   const state: { listener?: (event: HistoryEvent) => void; timer?: { atNs: number; check: () => void }; end?: string } =
     {};
-  let [eventNs, checkBeganMs] = [0, NaN];
+  let eventNs = 0;
+  let checkBeganMs = NaN;
   const now = (): number => eventNs + (Number.isNaN(checkBeganMs) ? 0 : (cpuMs() - checkBeganMs) * 1e6);
   watchPrefix({
     checkers: [linearizable("cas-register")],

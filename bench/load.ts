@@ -58,6 +58,7 @@ export async function load(options: LoadOptions, clientOf: (client: number) => P
   });
   await Promise.all(clients);
   const operationsPerSecond = latencies.length / (measureMs / 1000);
-  const [p50Ms, p99Ms] = [quantile(latencies, 0.5), quantile(latencies, 0.99)];
+  const p50Ms = quantile(latencies, 0.5);
+  const p99Ms = quantile(latencies, 0.99);
   return { outstanding, operationsPerSecond, p50Ms, p99Ms, errors };
 }

@@ -60,7 +60,9 @@ function bank(count: number, random: Random): Draw {
  * polls one key. In the end, one client reads all logs again.
  */
 function log(count: number, random: Random, isJepsen: boolean): Draw {
-  const [active, keySize, batch] = [8, 1024, 500];
+  const active = 8;
+  const keySize = 1024;
+  const batch = 500;
   const logs: number[][] = [];
   const keys = Array.from({ length: active }, () => logs.push([]) - 1);
   const consumers = new Map<number, { key: number; next: number }>();
@@ -89,19 +91,23 @@ function log(count: number, random: Random, isJepsen: boolean): Draw {
       const isFirst = final.key < 0;
       if (isFirst) final.key = 0;
       if (isFirst && isJepsen) return assign([...logs.keys()], ", :seek-to-beginning? true");
-      while (final.next === logs[final.key]?.length && final.key < logs.length - 1)
-        [final.key, final.next] = [final.key + 1, 0];
+      while (final.next === logs[final.key]?.length && final.key < logs.length - 1) {
+        final.key = final.key + 1;
+        final.next = 0;
+      }
       return poll(final);
     }
     if (random.chance(0.5)) {
       const slot = random.integer(0, active - 1);
-      const [key, value] = [keys[slot] ?? 0, sent++];
+      const key = keys[slot] ?? 0;
+      const value = sent++;
       const offset = (logs[key]?.push(value) ?? 0) - 1;
       if (offset + 1 === keySize) keys[slot] = logs.push([]) - 1;
       const edn = fields("send", `[[:send ${key} ${value}]]`, `[[:send ${key} [${offset} ${value}]]]`);
       return { function: "send", key, input: value, output: offset, isWrite: true, edn };
     }
-    const [key, known] = [keys[thread % active] ?? 0, consumers.get(thread)];
+    const key = keys[thread % active] ?? 0;
+    const known = consumers.get(thread);
     const isAssigned = known?.key === key && (!isJepsen || consumers.has(~process));
     const consumer = isAssigned ? known : { key, next: known?.key === key ? known.next : 0 };
     consumers.set(thread, consumer).set(~process, consumer);
@@ -115,7 +121,9 @@ export function writeObjectHistory(kind: ObjectKind, format: "edn" | "minos", co
   const draw = { set, log, bank }[kind](count, random, format === "edn");
   const processes = Array.from({ length: clients }, (_, thread) => thread);
   const file = openSync(path, "w");
-  let [text, time, index] = ["", 0, 0];
+  let text = "";
+  let time = 0;
+  let index = 0;
   const header = {
     type: "header",
     format: "minos-history",
@@ -133,7 +141,8 @@ export function writeObjectHistory(kind: ObjectKind, format: "edn" | "minos", co
   if (format === "minos") text = `${JSON.stringify(header)}\n`;
   const write = (type: string, thread: number, drawn: Drawn): void => {
     const { function: name, input, output, edn } = drawn;
-    const [process, key] = [processes[thread], drawn.key ?? null];
+    const process = processes[thread];
+    const key = drawn.key ?? null;
     time += 100_000;
     if (format === "edn")
       text += `{:type :${type}, ${edn[type === "ok" ? 1 : 0]}, :process ${process}, :time ${time}, :index ${index++}}\n`;

@@ -168,7 +168,8 @@ async function main(): Promise<void> {
 
 function ratiosOf([, ours, theirs]: readonly Subject[]): readonly Ratio[] {
   if (ours === undefined || theirs === undefined) return [];
-  const [work, peer] = ["[the built-in proxy](#what-a-proxy-costs)", "Toxiproxy"];
+  const work = "[the built-in proxy](#what-a-proxy-costs)";
+  const peer = "Toxiproxy";
   return [
     { work: `${work}: a round trip`, peer, speedUp: median(theirs.p50s) / median(ours.p50s) },
     { work: `${work}: a bulk transfer`, peer, speedUp: median(ours.rates) / median(theirs.rates) },

@@ -16,8 +16,10 @@ export interface Ratio {
 }
 
 function withPart(page: string, name: string, change: (text: string) => string): string {
-  const [open, close] = [`<!-- bench:${name} -->`, `<!-- /bench:${name} -->`];
-  const [from, to] = [page.indexOf(open), page.indexOf(close)];
+  const open = `<!-- bench:${name} -->`;
+  const close = `<!-- /bench:${name} -->`;
+  const from = page.indexOf(open);
+  const to = page.indexOf(close);
   const part = (text: string): string => `${open}\n${change(text).trim()}\n${close}`;
   if (from < 0 || to < from) return `${page.trimEnd()}\n\n${part("")}\n`;
   return page.slice(0, from) + part(page.slice(from + open.length, to)) + page.slice(to + close.length);

@@ -82,7 +82,8 @@ export function* transactionEvents(
   shape: Partial<DatabaseShape> = {},
 ): Generator<TransactionEvent> {
   const { level, seed, clients, keys, writesPerKey, maxSteps, failShare, infoShare } = { ...defaultShape, ...shape };
-  const [random, delays] = [createRandom(seed), createRandom(seed + 1)];
+  const random = createRandom(seed);
+  const delays = createRandom(seed + 1);
   const happens = (share: number): boolean => share > 0 && random.chance(share);
   const database = new Database(model);
   const active = Array.from({ length: keys }, (_, key) => ({ key, writes: 0 }));
@@ -93,7 +94,9 @@ export function* transactionEvents(
       ? [model === "list-append" ? "append" : "w", slot.key, ++slot.writes]
       : ["r", slot.key, null];
   };
-  let [index, time, called] = [0, 0, 0];
+  let index = 0;
+  let time = 0;
+  let called = 0;
 
   /** Other clients run at each `yield`. */
   function* client(process: number): Generator<TransactionEvent | null, void> {

@@ -18,7 +18,8 @@ const { values: flags } = parseArgs({
 
 function measure({ name, checker }: Workload, events: History) {
   globalThis.gc?.();
-  const [beganMs, before] = [performance.now(), process.cpuUsage()];
+  const beganMs = performance.now();
+  const before = process.cpuUsage();
   // Only a register has damaged copies to measure its strength. They would flatter the others.
   const given = { initial: null, nodes: options.nodes, corruptions: { count: 0 }, budget: { timeMs: 600_000 } };
   const { valid, summary } = judge({ mode: "history", events, checker, ...given });
@@ -29,7 +30,8 @@ function measure({ name, checker }: Workload, events: History) {
 
 let registerSPerEvent: number | undefined;
 const lines = rows.map((row) => {
-  const [[workload], history] = [row, historyOf(row, Number(flags.events))];
+  const [workload] = row;
+  const history = historyOf(row, Number(flags.events));
   progress(`judging ${workload.name}`);
   const times = Array.from({ length: Number(flags.repeats) }, () => measure(workload, history));
   const median = (name: keyof (typeof times)[number]): number =>

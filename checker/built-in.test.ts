@@ -15,7 +15,8 @@ function stepsOf(text: string, isAnswer = false): JsonValue {
 
 /** The transactions of a round overlap. The last round has the final reads. */
 function runOf(rounds: readonly (readonly string[])[], level = "strict-serializable"): WholeRun["input"] {
-  let [nowNs, clients] = [0, 0];
+  let nowNs = 0;
+  let clients = 0;
   const about = { model: "list-append", initial: null };
   const header = {
     ...about,

@@ -86,7 +86,8 @@ export function judge({
   }
   const consistency = given.consistency ?? promiseIn(history.others);
   const input = withoutRefused({ ...given, consistency, history, faults: faultSpans(history.others) });
-  const [{ mode }, events] = [input, history.others];
+  const { mode } = input;
+  const events = history.others;
   const logs = logsOf(input);
   const unsettled = notSettled(history);
   const run: PackedRun = { ...input, logs, isUnsettled: endsUnsettled(history) };

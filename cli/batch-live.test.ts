@@ -81,13 +81,16 @@ function spied(live: boolean): { terminal: Terminal; lines: string[] } {
     (text: unknown): void =>
       void lines.push(`${name} ${typeof text === "string" ? text : JSON.stringify(text)}`);
   const base = createTerminal(false, {});
-  const [out, err, status] = [note("out"), note("err"), note("status")];
+  const out = note("out");
+  const err = note("err");
+  const status = note("status");
   return { lines, terminal: { ...base, live, out, err, status, document: note("document"), line: note("line") } };
 }
 
 test("a terminal's line is redrawn each second; a log gets a line after each silent minute", () => {
   const { live } = campaignOf(3);
-  const [seen, plain] = [spied(true), spied(false)];
+  const seen = spied(true);
+  const plain = spied(false);
   const drawings = [draw(live, seen.terminal), draw(live, plain.terminal)];
   vi.advanceTimersByTime(3_000);
   expect([seen.lines, plain.lines]).toEqual([["status 0/3", "status 0/3", "status 0/3"], []]);

@@ -39,7 +39,8 @@ export class BatchLive {
 
   line(): string {
     const { tally } = this;
-    const [now, all] = [performance.now(), runsAsked(tally)];
+    const now = performance.now();
+    const all = runsAsked(tally);
     const counts = Object.values(exitCodes).filter((code) => tally.counts[code] > 0);
     const left = this.#leftMs(now, (all ?? Infinity) - tally.runs);
     const running = [...this.#underWay].map(([title, from]) => `${title} (${seconds(now - from)})`);

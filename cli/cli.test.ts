@@ -70,11 +70,9 @@ test("every command is in the table of this file", async () => {
 
 test.each(Object.entries(refused))("minos %s %j --json: bad usage is its one document", async (command, rest) => {
   const args = [command, ...rest.map((arg) => arg.replace("FOLDER", folder))];
-  const [wrong, unknown, help] = [
-    await perform([...args, "--json"]),
-    await perform([...args, "--frobnicate", "--json"]),
-    await perform([command, "--help", "--json"]),
-  ];
+  const wrong = await perform([...args, "--json"]);
+  const unknown = await perform([...args, "--frobnicate", "--json"]);
+  const help = await perform([command, "--help", "--json"]);
   expect([wrong.code, unknown.code, help.code]).toEqual([254, 254, 0]);
   if (command !== "check") expect(JSON.parse(wrong.out)).toMatchObject({ error: { code: "usage" } });
   expect(JSON.parse(unknown.out)).toMatchObject({ error: { code: "usage" } });

@@ -21,7 +21,8 @@ import { folderWith } from "./testing/perform.js";
 
 const original = mkdtempSync(join(tmpdir(), "minos-damaged-"));
 afterAll(() => rmSync(original, { recursive: true }));
-const [good, bad] = ["a/20260101T000000.000Z", "a/20260102T000000.000Z"];
+const good = "a/20260101T000000.000Z";
+const bad = "a/20260102T000000.000Z";
 
 beforeAll(() => {
   const args = "run --on simulation --nodes 3 --nemesis none --time-limit 2s --rate 100 --keys 1 --seed 1";

@@ -11,7 +11,8 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
   const request = requestFrom(options);
   const test = await testOf(request, settingsFrom(options), true);
   const { plan } = await prepareWithAnyClient(test, givenOptions(request).workload !== undefined);
-  const [{ system, on }, limits] = [test, await scheduleLimits({ ...test, plan })];
+  const { system, on } = test;
+  const limits = await scheduleLimits({ ...test, plan });
   const { nodes } = limits;
   const faults = [...limits.kinds.keys()].map((kind) => [kind, whyUnable(kind, limits)] as const);
   const support = Object.fromEntries(faults.map(([kind, why]) => [kind, { local: why, docker: why }]));

@@ -51,9 +51,11 @@ export async function writeIssue(
   to: Terminal,
 ) {
   if (input.verdict.valid !== false) throw new UsageError("--issue: there is no violation", input.verdict.summary);
-  const [markdown, archive] = [page.replace(/(?:\.html)?$/, ".md"), page.replace(/(?:\.html)?$/, ".tar.gz")];
+  const markdown = page.replace(/(?:\.html)?$/, ".md");
+  const archive = page.replace(/(?:\.html)?$/, ".tar.gz");
   const environment = input.environment as Environment | null;
-  const [hasOptions, zeroMs] = ["seed" in (environment?.knobs ?? {}), environment?.clock_zero_unix_ms ?? null];
+  const hasOptions = "seed" in (environment?.knobs ?? {});
+  const zeroMs = environment?.clock_zero_unix_ms ?? null;
   // Only a replay can run the case of a simulated hunt.
   const isCase = input.plan.on === "simulation" && !hasOptions;
   const run = isCase && "document" in input ? input.document : null;

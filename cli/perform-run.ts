@@ -124,7 +124,8 @@ export async function runAndPrint(
     machine: result.machine,
     figures: figuresOf(verdict),
   });
-  const [exitCode, tookMs] = [exitCodeOf(verdict), performance.now() - beganMs];
+  const exitCode = exitCodeOf(verdict);
+  const tookMs = performance.now() - beganMs;
   const { summary, violations } = verdict;
   const ended = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
   const text = endOfRun(end, createColors(false));

@@ -4,7 +4,9 @@ import { nodeName, nodeNames, type NodeName } from "./names.js";
 import { adminActionsOf, type AdminAction } from "./admin-actions.js";
 import type { System } from "./system.js";
 
-const [n1, n2, nodes] = [nodeName("n1"), nodeName("n2"), nodeNames(3)];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
+const nodes = nodeNames(3);
 const never = new AbortController().signal;
 
 function offering(one: AdminAction, leaderAt: (node: NodeName) => NodeName = () => n1, replication = 3) {

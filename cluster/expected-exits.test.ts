@@ -36,7 +36,8 @@ test("no rule hears of an exit that Minos asked for, or of any other event", () 
 
 test("the order of the causes chooses among rules, and a rule that refuses leaves the end to the next", () => {
   const ruleOf = (cause: ExitRule["cause"]): ExitRule => ({ cause, report: () => [{ type: "notice", detail: cause }] });
-  const [first, last] = [ruleOf("interceptor"), ruleOf("damaged-disk")];
+  const first = ruleOf("interceptor");
+  const last = ruleOf("damaged-disk");
   expect(judged(exit, last, first)).toEqual([allowed, { type: "notice", detail: "interceptor" }]);
   expect(judged(panic, last, { ...first, allows: () => false })).toMatchObject([{ detail: "damaged-disk" }]);
 });

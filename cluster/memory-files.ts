@@ -87,7 +87,10 @@ export class MemoryFiles implements Omit<Files, "later"> {
       const names = new Map(this.#names);
       const number = ++this.#folderSyncsBegun;
       return (succeeds) => {
-        if (succeeds && number > this.#lastFolderSync) [this.#durableNames, this.#lastFolderSync] = [names, number];
+        if (succeeds && number > this.#lastFolderSync) {
+          this.#durableNames = names;
+          this.#lastFolderSync = number;
+        }
       };
     }
     const file = this.#file(name);

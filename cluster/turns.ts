@@ -2,7 +2,9 @@
 // These figures tell that thread whether the program still waits now and then, and what memory it takes.
 import { getHeapStatistics } from "node:v8";
 
-const [begun, isOpen, memoryMb] = [0, 1, 2];
+const begun = 0;
+const isOpen = 1;
+const memoryMb = 2;
 /** Measuring the heap costs more than a short turn. */
 const turnsPerPoll = 32;
 

@@ -112,7 +112,8 @@ const busyAfterMs = 5_000;
 
 /** Reads the engine's version and abilities. `tell` gets a line if it is busy. Rejects if none answers in a minute. */
 export async function readEngine(docker: Docker, signal: AbortSignal = neverAborted, tell?: (line: string) => void) {
-  const [options, beganMs] = [{ ...startLimit, signal }, performance.now()];
+  const options = { ...startLimit, signal };
+  const beganMs = performance.now();
   const timer = setTimeout(() => tell?.("the Docker engine is busy; waiting for it for up to a minute"), busyAfterMs);
   try {
     const [version, info] = await Promise.all([

@@ -75,7 +75,8 @@ export class Images {
 
   /** An archive that fails ends its request, so the engine names no image after its hash. */
   async #import(name: string, files: HostFiles): Promise<string> {
-    const [repo, tag] = [`${repository}/${name}`, files.hash().slice(0, 16)];
+    const repo = `${repository}/${name}`;
+    const tag = files.hash().slice(0, 16);
     const reference = `${repo}:${tag}`;
     if ((await this.#find(reference)) !== null) return reference;
     const labels = Object.entries(this.labels).map(([name, value]) => `LABEL ${name}=${JSON.stringify(value)}`);

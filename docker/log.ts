@@ -44,7 +44,8 @@ export class ContainerLog {
 
   /** Reads the engine's stream of stdout and stderr, interleaved as they came. One stream at a time. */
   attach(docker: Docker, stream: Readable): void {
-    const [out, err] = [this.#lineWriter(), this.#lineWriter()];
+    const out = this.#lineWriter();
+    const err = this.#lineWriter();
     docker.modem.demuxStream(stream, out.writable, err.writable);
     this.#stream = stream;
     this.#flush = () => [out, err].forEach(({ flush }) => flush());

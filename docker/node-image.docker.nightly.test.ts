@@ -34,7 +34,8 @@ function makeStarter(): string {
 await describeWithDocker("the image of a node", () => {
   test("is made of this machine's files until the official one exists, whose user can write /data", async () => {
     const path = makeStarter();
-    const [repo, tag] = ["127.0.0.1:1/official", randomUUID()];
+    const repo = "127.0.0.1:1/official";
+    const tag = randomUUID();
     const reference = `${repo}:${tag}`;
     const otherwise = { kind: "executable", path, needs: ["basename", tinyFolder] } as const;
     const system = tinyAs({ kind: "image", reference, command: [path], otherwise });

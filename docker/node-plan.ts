@@ -24,7 +24,8 @@ export interface NodePlan {
 /** What the engine is asked to create for a node. */
 export function containerOptions(plan: NodePlan, image: string): Docker.ContainerCreateOptions {
   const { node, launch, stopSignal, identity, layout, limits, engine, disk, assertionsFile } = plan;
-  const [{ program }, environment] = [launch, { [assertionsVariable]: assertionsInside, ...launch.environment }];
+  const { program } = launch;
+  const environment = { [assertionsVariable]: assertionsInside, ...launch.environment };
   const { nodeAddress, proxyAddress } = nodeLayout(layout, node);
   const names = layout.nodes.map(({ name }) => name);
   const network = nameOf(identity, node);

@@ -6,7 +6,8 @@ import { linkName, nodeName, partOf } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
 import { describeWithDocker } from "./testing/require-docker.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 const cut = { from: n1, to: n2 };
 
 await describeWithDocker("packets of links", () => {

@@ -125,7 +125,8 @@ export class PacketRules {
 
   #rules({ from, to }: DirectedLink): readonly (readonly [where: "INPUT" | "OUTPUT", ...string[]])[] {
     const { layout } = this.options;
-    const [sender, receiver] = [nodeLayout(layout, from), nodeLayout(layout, to)];
+    const sender = nodeLayout(layout, from);
+    const receiver = nodeLayout(layout, to);
     const portsOf = ({ linkPort }: NodeLayout): string => `${linkPort}:${linkPort + maxPeerPorts - 1}`;
     const tcp = ["-p", "tcp"];
     return [

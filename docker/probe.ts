@@ -53,7 +53,8 @@ async function tryLimits(): Promise<string> {
 
 /** Creates and removes the networks of a one-node cluster. */
 async function tryNetworks(): Promise<string> {
-  const [docker, identity] = [connectEngine(), newIdentity("doctor")];
+  const docker = connectEngine();
+  const identity = newIdentity("doctor");
   try {
     await createNetworks(docker, identity, nodeNames(1), new AbortController().signal);
     const name = nameOf(identity, "n1");

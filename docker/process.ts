@@ -34,7 +34,8 @@ export function diskPathsOf(
 
 /** The possible folders of a control group, in versions 1 and 2. */
 export function foldersOf(cgroups: Cgroups, controller: string): readonly string[] {
-  const [own, unified] = [cgroups.get(controller), cgroups.get("")];
+  const own = cgroups.get(controller);
+  const unified = cgroups.get("");
   return [
     ...(own === undefined ? [] : [`${root}/${controller}${own}`]),
     ...(own !== undefined && controller === "cpu" ? [`${root}/cpu,cpuacct${own}`] : []),

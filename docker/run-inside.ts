@@ -47,7 +47,8 @@ export async function runInside(
   what: string,
 ): Promise<string> {
   const { stream, exitCode } = await startInside(container, { Cmd: ["node", "-e", ...script] }, what);
-  const [output, errors] = [new PassThrough(), new PassThrough()];
+  const output = new PassThrough();
+  const errors = new PassThrough();
   docker.modem.demuxStream(stream, output, errors);
   const printed = { output: "", errors: "" };
   const take = (name: "output" | "errors") => (chunk: Buffer) => {

@@ -15,7 +15,8 @@ export type DrainPlace = {
 /** Null for any other input. */
 export function drainPlaceOf(input: JsonValue): DrainPlace | null {
   if (input === null) return null;
-  const [drain, place] = [fieldOf(input, "drain"), fieldOf(input, "place")];
+  const drain = fieldOf(input, "drain");
+  const place = fieldOf(input, "place");
   if (typeof drain !== "number" || typeof place !== "number") return null;
   const client = fieldOf(input, "client");
   return typeof client === "number" ? { drain, place, client } : { drain, place };

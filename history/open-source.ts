@@ -31,7 +31,8 @@ function stored(fill: Fill, onRead?: OnRead, onStored?: OnRead): Source {
   const descriptor = openSync(join(folder, "history"), "w+");
   rmSync(folder, { recursive: true });
   const { bavail, bsize } = statfsSync(tmpdir());
-  const [maxBytes, zeros] = [(bavail * bsize) / 2, Buffer.alloc(blockBytes)];
+  const maxBytes = (bavail * bsize) / 2;
+  const zeros = Buffer.alloc(blockBytes);
   let size = 0;
   try {
     for (let zeroBytes = 0; count > 0; count = fill(block)) {
@@ -64,7 +65,8 @@ export function unpacked(source: Source, onRead?: OnRead): Source {
   if (bytesOf(source, 0, 3).toString("hex") !== "1f8b08") return source;
   const gunzip = createGunzip().on("error", () => undefined);
   const { _handle: handle, _writeState: unused } = gunzip as unknown as Engine;
-  let [offset, isAtEnd] = [0, false];
+  let offset = 0;
+  let isAtEnd = false;
   const fill: Fill = (target) => {
     let room = target.length;
     while (room > 0 && !isAtEnd) {

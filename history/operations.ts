@@ -92,7 +92,8 @@ function problemOfCompletion({ event: call, position }: OpenCall, event: Complet
   if (event.function !== call.function)
     return `called ${call.function} (event ${position}) and returns from ${event.function}; give both events one function`;
   if (call.key === event.key) return null;
-  const [called, returned] = [JSON.stringify(call.key), JSON.stringify(event.key)];
+  const called = JSON.stringify(call.key);
+  const returned = JSON.stringify(event.key);
   if (called === returned) return null;
   return `called with key ${called} (event ${position}) and returns with key ${returned}; give both events one key`;
 }

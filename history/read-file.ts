@@ -88,7 +88,11 @@ export function withStream<Result>(path: string, use: (fill: Fill, status: Stats
         const count = readAvailable(descriptor, target.subarray(filled));
         if (count === null || (awaitsWriter && count === 0)) sleepMs(Math.min(20, 0.05 * 2 ** pauses++));
         else if (count === 0) break;
-        else [filled, pauses, awaitsWriter] = [filled + count, 0, false];
+        else {
+          filled = filled + count;
+          pauses = 0;
+          awaitsWriter = false;
+        }
       }
       return filled;
     };

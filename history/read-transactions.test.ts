@@ -125,7 +125,8 @@ describe("Jepsen's transactions", () => {
       operationsOfTransactions(history).map(({ input, output }) => [input, output]);
     let compared = 0;
     for (const text of texts) {
-      const [columns, document] = [readTransactions(Buffer.from(text)), readHistory(text)];
+      const columns = readTransactions(Buffer.from(text));
+      const document = readHistory(text);
       if (columns === null || columns instanceof Error || document instanceof Error) continue;
       const general = orMalformed(() => transactionsOf(document.operations));
       if (general instanceof Error) continue;
@@ -224,7 +225,8 @@ describe("Jepsen's transactions", () => {
             line("invoke", 2) +
             line("ok", 2, "[[:r :x 7]]"),
         );
-      const [writes, reads] = ["[[:r :x nil] [:w :y 1]]", "[[:r :x nil] [:r :y nil]]"];
+      const writes = "[[:r :x nil] [:w :y 1]]";
+      const reads = "[[:r :x nil] [:r :y nil]]";
       for (const end of [line("info", 1, call), line("info", 1, "nil"), ""]) {
         expect(reading(writes, end)).toThrow("returns 7, which no step writes");
         expect(reading(reads, end)).not.toThrow();

@@ -39,7 +39,8 @@ export const hopMsOf = (settings: ProgramSettings): number => settings["latency-
  * Its draw throws UsageError for a kind that the cluster cannot take.
  */
 export function nemesisOf(name: string, settings: ProgramSettings, converges: boolean): Nemesis {
-  const [intervalMs, isRough] = [settings["fault-interval-ms"], kindsIn(name).includes(roughName)];
+  const intervalMs = settings["fault-interval-ms"];
+  const isRough = kindsIn(name).includes(roughName);
   const draw: Nemesis["draw"] = (seed, limits) => {
     const { kinds, named } = roughKindsIn(name, limits.nodes.length, limits.capabilities.pause.able);
     if (!isRough)

@@ -54,10 +54,8 @@ describe("the check", () => {
   });
 
   test("counts faults that overlap in one group as one disturbance", () => {
-    const [long, inside] = [
-      { ...kill, for_ms: 6_000 },
-      { ...cut, at_ms: 3_000 },
-    ];
+    const long = { ...kill, for_ms: 6_000 };
+    const inside = { ...cut, at_ms: 3_000 };
     expect(problems([long, inside, { ...cut, at_ms: 9_000 }])).toEqual([]);
     expect(problems([long, inside, { ...cut, at_ms: 8_000 }])).toEqual([
       "faults[2]: starts 1000 ms after faults[0] ends in group 0, less than four election timeouts (2000 ms)",

@@ -59,7 +59,8 @@ export function targetsOfTrigger({ companions = 0 }: Trigger, node: NodeName, me
 
 /** The links that a trigger cuts. */
 export function linksCutBy(trigger: Trigger, node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] {
-  const [{ way }, side] = [trigger, targetsOfTrigger(trigger, node, members)];
+  const { way } = trigger;
+  const side = targetsOfTrigger(trigger, node, members);
   const others = members.filter((member) => !side.includes(member));
   return linksBetween(side, others).filter(({ from }) => way === undefined || side.includes(from) === (way === "out"));
 }

@@ -70,7 +70,8 @@ export async function leftoverNotes(on: Backend): Promise<readonly string[]> {
 /** Reads a preset, or comma-separated kinds of faults of Minos and of the system. Throws UsageError. */
 export function nemesisNamed(text: string, system?: System, place = "--nemesis: "): Nemesis {
   if (presetNames.some((name) => name === text)) return faults(text);
-  const [kinds, known] = [text.split(","), [...kindsWith(system?.faults).keys()]];
+  const kinds = text.split(",");
+  const known = [...kindsWith(system?.faults).keys()];
   const family =
     kinds[0] === "explore" ? (kinds.slice(1).find((name) => !familyNames.includes(name)) ?? null) : undefined;
   if (family === null) return faults(...kinds);

@@ -113,11 +113,13 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */
 function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
-  const [{ file }, { nemesis: chosen }] = [request, givenOptions(request)];
+  const { file } = request;
+  const { nemesis: chosen } = givenOptions(request);
   // A hunt may have shrunk all faults of a run away.
   if (file?.faults?.length === 0 && chosen === huntNemesisName) return faults("none");
   if (file?.faults != null) {
-    const [name, options] = [chosen ?? system.defaults?.nemesis ?? "standard", file.nemesisOptions ?? {}];
+    const name = chosen ?? system.defaults?.nemesis ?? "standard";
+    const options = file.nemesisOptions ?? {};
     const listed = { ...schedule(file.faults), name, keepsTimes: options[afterFirstWrite] !== true };
     if (system.parts?.nemesis === undefined || timingOf({ name, options, faults: [] }) !== "overlapping") return listed;
     return {

@@ -27,7 +27,8 @@ const optionValuesOf = (plan: Plan): Partial<Record<OptionName, OptionValue>> =>
 
 export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTest): Provenance {
   const { faults = null, floors = {}, workloadOptions = {}, options: ofFile = {} } = request.file ?? {};
-  const [values, given] = [optionValuesOf(plan), givenOptions(request)];
+  const values = optionValuesOf(plan);
+  const given = givenOptions(request);
   const ofSystem: Partial<Record<OptionName, OptionValue>> = { ...system.defaults };
   const ofOptions = runOptions.map(({ name, default: byDefault = null }) => {
     const value = values[name] ?? given[name] ?? byDefault;
@@ -51,10 +52,12 @@ const beyondFlags = ["nemesis.faults", "floors", "workload.options"];
 /** The command that repeats this plan: with flags if possible, else with the file. */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
   if (!hasFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
-  const [values, origins] = [optionValuesOf(plan), withCurrentKeys(provenance)];
+  const values = optionValuesOf(plan);
+  const origins = withCurrentKeys(provenance);
   const { implied = [] } = sourceOf(plan);
   const args = runOptions.flatMap(({ name, flag, type }) => {
-    const [value, from] = [values[name], origins[name]?.from];
+    const value = values[name];
+    const from = origins[name]?.from;
     if (value == null || implied.includes(name)) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];

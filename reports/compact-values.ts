@@ -15,7 +15,8 @@ const zero = "0".charCodeAt(0);
 
 /** Replaces each number by a hole, and adds it to `numbers`. A text with too many stays whole. */
 function templateOf(text: string, numbers: number[]): string {
-  let [template, copied] = ["", 0];
+  let template = "";
+  let copied = 0;
   for (let at = 0; at < text.length; at++) {
     const from = at;
     let value = 0;

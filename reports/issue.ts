@@ -33,10 +33,12 @@ export function issueParagraphs(input: ReportInput, kinds: Kinds, logAt?: LogAt)
   const { verdict, logs } = run.payload;
   const [violation] = verdict.violations;
   if (violation === undefined) return [];
-  const [{ documented, known }, outage] = [violation, outageOf(run, violation)];
+  const { documented, known } = violation;
+  const outage = outageOf(run, violation);
   const rows = outage === null ? coreOf(violation).slice(-maxListed) : violation.operations.slice(0, 5);
   const operations = rows.map((row) => operationOf(run, row));
-  const [callsNs, { toNs }] = [operations.map(({ callNs }) => callNs), spanOf(run, violation)];
+  const callsNs = operations.map(({ callNs }) => callNs);
+  const { toNs } = spanOf(run, violation);
   // The excerpt of a busy node begins after the first operations.
   const earlier = operations.flatMap(({ node, callNs, endNs }) => {
     const late = logs.find((log) => log.node === node && (log.timesNs?.[0] ?? 0) > callNs);
@@ -80,7 +82,9 @@ function faultsOf(run: Run, momentsNs: readonly number[], kinds: Kinds): readonl
 
 function operationsOf(run: Run, violation: Violation, rows: readonly number[]): readonly string[] {
   const lines = rows.map((row, place) => {
-    const [one, { asked, answered }, error] = [operationOf(run, row), describe(run, row), run.operations.error(row)];
+    const one = operationOf(run, row);
+    const { asked, answered } = describe(run, row);
+    const error = run.operations.error(row);
     const times = [one.callNs, one.endNs].map((ns) => (ns === null ? "never" : seconds(ns, 4)));
     const answer = `${answered}${error === null ? "" : `: ${error}`}${row === violation.culprit ? " (wrong)" : ""}`;
     const cells = [badgeOf(run, place + 1), ...times, whoOf(one), one.key, asked, answer];

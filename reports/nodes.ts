@@ -85,7 +85,8 @@ function seriesOf(node: string, samples: readonly ReportStatusSample[]): Omit<No
 
 /** Percent of a processor between two samples; null across a restart, which resets the counter. */
 function cpuShare(before: ReportStatusSample | undefined, sample: ReportStatusSample): number | null {
-  const [from, to] = [before?.cpu_time_ms, sample.cpu_time_ms];
+  const from = before?.cpu_time_ms;
+  const to = sample.cpu_time_ms;
   if (before === undefined || typeof from !== "number" || typeof to !== "number" || to < from) return null;
   const ms = (sample.time_ns - before.time_ns) / 1e6;
   return ms <= 0 ? null : Math.round(((to - from) / ms) * 1000) / 10;

@@ -13,7 +13,8 @@ const lastBlock = deflateRawSync("");
 /** A chunk ends with a flush, so that the next one can continue its stream. */
 function smallest(raw: Uint8Array): Uint8Array {
   const by = (strategy: number) => deflateRawSync(raw, { level: 5, strategy, finishFlush: constants.Z_SYNC_FLUSH });
-  const [matched, coded] = [by(constants.Z_DEFAULT_STRATEGY), by(constants.Z_HUFFMAN_ONLY)];
+  const matched = by(constants.Z_DEFAULT_STRATEGY);
+  const coded = by(constants.Z_HUFFMAN_ONLY);
   return coded.length < matched.length ? coded : matched;
 }
 

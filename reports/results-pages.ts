@@ -185,7 +185,8 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
   });
   const none = markup`<p class="muted">None yet: minos campaign makes one.</p>`;
   const all = table(["", "began (UTC)", "name", "progress", "results", "runs", ""], rows);
-  const [title, headline] = ["Campaigns and hunts", `${campaigns.length} in this results folder`];
+  const title = "Campaigns and hunts";
+  const headline = `${campaigns.length} in this results folder`;
   const main = section("", rows.length === 0 ? none : all);
   return htmlPage({ title, kind: "none", heading: title, headline, main, links, live: true });
 }

@@ -250,7 +250,8 @@ function watchMachine(): () => MachineLoad {
   const before = processorTimes();
   return () => {
     const { processors, busyMs, idleMs } = processorTimes();
-    const [busy, idle] = [busyMs - before.busyMs, idleMs - before.idleMs];
+    const busy = busyMs - before.busyMs;
+    const idle = idleMs - before.idleMs;
     return {
       name: machineName(),
       processors,

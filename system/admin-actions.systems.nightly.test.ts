@@ -22,7 +22,8 @@ for (const entry of await catalogue())
       const system = withSmallest(await systemNamed(entry.name));
       const { nodes = 3 } = system.defaults ?? {};
       const bench = await BenchCluster.create(createLocalCluster, system, { nodes, replication: nodes });
-      const [{ cluster }, { signal }] = [bench, new AbortController()];
+      const { cluster } = bench;
+      const { signal } = new AbortController();
       onTestFinished(async () => {
         await cluster.teardown();
         await bench.removeDirectory();

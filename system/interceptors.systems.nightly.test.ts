@@ -25,7 +25,8 @@ function testInterceptors(name: string, expectedPoint: RegExp, ...more: readonly
         expect((await cluster.teardown()).leftBehind).toEqual([]);
         await bench.removeDirectory();
       });
-      const [interceptors, events] = [partOf(cluster, "interceptors"), [] as InterceptorEvent[]];
+      const interceptors = partOf(cluster, "interceptors");
+      const events = [] as InterceptorEvent[];
       interceptors.listen((event) => events.push(event));
       await cluster.boot(AbortSignal.timeout(120_000));
       await until("its expected crash point is seen", () => events.some(({ point }) => expectedPoint.test(point)));

@@ -103,7 +103,9 @@ for (const entry of await catalogue()) {
       const data = join(run, "nodes/n1/data");
       const pids = processesOfNodes(run);
       const read = (file: string): string => pids.map((pid) => readText(`/proc/${pid}/${file}`)).join("\n");
-      const [status, commands, password] = [read("status"), read("cmdline"), passwordOf(pids, data)];
+      const status = read("status");
+      const commands = read("cmdline");
+      const password = passwordOf(pids, data);
       expect.soft(new Set(status.match(/(?<=^Cap(?:Inh|Prm|Eff|Amb):\t)\w+/gm))).toEqual(new Set(["0".repeat(16)]));
       expect.soft(status.match(/^[UG]id:.*\t0\b/gm)).toBeNull();
       const node = { client: client["n1"] ?? expect.fail(), data };
@@ -119,7 +121,8 @@ for (const entry of await catalogue()) {
 
     if (name !== "postgresql" && name !== "patroni") return;
     test("Ctrl-C during initdb leaves nothing in /dev/shm or in the temporary folder", async () => {
-      const [before, TMPDIR] = [namesIn("/dev/shm"), temporaryFolder()];
+      const before = namesIn("/dev/shm");
+      const TMPDIR = temporaryFolder();
       const started = start(name, { TMPDIR });
       const run = await runDirectoryOf(started);
       const hasSharedMemory = (pid: number) => readText(`/proc/${pid}/maps`)?.includes("/dev/shm/PostgreSQL");

@@ -16,7 +16,8 @@ import {
 const { operations_per_node: _, ...floors } = lenientFloors;
 
 function project() {
-  const [cwd, data] = [temporaryFolder(), temporaryFolder()];
+  const cwd = temporaryFolder();
+  const data = temporaryFolder();
   const client = `${process.execPath} ${resolve("cluster/clients/command/testing/client.mjs")} ${data}`;
   const size = ["--concurrency", "2", "--keys", "1", "--operation-timeout", "10s", "--nemesis", "none"];
   return { cwd, data, client, args: ["run", ...size, ...lenientPlan({ floors })] };

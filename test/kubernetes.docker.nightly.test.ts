@@ -20,7 +20,8 @@ let cluster: Kubernetes;
 
 /** Builds an image for a real system, as docs/campaigns.md describes it. */
 async function buildImage(): Promise<void> {
-  const [base, context] = [`minos.local/kubernetes:${process.pid}`, await mkdtemp(join(tmpdir(), "minos-image-"))];
+  const base = `minos.local/kubernetes:${process.pid}`;
+  const context = await mkdtemp(join(tmpdir(), "minos-image-"));
   await buildMinosImage(process.cwd(), base);
   try {
     copyFileSync(findProgram("etcd") ?? "etcd", join(context, "etcd"));
@@ -40,7 +41,8 @@ interface JobStatus {
 
 /** Starts a Job with two shards, whose last step has the index 2. Without a campaign, it is a hunt. */
 async function submit(name: string, campaign: string | null, workerArgs = "") {
-  const [cwd, job] = [temporaryFolder(), `minos-${name}`];
+  const cwd = temporaryFolder();
+  const job = `minos-${name}`;
   if (campaign !== null) writeFileSync(join(cwd, `${name}.yaml`), campaign);
   const work = campaign === null ? "hunt" : `${name}.yaml`;
   const args = `jobs kubernetes ${work} --image ${image} --workers 2 --shards 2 --cpus 1 -- ${workerArgs}`;

@@ -7,7 +7,8 @@ import { documentOf, isolateCleaning, minos, lenientFloors, lenientPlan, tempora
 function likeMacos() {
   // Its start times have another unit, so the runs of other tests would look dead.
   isolateCleaning();
-  const [cwd, folder] = [temporaryFolder(), resolve("test/like-macos")];
+  const cwd = temporaryFolder();
+  const folder = resolve("test/like-macos");
   const environment = {
     NODE_OPTIONS: `--require "${folder}/preload.cjs"`,
     PATH: `${folder}:${process.env["PATH"]}`,

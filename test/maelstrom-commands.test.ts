@@ -8,7 +8,8 @@ import { exitCodes, type CommandHost, type Plan } from "../run/index.js";
 
 /** The plan of the command's first test. Nothing runs. */
 async function planOf(args: string): Promise<Plan> {
-  const [minos, plans] = [new Command().exitOverride(), [] as Plan[]];
+  const minos = new Command().exitOverride();
+  const plans = [] as Plan[];
   const host: CommandHost = {
     numberOption: (flags, help, _, defaultValue) => new Option(flags, help).argParser(Number).default(defaultValue),
     async run(flags, workloadOptions) {

@@ -85,7 +85,8 @@ test("a hand-over targets the leader and then each successor, whose cut ends tha
 });
 
 test("a program without files is paused in place of an unasked kill, and the verdict says so", async () => {
-  const [faults, options] = [[fault("kill", 500, 600)], { kills_need_files: true }];
+  const faults = [fault("kill", 500, 600)];
+  const options = { kills_need_files: true };
   const runs = [
     await runOverlapping(echo, faults, options),
     await runOverlapping(echo, faults),
@@ -115,7 +116,8 @@ test("a restarted node is blamed for a missing init_ok only if no other fault wa
     require("fs").writeFileSync("began", "yes");
     console.log(JSON.stringify({ src: dest, dest: src, body: { type: body.type + "_ok", in_reply_to: body.msg_id, echo: body.echo } }));
   });`);
-  const [flags, kill] = [{ program, workload: "echo" }, fault("kill", 500, 10)];
+  const flags = { program, workload: "echo" };
+  const kill = fault("kill", 500, 10);
   const cut = fault("partition", 400, 500, { shape: "custom", mode: "drop", links: ["n1>n0"] });
   expect((await runOverlapping(flags, [kill])).verdict.valid).toBe(false);
   expect((await runOverlapping(flags, [cut, kill])).verdict.valid).toBe("unknown");

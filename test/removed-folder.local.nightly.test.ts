@@ -22,8 +22,10 @@ test.each([
   ["a module in TypeScript is loaded", "plan/load-module.ts", "exportsOf(file, file)"],
   ["a Maelstrom node in TypeScript is read", "maelstrom/guest/code/source.ts", "readSource(file)"],
 ])("%s after the first working folder is removed", async (_, source, call) => {
-  const [first, second] = [folder(), folder()];
-  const [one, other] = [join(second, "one.mts"), join(second, "other.mts")];
+  const first = folder();
+  const second = folder();
+  const one = join(second, "one.mts");
+  const other = join(second, "other.mts");
   for (const file of [one, other]) writeFileSync(file, "export const count: number = 1;\n");
   const script = `
     import { rmSync } from "node:fs";

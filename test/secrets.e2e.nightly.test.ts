@@ -21,7 +21,8 @@ for line in sys.stdin:
 const secrets = /acorncup|beechnut7/;
 
 test.each([["run"], ["campaign", "--seeds", "1"]])("minos %s shares no secret", async (...command) => {
-  const [cwd, cache] = [temporaryFolder(), temporaryFolder()];
+  const cwd = temporaryFolder();
+  const cache = temporaryFolder();
   writeFileSync(join(cwd, "client.py"), client);
   const environment = { XDG_CACHE_HOME: cache, GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
   const system = ["--client", "TOKEN=beechnut7 python3 client.py", "--set", "NAME=acorncup", "--nemesis", "none"];

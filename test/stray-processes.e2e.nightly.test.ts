@@ -11,7 +11,8 @@ import { isolateCleaning, minos, lenientPlan, processesWith, startMinos, tempora
 /** Starts a run of one program with a stray child. `strays` lists those that live. */
 function runWithStray(fields: Readonly<Record<string, unknown>>) {
   isolateCleaning();
-  const [cwd, name] = [temporaryFolder(), randomUUID()];
+  const cwd = temporaryFolder();
+  const name = randomUUID();
   const script = `#!/bin/sh
 (env -i setsid /bin/sh -c 'while sleep 1; do :; done' ${name} </dev/null >/dev/null 2>&1 &)
 exec "${process.execPath}" "${resolve("examples/maelstrom/node.js")}"`;
@@ -63,7 +64,8 @@ test.for([
   ["hangs", "trap '' TERM; exec sleep 100", "ps gave no answer"],
 ] as const)("without /proc, a run whose ps %s ends, says why, and stops its nodes", async ([, trouble, cause]) => {
   isolateCleaning();
-  const [cwd, like] = [temporaryFolder(), resolve("test/like-macos")];
+  const cwd = temporaryFolder();
+  const like = resolve("test/like-macos");
   writeFileSync(join(cwd, "ps"), `#!/bin/sh\nif [ -e "${cwd}/broken" ]; then ${trouble}; fi\nexec "${like}/ps" "$@"`);
   chmodSync(join(cwd, "ps"), 0o755);
   const environment = {

@@ -9,7 +9,8 @@ const filesIn = (folder: string): readonly string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((one) => (one.isFile() ? [one.name] : []));
 
 test("a hunt and its threads leave no file", async () => {
-  const [cwd, TMPDIR] = [temporaryFolder(), temporaryFolder()];
+  const cwd = temporaryFolder();
+  const TMPDIR = temporaryFolder();
   expect((await minos([...hunt, "--runs", "1"], { cwd, environment: { TMPDIR } })).code).toBe(0);
   expect(filesIn(TMPDIR)).toEqual([]);
 });

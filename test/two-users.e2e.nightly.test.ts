@@ -68,7 +68,8 @@ test.runIf(isRoot)(
     const shared = join(machine, "tmp");
     mkdirSync(shared);
     chmodSync(shared, 0o1777);
-    const [ann, bob] = [userOn(machine, 61_001), userOn(machine, 61_002)];
+    const ann = userOn(machine, 61_001);
+    const bob = userOn(machine, 61_002);
     const taken = [`minos-${ann.uid}`, `minos-${ann.uid}-000000`].map((name) => join(shared, name));
     expect(can(bob, "mkdir", "-m", "777", ...taken)).toBe(true);
 
@@ -87,7 +88,8 @@ test.runIf(isRoot)(
     process.kill(ofAnn.nodePid, "SIGSTOP");
     ofAnn.child.kill("SIGKILL");
     await ofAnn.ended;
-    const [left, inUse] = [ofAnn.files(), ofBob.files()];
+    const left = ofAnn.files();
+    const inUse = ofBob.files();
     expect((await minos(["clean"], bob)).out).toContain("nothing to remove");
     expect(ofAnn.files()).toEqual(left);
     expect(startTimeOf(ofAnn.nodePid)).not.toBeNull();

@@ -14,7 +14,9 @@ async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeT
 
 /** The new image has the files of the old one, and the program comes from a mount. */
 async function composeVerdictOf(system: System, nodes: number) {
-  const [engine, repo, tag] = [connectEngine(), "minos-test-upgrade", randomUUID()];
+  const engine = connectEngine();
+  const repo = "minos-test-upgrade";
+  const tag = randomUUID();
   const container = await engine.createContainer({ Image: await nodeImage(), Cmd: ["node"] });
   await container.commit({ repo, tag });
   await container.remove();

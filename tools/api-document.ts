@@ -104,7 +104,8 @@ function fieldSection(entry: string, name: string): string {
 }
 
 export function apiDocument(): string {
-  const [main, checker] = ["library/index.ts", "library/checker.ts"];
+  const main = "library/index.ts";
+  const checker = "library/checker.ts";
   return `# The library
 
 Look up what the package exports. [Write a test in code](library.md) is the guide, with this example:

@@ -115,7 +115,8 @@ export function checkTree(
     const parsed = parseSync(path, source);
     if (parsed.errors[0] !== undefined) throw new Error(`${path}: ${parsed.errors[0].message}`);
     for (const found of importsOf(parsed, source)) {
-      const [place, problem] = [`${path}:${found.line}`, problemWith(path, found)];
+      const place = `${path}:${found.line}`;
+      const problem = problemWith(path, found);
       if (problem !== null) problems.push(`${place}: ${problem}`);
       if (!found.specifier.startsWith(".")) continue;
       const entered = removableFolders.find((one) => targetOf(path, found).startsWith(one) && !path.startsWith(one));

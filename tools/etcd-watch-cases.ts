@@ -14,7 +14,8 @@ function parse(tokens: string[]): JsonValue {
   if (/^(?:["\d]|true$|false$)/.test(word)) return JSON.parse(word) as JsonValue;
   const close = { "{": "}", "(": ")" }[tokens.at(-1) ?? ""];
   if (close === undefined) return word === "nil" ? null : word;
-  const [items, fields]: [JsonValue[], Record<string, JsonValue>] = [close === ")" ? [word] : [], {}];
+  const items: JsonValue[] = close === ")" ? [word] : [];
+  const fields: Record<string, JsonValue> = {};
   for (tokens.pop(); tokens.at(-1) !== close; tokens.at(-1) === "," && tokens.pop()) {
     const [, name] = tokens.at(-2) === ":" ? tokens.splice(-2) : [];
     if (name === undefined) items.push(parse(tokens));

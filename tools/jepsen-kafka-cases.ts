@@ -38,7 +38,8 @@ function* historiesIn(form: Edn, outer: ReadonlyMap<string, Event>): Generator<r
     for (const item of items) yield* historiesIn(item, outer);
     return;
   }
-  const [names, bindings] = [new Map(outer), itemsOf(items[1])];
+  const names = new Map(outer);
+  const bindings = itemsOf(items[1]);
   for (const [at, bound] of bindings.entries()) {
     const event = at % 2 === 1 ? eventOf(bound, names) : undefined;
     if (event !== undefined) names.set(textOf(bindings[at - 1]), event);

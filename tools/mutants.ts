@@ -44,7 +44,8 @@ async function hunt(
   { threads, limitMs, isControl }: { readonly threads: number; readonly limitMs: number; readonly isControl: boolean },
 ): Promise<Hunted & { readonly elapsedMs: number }> {
   const { planOf } = await huntOf({ load, first_seed: first });
-  const [beganMs, cpu] = [performance.now(), process.cpuUsage()];
+  const beganMs = performance.now();
+  const cpu = process.cpuUsage();
   const orders = function* () {
     for (let at = 0; at < count; at += 1) yield { plan: planOf(first + at), build: load };
   };

@@ -27,7 +27,8 @@ export type RateAt = (atMs: number) => { readonly factor: number; readonly until
 /** The end of a gap that starts at `fromMs`, with time scaled by the rate's factor. */
 function afterGap(fromMs: number, gapMs: number, rate: RateAt | null): number {
   if (rate === null) return fromMs + gapMs;
-  let [atMs, leftMs] = [fromMs, gapMs];
+  let atMs = fromMs;
+  let leftMs = gapMs;
   // This ends because each round has a phase with a rate above 0.
   for (;;) {
     const { factor, untilMs } = rate(atMs);
@@ -147,7 +148,10 @@ export class Saturation implements ArrivalSource {
 
   take(freeThreads: readonly number[]): Arrival | null {
     if (freeThreads.length === 0 || this.nextMs !== null) return null;
-    if (this.#leftInBurst === 0) [this.#lastMs, this.#leftInBurst] = [this.#nowMs, this.burst];
+    if (this.#leftInBurst === 0) {
+      this.#lastMs = this.#nowMs;
+      this.#leftInBurst = this.burst;
+    }
     this.#leftInBurst -= 1;
     return { intendedMs: this.#lastMs, threads: freeThreads };
   }

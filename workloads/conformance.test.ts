@@ -34,7 +34,9 @@ const generated = [...workloads.values()].filter(
 describe.each(generated.map((workload) => [workload.name, workload] as const))("%s", (_, workload) => {
   test("depends only on its seed", () => {
     const briefly = (seed: number) => play(workload, seed, {}, { timeLimitMs: 2_000 });
-    const [once, again, other] = [briefly(1), briefly(1), briefly(2)];
+    const once = briefly(1);
+    const again = briefly(1);
+    const other = briefly(2);
     expect(JSON.stringify(again.events) === JSON.stringify(once.events)).toBe(true);
     expect(JSON.stringify(other.planned) === JSON.stringify(once.planned)).toBe(false);
   });

@@ -96,7 +96,8 @@ export function transitionsOf<State>(
     const add = (isRead: boolean, effect: Transition<State>["effect"], ...values: (JsonValue | undefined)[]): void => {
       const [before, after] = values.map(parseObject);
       if (before == null || after?.made !== before.made) return;
-      const [from, to] = [stateOf(before.rest), stateOf(after.rest)];
+      const from = stateOf(before.rest);
+      const to = stateOf(after.rest);
       if (from !== null && to !== null)
         transitions.push({ operation, object: [key, before.made], isRead, effect, from, to });
     };

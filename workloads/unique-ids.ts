@@ -15,7 +15,8 @@ type Id = Transition<number>;
 
 function check(run: Recorded) {
   const ids = transitionsOf(sequencesOf(run).operations, numberIn);
-  const [granted, unknown] = [swapsThat(ids, "done"), swapsThat(ids, "unknown").length];
+  const granted = swapsThat(ids, "done");
+  const unknown = swapsThat(ids, "unknown").length;
   const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...ids.filter(({ isRead }) => isRead)]);
   const twice = grantedTwice(granted);
   const sentence = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are indeterminate.`;

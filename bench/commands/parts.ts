@@ -68,14 +68,13 @@ function registers(settings: Settings): Section {
   const porcupine = Porcupine.build();
   if (porcupine === null) throw new Error("the part about registers needs Porcupine");
   const formats = ["edn", "json", "minos"] as const;
-  const [rows, ratios]: [string[][], Ratio[]] = [[], []];
+  const rows: string[][] = [];
+  const ratios: Ratio[] = [];
   try {
     for (const size of [100_000, million]) {
       const count = size / settings.shrink;
-      const [theirFile, files] = [
-        registerFile(settings, "porcupine", count),
-        formats.map((format) => registerFile(settings, format, count)),
-      ];
+      const theirFile = registerFile(settings, "porcupine", count);
+      const files = formats.map((format) => registerFile(settings, format, count));
       const [theirs, ...ours] = fastest(roundsFor(size), [
         { command: porcupine.wholeCommand(theirFile), expected: /"valid"/ },
         ...files.map((file) => check(file)),
@@ -84,7 +83,8 @@ function registers(settings: Settings): Section {
       rows.push([`${counted(count)}, Porcupine`, ...cells(theirFile, theirs), "–", "–", "–"]);
       for (const [at, format] of formats.entries()) {
         const [file = "", cost = theirs] = [files[at], ours[at]];
-        const [time, memory] = [cost.wallSeconds / theirs.wallSeconds, cost.peakMb / theirs.peakMb];
+        const time = cost.wallSeconds / theirs.wallSeconds;
+        const memory = cost.peakMb / theirs.peakMb;
         const met = size < million ? aim("1.5 ×", time <= 1.5) : aim("1 × and 0.5 ×", time < 1 && memory <= 0.5);
         costsOfRegisters.set(file, cost);
         rows.push([`${counted(count)}, ${names[format]}`, ...cells(file, cost), times(time), times(memory), met]);
@@ -126,7 +126,8 @@ function storedRun(settings: Settings): readonly (readonly string[])[] {
 
 function long(settings: Settings): Section {
   const count = (10 * million) / settings.shrink;
-  const [one, file] = [millionRegisters(settings, "edn"), registerFile(settings, "edn", count)];
+  const one = millionRegisters(settings, "edn");
+  const file = registerFile(settings, "edn", count);
   const [ten] = fastest(1, [check(file)]);
   const ratio = ten.wallSeconds / one.wallSeconds;
   const met = aim("12 × and 2500 MB", ratio <= 12 && ten.peakMb <= 2500);
@@ -148,11 +149,10 @@ function objects(settings: Settings): Section {
     (["set", "log", "bank"] as const).map((kind) => {
       const name = `${kind}-${count}.${format === "edn" ? format : "jsonl"}`;
       const file = generated(join(settings.folder, name), (path) => writeObjectHistory(kind, format, count, path));
-      const [[cost], base] = [
-        fastest(1, [check(file, "--model", modelOfObject[kind])]),
-        millionRegisters(settings, format),
-      ];
-      const [time, memory] = [cost.wallSeconds / base.wallSeconds, cost.peakMb / base.peakMb];
+      const [cost] = fastest(1, [check(file, "--model", modelOfObject[kind])]);
+      const base = millionRegisters(settings, format);
+      const time = cost.wallSeconds / base.wallSeconds;
+      const memory = cost.peakMb / base.peakMb;
       const met = aim("2 ×", time <= 2 && memory <= 2);
       return [`${kind}, ${names[format]}`, sizeOf(file), shownCost(cost), times(time), times(memory), met];
     }),

@@ -19,12 +19,16 @@ interface Event {
 function* registerEvents(count: number): Generator<Event> {
   const random = createRandom(1, "registers");
   const values = Array.from({ length: registerShape.keys }, (): number | null => null);
-  let [index, time, called] = [0, 0, 0];
+  let index = 0;
+  let time = 0;
+  let called = 0;
 
   /** Other clients run at each `yield`. */
   function* client(process: number): Generator<Event | null, void> {
     while (called < count) {
-      const [isWrite, key, callTime] = [random.chance(0.5), random.integer(0, values.length - 1), time];
+      const isWrite = random.chance(0.5);
+      const key = random.integer(0, values.length - 1);
+      const callTime = time;
       const written = ++called;
       yield { index: index++, type: "invoke", process, isWrite, key, value: isWrite ? written : null, time, callTime };
       if (isWrite) values[key] = written;
@@ -75,10 +79,8 @@ const formats = {
   minos: {
     head: `${JSON.stringify(header)}\n`,
     line({ time, type, process, isWrite, key, value }: Event) {
-      const [head, what] = [
-        `{"type":"${type}","time":${time},"process":${process}`,
-        `"function":"${isWrite ? "put" : "get"}","key":"k${key}"`,
-      ];
+      const head = `{"type":"${type}","time":${time},"process":${process}`;
+      const what = `"function":"${isWrite ? "put" : "get"}","key":"k${key}"`;
       return type === "invoke"
         ? `${head},"thread":${process},"node":"n${1 + (process % 5)}",${what},"input":${value},"intended":${time},"phase":"load"}\n`
         : `${head},${what},"output":${isWrite ? null : value}}\n`;

@@ -58,7 +58,8 @@ export async function measureRun(
     ];
     const usageFile = join(resultsFolder, "usage.json");
     const atExit = new URL(`at-exit.mjs?to=${encodeURIComponent(usageFile)}`, import.meta.url);
-    const [busyS, startMs] = [machineBusyS(), Date.now()];
+    const busyS = machineBusyS();
+    const startMs = Date.now();
     // Not in NODE_OPTIONS, which the runner's children would inherit.
     const child = spawn(process.execPath, ["--import", atExit.href, main, "run", ...args, ...results], {
       stdio: ["ignore", "ignore", "pipe"],
@@ -73,7 +74,9 @@ export async function measureRun(
       .on("data", (text: string) => (errors = (errors + text).slice(-keptErrorCharacters)));
     const helpers = watchHelpers(child.pid ?? 0);
     await once(child, "close");
-    const [endMs, helpersS, machineS] = [Date.now(), helpers(), machineBusyS() - busyS];
+    const endMs = Date.now();
+    const helpersS = helpers();
+    const machineS = machineBusyS() - busyS;
     signal.removeEventListener("abort", interrupt);
     // A runner that died has left its nodes.
     if (child.signalCode !== null) spawnSync(process.execPath, [main, "clean"], { timeout: 60_000 });
@@ -120,7 +123,12 @@ function describeVerdict({ valid, violations, unknown }: Verdict): Pick<Measured
 /** Looks only at the start of each line, because a history can have gigabytes. A load that was cut short ends with its last line. */
 async function readLoad(path: string): Promise<Load & { readonly endNs: number }> {
   const timeOf = (line: string): number => Number(/"time":(\d+)/.exec(line)?.[1] ?? 0);
-  let [operations, ok, fail, startNs, last, rest] = [0, 0, 0, 0, "", ""];
+  let operations = 0;
+  let ok = 0;
+  let fail = 0;
+  let startNs = 0;
+  let last = "";
+  let rest = "";
   const marksNs: number[] = [];
   const pieces = existsSync(path) ? createReadStream(path, { encoding: "latin1", highWaterMark: 2 ** 19 }) : [];
   reading: for await (const piece of pieces as AsyncIterable<string>) {
@@ -138,7 +146,8 @@ async function readLoad(path: string): Promise<Load & { readonly endNs: number }
       }
     }
   }
-  const [endNs, middle] = [timeOf(last), Math.floor(marksNs.length / 2)];
+  const endNs = timeOf(last);
+  const middle = Math.floor(marksNs.length / 2);
   const warmPerS = (1e9 * (operations - middle * markEvery)) / (endNs - (marksNs[middle] ?? 0));
   return { operations, ok, fail, loadS: (endNs - startNs) / 1e9, warmPerS, endNs };
 }

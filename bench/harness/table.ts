@@ -48,8 +48,10 @@ function outcome(room: number, now: readonly MeasuredRun[]): string {
 }
 
 function compared(journal: Journal, row: string, figure: (run: MeasuredRun) => number, digits: number, unit = "") {
-  const [runsBefore, runs] = [journal.runs("before", row), journal.runs("now", row)];
-  const [before, now] = [median(runsBefore.map(figure)), median(runs.map(figure))];
+  const runsBefore = journal.runs("before", row);
+  const runs = journal.runs("now", row);
+  const before = median(runsBefore.map(figure));
+  const now = median(runs.map(figure));
   const cells = [marked(shown(before, digits, unit), runsBefore), marked(shown(now, digits, unit), runs)];
   return { runs, now, ratio: now / before, cells: [...cells, shown(now / before, 2)] };
 }
@@ -79,7 +81,8 @@ function rateLines(journal: Journal): readonly string[] {
 function longLines(journal: Journal): readonly string[] {
   const [before, now] = builds.map((build) => {
     const runs = journal.runs(build, "long");
-    const [long, short] = [runs.find(hasVerdict), journal.runs(build, "short")[0]];
+    const long = runs.find(hasVerdict);
+    const short = journal.runs(build, "short")[0];
     const count = long?.operations ?? NaN;
     const afterS = long?.afterLoadS ?? NaN;
     const bytes = ((long?.peakBytes ?? NaN) - (short?.peakBytes ?? NaN)) / count;

@@ -21,7 +21,8 @@ async function watchedHunt(args: readonly string[]) {
   await eventOf(hunt, "exit").finally(() => clearInterval(timer));
   const { counts, hunt: figures } = JSON.parse((await output) || "{}") as Partial<Summary>;
   if (counts === undefined || figures == null) throw new Error(`the hunt failed: ${await output}`);
-  const [invalid, valid] = [counts.violation ?? 0, (counts.valid ?? 0) - figures.void];
+  const invalid = counts.violation ?? 0;
+  const valid = (counts.valid ?? 0) - figures.void;
   return { invalid, valid, processorS: Math.round(figures.processor_ms / 1000), samples };
 }
 

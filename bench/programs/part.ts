@@ -26,7 +26,8 @@ export const raftBugs = Object.keys(JSON.parse(readFileSync(join(raft, "bugs.jso
 
 /** Writes the Raft node with this bug, or with "none", into the folder. Returns its path. */
 export function raftMutant(bug: string, folder: string): string {
-  const [path, mutate] = [join(folder, `${bug}.cjs`), join(raft, "mutate.cjs")];
+  const path = join(folder, `${bug}.cjs`);
+  const mutate = join(raft, "mutate.cjs");
   execFileSync(process.execPath, [mutate, bug, path]);
   return path;
 }

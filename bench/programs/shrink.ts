@@ -20,7 +20,8 @@ export const shrunkCases: Part = {
 };
 
 function rowOf(bug: string, seed: number, folder: string): readonly (string | number)[] {
-  const [common, beganMs] = [["--results", folder, "--json"], performance.now()];
+  const common = ["--results", folder, "--json"];
+  const beganMs = performance.now();
   const hunt = minos("hunt", "--program", raftMutant(bug, folder), "--seed", seed, "--parallel", 1, ...common);
   const took = `${Math.round((performance.now() - beganMs) / 1000)} s`;
   const { replay } = JSON.parse(hunt.stdout) as { replay?: Kept | null };

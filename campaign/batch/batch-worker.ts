@@ -112,7 +112,8 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     const { verdict, ...more } = await (await loading)(request);
     const left = leftByModule();
     if (left !== null) throw left;
-    const [{ valid, summary, counts }, violations] = [verdict, verdict.violations.map(seenOf)];
+    const { valid, summary, counts } = verdict;
+    const violations = verdict.violations.map(seenOf);
     const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };

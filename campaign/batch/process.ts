@@ -53,7 +53,8 @@ export function askMinos(args: readonly string[], options: ProcessOptions, cwd?:
       // Only the command that the user started reports to GitHub.
       env: { ...process.env, GITHUB_ACTIONS: undefined, GITHUB_STEP_SUMMARY: undefined },
     });
-    let [out, err] = ["", ""];
+    let out = "";
+    let err = "";
     child.stdout?.setEncoding("utf8").on("data", (text: string) => (out += text));
     child.stderr?.setEncoding("utf8").on("data", (text: string) => (err = (err + text).slice(-tailLength)));
     if (child.stderr !== null)

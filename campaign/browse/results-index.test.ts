@@ -7,8 +7,10 @@ import { newResultsFolder } from "../testing/records.js";
 import { ResultsIndex } from "./results-index.js";
 
 test("a run with too many files to list has a page, with its own files and a note about the others", async () => {
-  const [store, id] = [newResultsFolder(), "register/20260101T000000.000Z"];
-  const [plan, data] = [join(store, id, "plan.json"), join(store, id, "nodes/n1/data")];
+  const store = newResultsFolder();
+  const id = "register/20260101T000000.000Z";
+  const plan = join(store, id, "plan.json");
+  const data = join(store, id, "nodes/n1/data");
   mkdirSync(data, { recursive: true });
   writeFileSync(plan, "{}");
   for (let at = 0; at < 2_000; at++) linkSync(plan, join(data, String(at)));

@@ -46,7 +46,8 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonl
     list.filter((run) => (run.build === build) === now).length;
   const now = { runs: count(able, true), shown: count(shown, true) };
   const before = { runs: count(able, false), shown: count(shown, false) };
-  const [first, last] = [shown[0], shown.at(-1)];
+  const first = shown[0];
+  const last = shown.at(-1);
   const cheapest = shown.toSorted((one, other) => one.operations - other.operations)[0];
   if (first === undefined || last === undefined || cheapest === undefined) throw new Error("a group without runs");
   const sentence = cheapest.violations.find((one) => one.fingerprint === fingerprint)?.sentence ?? "";

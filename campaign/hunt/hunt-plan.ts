@@ -133,7 +133,8 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
   const { settings: drawnSettings, boundMs, directed, size, ...clients } = drawShape(seed, random, base);
   const shape = { groups: size.nodes / size.replication, directed, boundMs };
   const { spares, pairs } = withSpares(drawnSettings, outlineOfHunt(seed, shape, base).wantedSpares, base);
-  const [nodes, settings] = [size.nodes + spares, pairs.join(",")];
+  const nodes = size.nodes + spares;
+  const settings = pairs.join(",");
   // Enough keys to reach every group, because the system assigns keys to groups. Most
   // anomalies of transactions need two keys.
   const keys = shape.groups === 1 ? random.integer(hasTransactions(workload) ? 2 : 1, 4) : random.integer(6, 8);

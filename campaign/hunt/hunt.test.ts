@@ -28,7 +28,8 @@ function newJob(work = huntWork(9)) {
   return { store, shard };
 }
 
-const [even, odd] = [[0, 2, 4, 6, 8].map((run) => ran(run)), [1, 3, 5, 7].map((run) => ran(run))];
+const even = [0, 2, 4, 6, 8].map((run) => ran(run));
+const odd = [1, 3, 5, 7].map((run) => ran(run));
 
 test.each(["night", null])("shards add up to one hunt, with the job %s", (id) => {
   const { shard } = newJob();

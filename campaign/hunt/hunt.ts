@@ -24,7 +24,8 @@ export const huntIn = (base: HuntBase): Hunt => ({
 
 /** Loads the system and draws one plan, so that a wrong name or list is reported before any thread starts. */
 export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promise<Hunt> {
-  const [load, seed] = [withCurrentKeys(work.load), work.first_seed];
+  const load = withCurrentKeys(work.load);
+  const seed = work.first_seed;
   const system = await loadBuild(load, "simulation");
   const own = system.parts?.huntPlan;
   const hunt: Hunt =

@@ -68,7 +68,8 @@ export function isFinal(result: RunSummary, interrupted: boolean): boolean {
 }
 
 function moveRun(resultsFolder: string, name: string, result: RunSummary, { record, note }: Surroundings): RunSummary {
-  const [from, { directory }] = [join(resultsFolder, name), record.folder];
+  const from = join(resultsFolder, name);
+  const { directory } = record.folder;
   try {
     if (existsSync(from))
       cpSync(from, join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isData });

@@ -66,7 +66,8 @@ function workloadsFor({ system, workload: first }: PreparedTest, given: OptionVa
 /** The workloads that call only the system's functions, and require no more than it claims. */
 export function promisedBy(system: System, first: Workload, { consistency }: OptionValues): readonly Workload[] {
   const claimed = isolationLevelNamed(consistency ?? system.defaults?.consistency ?? "") ?? defaultIsolation;
-  const [all, shipped] = [workloadsOf(system), workloadsOf()];
+  const all = workloadsOf(system);
+  const shipped = workloadsOf();
   // A system whose default workload is its own may promise less than ours require of the same functions.
   const known = shipped.some(({ name }) => name === first.name) ? all : all.filter((one) => !shipped.includes(one));
   return known
@@ -87,7 +88,8 @@ type Size = Partial<Record<"nodes" | "replication" | "concurrency" | "rate_per_s
 /** Five nodes let two fall behind at once. A group of four can split in half, and a lone member has code of its own. */
 function sizesFor(prepared: PreparedTest, given: OptionValues): readonly (readonly [Size, weight: number])[] {
   if (given.nodes !== undefined || sourceOf(given).fixesNodes) return [[{}, 1]];
-  const [{ plan }, rates] = [prepared, ratesFor(prepared, given)];
+  const { plan } = prepared;
+  const rates = ratesFor(prepared, given);
   const sized = (nodes: number): Size => {
     const growth = nodes / plan.nodes;
     const size = { nodes, ...(given.replication === undefined && growth !== 1 && { replication: nodes }) };

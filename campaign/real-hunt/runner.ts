@@ -28,13 +28,16 @@ export function findOf({ violations = [] }: Pick<RunSummary, "violations">): str
 }
 
 export function realHuntRunner(hunt: RealHunt, record: BatchRecord, ofCampaign: Runner): Runner {
-  const [{ tally }, { system }, { minMs, defaultMs, maxMs }] = [record, hunt.prepared, hunt.timeLimits];
+  const { tally } = record;
+  const { system } = hunt.prepared;
+  const { minMs, defaultMs, maxMs } = hunt.timeLimits;
   const resultsWith = (find?: string) => tally.listed().filter((run) => tally.state(run).last?.find === find);
   /** 0 if the hunt must keep the rate. */
   const rateOf = (cell: Cell): number => (hunt.rates === null ? 0 : (cell.rate_per_s ?? hunt.rates.defaultPerS));
   /** The time that each valid run has taken besides its load, after a first guess. */
   const overheadsMs = [10_000 + 2 * system.timing.electionTimeoutMs];
-  let [isFirst, maxRatePerS] = [true, Infinity];
+  let isFirst = true;
+  let maxRatePerS = Infinity;
   return {
     ...ofCampaign,
     requestOf(run, leftMs) {

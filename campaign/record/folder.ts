@@ -123,7 +123,8 @@ export class BatchFolder {
       ...maskedValue(asked),
       shard: job === null ? shard : null,
     };
-    const [kinds, name] = [resolve(resultsFolder, `${work.kind}s`), work.kind === "hunt" ? "" : work.name];
+    const kinds = resolve(resultsFolder, `${work.kind}s`);
+    const name = work.kind === "hunt" ? "" : work.name;
     const directory = job === null ? createRunDirectory(kinds, name, now).path : join(kinds, name, job);
     if (!existsSync(headerFile(directory))) {
       makeResultsFolder(directory);

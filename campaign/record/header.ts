@@ -6,7 +6,8 @@ import { canaryNames } from "../../run/canary/index.js";
 import { optionNamed } from "../../run/index.js";
 import { shardAt, maxShards, type Shard } from "./shards.js";
 
-const [text, number] = [v.string(), v.number()];
+const text = v.string();
+const number = v.number();
 const whole = (min: number, max: number) => v.pipe(number, v.integer(), v.minValue(min), v.maxValue(max));
 const list = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.readonly());
 export const runNumber = whole(0, 2 ** 32);
@@ -47,7 +48,8 @@ export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary
 
 export function cellFlags(cell: Cell, given: readonly string[] = []): readonly string[] {
   return (["workload", "nemesis", ...sizes, "settings", "seed", "on", "canary"] as const).flatMap((name) => {
-    const [{ flag, type }, value] = [optionNamed(name), cell[name]];
+    const { flag, type } = optionNamed(name);
+    const value = cell[name];
     return value == null || given.includes(`--${flag}`) ? [] : [`--${flag}`, type.format(value)];
   });
 }

@@ -92,10 +92,12 @@ function damage({ folder, shard }: BatchRecord): string {
 
 test("a merge names a damaged line and an unreadable record, and keeps the violation behind them", () => {
   const store = newResultsFolder();
-  const [first, second] = [worker(store, 1), finish(worker(store, 2))];
+  const first = worker(store, 1);
+  const second = finish(worker(store, 2));
   first.ended(0, ...result(0, "a"));
   first.ended(2, ...result(1, "a"));
-  const [torn, [unreadable = ""]] = [damage(first), second.folder.records(second.shard)];
+  const torn = damage(first);
+  const [unreadable = ""] = second.folder.records(second.shard);
   rmSync(unreadable);
   mkdirSync(unreadable);
   const summary = summaryOfFolder(first.folder.directory);
@@ -122,7 +124,8 @@ test("a hidden file among the records is not one of them", () => {
 });
 
 test("another build or division cannot join a job, not even as a copy", () => {
-  const [store, other] = [newResultsFolder(), newResultsFolder()];
+  const store = newResultsFolder();
+  const other = newResultsFolder();
   const { directory } = finish(worker(store, 1)).folder;
   expect(() => worker(store, 2, { build: "b" })).toThrow("another build");
   expect(() => worker(store, 2, { of: 3 })).toThrow("has 2 shards");
@@ -140,7 +143,8 @@ test("the links of a page lead to the reports wherever the folder is", () => {
 
 test("a worker leaves its starved run to the last step, and the page shows both results", () => {
   const store = newResultsFolder();
-  const [busy, idle] = [worker(store, 1), worker(store, 2)];
+  const busy = worker(store, 1);
+  const idle = worker(store, 2);
   busy.ended(0, ...result(2, "busy"));
   expect([...openRuns(worker(store, 1))]).toEqual([2]);
   expect(starvedRuns(reopened(busy), { skipRepeated: true })).toEqual([0]);
@@ -170,7 +174,8 @@ test("the last step repeats a starved run whose repeat was interrupted", () => {
 
 test("the index lists a job's progress and violations while its workers run", async () => {
   const store = newResultsFolder();
-  const [record, index] = [worker(store, 1), new ResultsIndex(store)];
+  const record = worker(store, 1);
+  const index = new ResultsIndex(store);
   record.ended(0, ...result(0, "a"));
   expect(await index.campaigns()).toMatchObject([{ valid: null, progress: { done: 1, of: 4 }, hasPage: true }]);
   record.ended(2, ...result(1, "a"));

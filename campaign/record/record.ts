@@ -23,7 +23,8 @@ import { keptOf } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
 import { bareRun, Tally } from "./tally.js";
 
-const [text, number] = [v.string(), v.number()];
+const text = v.string();
+const number = v.number();
 const untested = v.optional(
   v.array(v.looseObject({ id: text, topic: v.optional(text), services: v.optional(v.array(text)) })),
 );

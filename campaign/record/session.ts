@@ -87,7 +87,8 @@ export async function performRuns(
   runs: Iterable<number>,
   { signal, onStart, onEnd, onFrozen }: SessionObserver,
 ): Promise<string | null> {
-  const [isHunt, isSimulated] = [record.header.work.kind === "hunt", isSimulatedHunt(record.header)];
+  const isHunt = record.header.work.kind === "hunt";
+  const isSimulated = isSimulatedHunt(record.header);
   const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
   let stopped: string | null = null;
   let failures = 0;

@@ -23,7 +23,8 @@ export const allShards = (of: number): readonly number[] => Array.from({ length:
 export function parseShard(text: string | undefined, runs: number): Shard | null {
   if (text === undefined) return null;
   const match = /^(\d+)\/(\d+)$/.exec(text);
-  const [index, of] = [Number(match?.[1]), Number(match?.[2])];
+  const index = Number(match?.[1]);
+  const of = Number(match?.[2]);
   if (match === null || index < 1 || index > of)
     throw new UsageError(`--shard: "${text}" is not a part`, 'write "1/4"');
   if (of > runs) throw new UsageError(`--shard: ${runs} runs cannot be shared by ${of}`);

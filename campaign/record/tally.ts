@@ -191,7 +191,8 @@ export class Tally {
   }
 
   #list(run: number, result: RunSummary): void {
-    const [code, runs] = [result.exit_code, getOrCreate(this.#listed, labelOf(result), () => [])];
+    const code = result.exit_code;
+    const runs = getOrCreate(this.#listed, labelOf(result), () => []);
     if (runs.push(run) <= 2 * maxListed) return;
     for (const one of runs.sort(ascending).splice(maxListed))
       if (this.state(one).last?.exit_code === code) this.#states.set(one, bare(code));

@@ -40,7 +40,8 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
           "give each job its own name with --job; without --wait, the merge shows the old job again",
         );
       if (openBefore === null) patienceMs = waiting.patienceMs(folder);
-      const [open, shards] = [folder.openShards().length, folder.header.shards ?? 1];
+      const open = folder.openShards().length;
+      const shards = folder.header.shards ?? 1;
       if (open !== openBefore) waiting.onProgress(shards - open, shards);
       if (open === 0) return null;
       if (open !== openBefore) heard = { ...heard, atMs: nowMs };

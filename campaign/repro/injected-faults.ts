@@ -25,7 +25,8 @@ export function injectedFaults(
 ): readonly InjectedFault[] {
   const ofFaults = events.filter((event): event is FaultEvent => event.type === "fault");
   return [...grouped(ofFaults, ({ fault }) => fault)].flatMap(([index, own]) => {
-    const [first, last] = [own[0], own.at(-1)];
+    const first = own[0];
+    const last = own.at(-1);
     if (first === undefined || last === undefined || own.some(({ stage }) => stage === "void")) return [];
     const healNs = own.find(({ stage }) => stage === "heal-requested")?.time ?? null;
     const about = { index, targets: first.targets, startNs: first.time, healNs, endNs: last.time };

@@ -28,7 +28,8 @@ export function wilson(reproduced: number, runs: number): Interval {
  */
 export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number): number {
   if (reproduced === 0) return 0;
-  let [low, high] = [0, 1];
+  let low = 0;
+  let high = 1;
   for (let turn = 0; turn < 60; turn += 1) {
     const rate = (low + high) / 2;
     if (chanceOfAtLeast(reproduced, runs, rate) <= errorChance) low = rate;

@@ -58,11 +58,13 @@ function ofReplayFile(path: string): StoredRepro {
 }
 
 function ofRun(path: string): StoredRepro {
-  const [directory, planFile] = [runDirectoryAt(path), join(path, "plan.json")];
+  const directory = runDirectoryAt(path);
+  const planFile = join(path, "plan.json");
   const plan = checkedPlan(readJson(planFile), planFile);
   if (!existsSync(directory.verdictFile)) return { path, plan, signature: noFailure, summary: "", classes: [] };
   const { valid, summary, violations } = readStoredVerdict(directory);
-  const [signature, classes] = [signatureOf(violations), classesOf({ violations })];
+  const signature = signatureOf(violations);
+  const classes = classesOf({ violations });
   const fingerprints = [...new Set(violations.map(({ fingerprint }) => fingerprint))];
   return { path, plan, signature, valid, summary, classes, fingerprints, violations };
 }

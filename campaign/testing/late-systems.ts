@@ -80,7 +80,8 @@ class LateNode implements DeterministicNode {
       }
     }
     if (this.#changed && !this.#writing) {
-      [this.#changed, this.#writing] = [false, true];
+      this.#changed = false;
+      this.#writing = true;
       output.write = { number: (this.#writes += 1), batch: this.#values };
     }
     return output;
@@ -93,8 +94,10 @@ class LateNode implements DeterministicNode {
     if (this.#leader === node) {
       const lead: Message = { type: "lead", term: this.#term, leader: node, values: this.#values };
       for (let to = 1; to <= nodes.length; to += 1) if (to !== node) output.sends.push({ to, messages: [lead] });
-    } else if (stepsDownAfterMs !== null && node === 2 && this.#ticks - this.#heardAt > electionTicks)
-      [this.#term, this.#leader] = [this.#term + 1, node];
+    } else if (stepsDownAfterMs !== null && node === 2 && this.#ticks - this.#heardAt > electionTicks) {
+      this.#term = this.#term + 1;
+      this.#leader = node;
+    }
   }
 
   #hear(from: number, message: Message, output: MutableOutput): void {
@@ -110,7 +113,9 @@ class LateNode implements DeterministicNode {
         this.#deposedAt ??= this.#ticks;
         if ((this.#ticks - this.#deposedAt) * tickMs < (this.#late.stepsDownAfterMs ?? 0)) return;
       }
-      [this.#term, this.#leader, this.#values] = [message.term, message.leader, message.values];
+      this.#term = message.term;
+      this.#leader = message.leader;
+      this.#values = message.values;
     }
   }
 

@@ -23,7 +23,8 @@ export function checkAcknowledged(history: History, logs: DecidedLogs): CheckerR
   // A group has one log. So a command on any key shows how far it reaches, even if reads are not in it.
   const untilNs = new Map<number, number>();
   for (const { key, operations } of keys) {
-    const [group, log] = [logs.groupOfKey(key), logs.onKey(key)];
+    const group = logs.groupOfKey(key);
+    const log = logs.onKey(key);
     if (log !== null)
       untilNs.set(group, Math.max(untilNs.get(group) ?? -Infinity, completeUntilNs(log, listed(operations))));
   }

@@ -24,7 +24,8 @@ export const reachedAssertions = (events: readonly HistoryEvent[]): readonly str
 
 /** A `Sometimes` or a `Reachable` is meant for hours of search, so an unmet one makes no run unknown. */
 export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTested[] {
-  const [reached, topic] = [new Set(reachedAssertions(events)), "unmet assertions"];
+  const reached = new Set(reachedAssertions(events));
+  const topic = "unmet assertions";
   const unmet = assertionsIn(events, "unmet").filter(({ id }) => !reached.has(id));
   return unmet.map(({ id }) => ({ id: `assertion ${id}`, topic, sentence: `The assertion "${id}" was never met.` }));
 }

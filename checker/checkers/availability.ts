@@ -42,7 +42,9 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   for (const { group } of groups) {
     const subject = groups.length > 1 ? `group ${group}` : "the system";
     const isOwn = (index: number): boolean => history.callNs(index) >= since && groupsOf(index).includes(group);
-    let [tried, asked, answered] = [0, Infinity, Infinity];
+    let tried = 0;
+    let asked = Infinity;
+    let answered = Infinity;
     for (let index = history.calledBy(since - 1); index < history.length; index++) {
       if (!isOwn(index)) continue;
       tried += 1;
@@ -109,7 +111,10 @@ class LongestGap {
 
   /** Call this after all calls, in the order of the answers. */
   answered(timeNs: TimeNs): void {
-    if (timeNs - this.#lastNs > this.#gapNs) [this.#gapNs, this.#fromNs] = [timeNs - this.#lastNs, this.#lastNs];
+    if (timeNs - this.#lastNs > this.#gapNs) {
+      this.#gapNs = timeNs - this.#lastNs;
+      this.#fromNs = this.#lastNs;
+    }
     this.#lastNs = timeNs;
   }
 
@@ -128,7 +133,7 @@ function gapsOf({ history, groups, faults = [], passive }: AvailabilityInput, gr
   }
   const waiting = faults.flatMap(({ confirmedOff }) => confirmedOff ?? []).toSorted((left, right) => right - left);
   const answeredAfterMs = new Map<TimeNs, number>();
-  for (let [position, count] = [0, history.events.length]; position < count; position++) {
+  for (let position = 0, count = history.events.length; position < count; position++) {
     const index = history.completedBy(position);
     if (index < 0 || history.outcome(index) !== "ok" || passive?.includes(history.function(index)) === true) continue;
     const timeNs = history.completedNs(index);

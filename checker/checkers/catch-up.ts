@@ -21,7 +21,8 @@ interface Progress {
 /** Finds replicas whose last status lags their group by more than the bound, in the quiet phase. */
 export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchUpInput): CheckerResult {
   const violations: Violation[] = [];
-  let [replicas, caughtUp] = [0, 0];
+  let replicas = 0;
+  let caughtUp = 0;
   for (const { group, members } of groups) {
     const progress = progressOf(statuses, group, members);
     for (const member of members) {

@@ -72,7 +72,8 @@ function unknownIn(detail: JsonValue): { readonly cause: Cause; readonly why: st
 }
 
 function howOf(detail: JsonValue): string {
-  const [signal, code] = [stringIn(detail, "signal"), numberIn(detail, "code")];
+  const signal = stringIn(detail, "signal");
+  const code = numberIn(detail, "code");
   if (signal !== null) return ` by ${signal}`;
   return code === null ? "" : ` with code ${code}`;
 }

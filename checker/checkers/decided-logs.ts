@@ -81,7 +81,8 @@ const endOf = ({ decisions }: NodeDecisions): number => decisions.at(-1)?.index 
 /** Compares two logs at their last common index. The hash covers all earlier entries. */
 function agree({ decisions: one }: NodeDecisions, { decisions: other }: NodeDecisions): boolean {
   for (let here = one.length - 1, there = other.length - 1; ;) {
-    const [left, right] = [one[here], other[there]];
+    const left = one[here];
+    const right = other[there];
     if (left === undefined || right === undefined) return true;
     if (left.index === right.index) return left.hash === right.hash;
     if (left.index > right.index) here -= 1;

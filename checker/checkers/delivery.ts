@@ -39,7 +39,9 @@ export function checkDelivery(
     const phantoms = [...wronglyTaken(messages, own)].filter(({ kind }) => kind === "phantom");
     counts.phantom += phantoms.length;
     for (const message of messages) {
-      const [acknowledged, put, by] = [acknowledgementOf(message), copiesOf(message), message.takes];
+      const acknowledged = acknowledgementOf(message);
+      const put = copiesOf(message);
+      const by = message.takes;
       if (acknowledged !== null) counts.acknowledged += 1;
       if (acknowledged !== null && by.length === 0) counts.undelivered += 1;
       if (acknowledged === null && put > 0 && by.length > 0) counts.recovered += 1;

@@ -46,7 +46,8 @@ const malformed = (sentence: string): CheckerResult =>
 function otherLevels({ levels, allowed }: TransactionResult): string {
   const named = (answer: false | "unknown"): readonly IsolationLevel[] =>
     isolationLevels.filter((level) => levels[level] === answer);
-  const [broken, open] = [named(false), named("unknown")];
+  const broken = named(false);
+  const open = named("unknown");
   const anomalies = [...new Set(allowed.map(({ counterexample }) => counterexample.name))].join(", ");
   const sentences = [
     ...(anomalies === "" ? [] : [`Seen, and allowed at this level: ${anomalies}.`]),

@@ -84,7 +84,8 @@ export function touchedKeys(history: History): readonly KeyHistory<Picked<Operat
 
 /** The places of the requests that touch each key, in the order of the keys' first use. */
 export function placesByKey(requests: Sequence<Request>) {
-  const [parts, byKey] = [[] as (readonly [JsonValue, number[]])[], new ByValue<number[]>()];
+  const parts = [] as (readonly [JsonValue, number[]])[];
+  const byKey = new ByValue<number[]>();
   for (let place = 0; place < requests.length; place++)
     for (const key of keysOf(itemAt(requests, place)))
       if (byKey.get(key)?.push(place) === undefined) parts.push([key, byKey.set(key, [place])]);

@@ -273,7 +273,9 @@ describe("the heap", () => {
 
   /** A collection of garbage may come just before the answer or just after it, so both sides are read. */
   function missOf(answer: () => number, expected: (heap: HeapInfo) => number): number {
-    const [before, given, after] = [getHeapStatistics(), answer(), getHeapStatistics()];
+    const before = getHeapStatistics();
+    const given = answer();
+    const after = getHeapStatistics();
     return Math.min(Math.abs(given - expected(before)), Math.abs(given - expected(after)));
   }
 

@@ -63,7 +63,9 @@ test("a checker that runs out of memory has reached a limit, and has not failed"
 });
 
 test("all ranks a violation above unknown above valid, and the verdict lists each part", () => {
-  const [good, open, bad] = [{ valid: true }, { valid: "unknown", unknown }, { valid: false, violations }];
+  const good = { valid: true };
+  const open = { valid: "unknown", unknown };
+  const bad = { valid: false, violations };
   const verdictOf = (...results: readonly object[]) =>
     judged(simple, { checker: all(...results.map((result, at) => all(saying(result, `c${at}`)))) });
   expect([verdictOf(good, good).valid, verdictOf(good, open).valid]).toEqual([true, "unknown"]);

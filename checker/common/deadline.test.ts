@@ -24,7 +24,9 @@ function fakeClock(stepMs: number): { nowMs: number } {
 
 /** Ten clients write ten values at once. In the end, one reads a value that was overwritten. */
 function lateStaleRead(writes: number): readonly Operation[] {
-  let [seed, value, nowNs] = [7, 0, 0];
+  let seed = 7;
+  let value = 0;
+  let nowNs = 0;
   const draw = (below: number): number => (seed = (seed * 48271) % 2147483647) % below;
   const history: RecordedOperation[] = [];
   const add = (process: number, name: string, input: JsonValue, output: JsonValue) =>

@@ -133,7 +133,8 @@ function fewMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
 export function disturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
   let groups: (readonly FaultSpan[])[] = [];
   for (const fault of faults) {
-    const [mine, others] = [[fault], [] as (readonly FaultSpan[])[]];
+    const mine = [fault];
+    const others = [] as (readonly FaultSpan[])[];
     for (const group of groups) {
       if (group.some((other) => belongTogether(fault, other))) mine.push(...group);
       else others.push(group);
@@ -146,7 +147,8 @@ export function disturbances(faults: readonly FaultSpan[]): readonly (readonly F
 function belongTogether(one: FaultSpan, other: FaultSpan): boolean {
   if (one.series !== null && one.series === other.series) return true;
   const ends = (span: FaultSpan): number => span.healRequested ?? Number.POSITIVE_INFINITY;
-  const [began, otherBegan] = [one.requested ?? one.confirmedOn, other.requested ?? other.confirmedOn];
+  const began = one.requested ?? one.confirmedOn;
+  const otherBegan = other.requested ?? other.confirmedOn;
   if (began === null || otherBegan === null || began > ends(other) || otherBegan > ends(one)) return false;
   const nodes = new Set(other.targets.flatMap((target) => target.split(">")));
   return one.targets.some((target) => target.split(">").some((node) => nodes.has(node)));

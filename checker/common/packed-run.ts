@@ -18,7 +18,8 @@ const behind = new WeakMap<object, History>();
 /** A run that still goes on. Its lists grow with the history. They are its own, so no change to them reaches the verdict. */
 export function growingRun(run: PackedRun): Recorded {
   const { history, ...circumstances } = run;
-  const [events, operations]: [HistoryEvent[], Operation[]] = [[], []];
+  const events: HistoryEvent[] = [];
+  const operations: Operation[] = [];
   let paired = 0;
   const recorded: Recorded = {
     ...circumstances,

@@ -4,10 +4,12 @@
  */
 export function quantile(values: Float64Array, share: number): number | undefined {
   const rank = Math.min(values.length - 1, Math.floor(share * values.length));
-  let [low, high] = [0, values.length - 1];
+  let low = 0;
+  let high = values.length - 1;
   while (low < high) {
     const pivot = values[(low + high) >> 1] ?? 0;
-    let [left, right] = [low, high];
+    let left = low;
+    let right = high;
     while (left <= right) {
       while ((values[left] ?? pivot) < pivot) left++;
       while ((values[right] ?? pivot) > pivot) right--;

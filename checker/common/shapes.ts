@@ -43,7 +43,8 @@ const accepted = new WeakMap<object, { readonly validate: Rule; readonly events:
 
 /** The first operation that may have happened and breaks the rule. */
 export function firstRefused(operations: Sequence<Operation>, validate: Rule): Operation | undefined {
-  const [known, events] = [accepted.get(operations), operations instanceof History ? operations.events.length : NaN];
+  const known = accepted.get(operations);
+  const events = operations instanceof History ? operations.events.length : NaN;
   if (known?.validate === validate && known.events === events) return undefined;
   const refused = firstOf(operations, (one) => one.outcome !== "fail" && validate(one) !== null);
   if (refused === undefined) accepted.set(operations, { validate, events });

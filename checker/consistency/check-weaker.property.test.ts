@@ -23,7 +23,7 @@ function drawHistory(random: Random) {
     void drawn.push(operation(drawn.length, name, input, null, from, to, more));
   let writes = 0;
   for (let process = random.integer(1, 3); process > 0; process--)
-    for (let [count, from] = [random.integer(2, 4), random.integer(0, 6)]; count > 0; count--) {
+    for (let count = random.integer(2, 4), from = random.integer(0, 6); count > 0; count--) {
       const to = random.chance(0.1) ? null : from + random.integer(0, 3);
       const more = { process, ...(to !== null && random.chance(0.08) && { outcome: "fail" as const }) };
       if (writes >= 4 || random.chance(0.5)) add("get", null, from, to, more);
@@ -77,7 +77,8 @@ test.each(weakerModels)(`%s is judged as its definition says, in ${histories} hi
   for (let seed = 0; seed < histories; seed++) {
     const { operations, isUnique } = drawHistory(createRandom(seed));
     const { valid, unknown, violations, stillHolds = [] } = verdictOn(operations, model);
-    const [truth, about] = [holdsByDefinition(operations, model), `seed ${seed}`];
+    const truth = holdsByDefinition(operations, model);
+    const about = `seed ${seed}`;
     counts[`${valid}`] += 1;
     // A final read of a repeated value orders no write, so such a history is valid if its other reads are.
     const others = operations.filter(({ callNs }) => callNs !== finalNs);

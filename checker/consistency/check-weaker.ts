@@ -64,7 +64,8 @@ function judgeKeys(
     // A run does not wait for replicas after another violation.
     const certain = found.flatMap(({ violations, isBoundByTime }) => (isBoundByTime ? [] : violations));
     if (certain.length > 0) return resultOf(checkerName, certain);
-    const [late, unknown] = [found.flatMap((one) => one.violations), found.flatMap((one) => one.unknown)];
+    const late = found.flatMap((one) => one.violations);
+    const unknown = found.flatMap((one) => one.unknown);
     const sentence = `Each key by itself satisfies the model ${promise}.`;
     const warnings = [...new Set(found.flatMap((one) => one.warnings ?? []))];
     return {

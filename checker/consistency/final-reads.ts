@@ -19,7 +19,8 @@ export const recoveryNs = 10e9;
 export function finalReadsIn({ events, others, isUnsettled, onlyLeaderServes }: WeakerInput) {
   const notes = others.filter((event) => event.type === "runner");
   const noted = notes.map(({ detail }) => fieldOf(detail, "convergence")).findLast((one) => one !== undefined);
-  const [isOfRun, isHealed] = [others.some(({ type }) => type === "phase"), unhealedFault(notes) === null];
+  const isOfRun = others.some(({ type }) => type === "phase");
+  const isHealed = unhealedFault(notes) === null;
   const readerOf = ({ node, process }: Operation) => (onlyLeaderServes ? 0 : (node ?? (isOfRun ? 0 : process)));
   const isMarked = ({ callEvent }: Operation) => Reflect.get(Object(events.at(callEvent)), "phase") === "final-read";
   return (operations: Sequence<Operation>, writtenNs: number, guesses: boolean) => {

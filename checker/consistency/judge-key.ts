@@ -56,7 +56,8 @@ export class KeyJudge {
 
   /** Null if the key could not have broken the model. Throws BudgetExhausted. */
   judge(promise: WeakerModel): CheckerResult | null {
-    const [rows, { budget, isPrefix }] = [this.rows, this.check];
+    const rows = this.rows;
+    const { budget, isPrefix } = this.check;
     if (promise === "regular" && rows.hasCas) return this.#unknown("not-applicable", "a regular register has no cas");
     const wrong = this.#wrongRead(promise);
     if (wrong !== null) return wrong;
@@ -99,7 +100,8 @@ export class KeyJudge {
     const wrong = wrongRead(this.rows, promise);
     const [read, by] = this.#at(wrong);
     if (read === undefined) return null;
-    const [{ output: value, index }, kind] = [read, [checkerName, promise] as const];
+    const { output: value, index } = read;
+    const kind = [checkerName, promise] as const;
     const core = [...this.#withSources(wrong.slice(0, 1)).slice(0, -1), by ?? [], read].flat();
     const violation =
       by === undefined
@@ -111,7 +113,8 @@ export class KeyJudge {
 
   /** A final read of each value, and in `endings` the writes that the first may have returned, latest first. */
   #ending(promise: WeakerModel) {
-    const [{ source, value, position, return: endNs, isWrite, processOf }, { operations }] = [this.rows, this.key];
+    const { source, value, position, return: endNs, isWrite, processOf } = this.rows;
+    const { operations } = this.key;
     const acknowledged = source.filter((write, row) => write === row && endNs[row] !== Infinity);
     const writtenNs = acknowledged.reduce((last, row) => Math.max(last, endNs[row] ?? 0), -Infinity);
     const found = this.check.finalReads(this.check.isPrefix ? [] : operations, writtenNs, promise === "eventual");
@@ -129,7 +132,8 @@ export class KeyJudge {
 
   /** Whether the model also holds with the answers that the rows leave out. */
   #search(promise: WeakerModel): SequentialFinding {
-    const [{ model, initial, budget }, all] = [this.check, listed(this.key.operations)];
+    const { model, initial, budget } = this.check;
+    const all = listed(this.key.operations);
     const limits = { timeMs: budget.leftMs / 2, configurations: 1e6 };
     const found = (this.#searched ??=
       decide(all, model, { initial, budget: limits }).valid === true ||

@@ -16,8 +16,10 @@ export type Rows = ReturnType<typeof rowsOf>;
 
 /** Takes validated operations in order of call. `isExact`: the rows hold every answer, and each read has one source. */
 export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scratch: Scratch) {
-  const [filler, processes] = [new ColumnFiller(operations.length, initial, scratch), [] as number[]];
-  let [hasCas, hasAnswers] = [false, false];
+  const filler = new ColumnFiller(operations.length, initial, scratch);
+  const processes = [] as number[];
+  let hasCas = false;
+  let hasAnswers = false;
   for (const one of operations) {
     // A delete that found nothing may have written nothing, so its process does not order it.
     const isVoid = one.function === "delete" && statusIn(one.output) === "not-found";
@@ -66,8 +68,10 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
   /** By value: the first write that has certainly replaced all of its writes so far, or `count`. */
   const replacedBy = new Int32Array(rows.values.size).fill(none).fill(firstToEnd[0] ?? count, 0, 1);
   for (let row = 0; row < count; row++) {
-    const [own, untilNs] = [value[row] ?? 0, endNs(row)];
-    const [known, hasBegun] = [replacedBy[own] ?? none, (other: number) => (call[other] ?? Infinity) <= untilNs];
+    const own = value[row] ?? 0;
+    const untilNs = endNs(row);
+    const known = replacedBy[own] ?? none;
+    const hasBegun = (other: number) => (call[other] ?? Infinity) <= untilNs;
     if (isWrite(row)) {
       const next = firstToEnd[countWhile(count, hasBegun)] ?? count;
       if (known === none || endNs(next) > endNs(known)) replacedBy[own] = next;
@@ -87,7 +91,8 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
 function readOfReplacedOwnWrite({ count, source, isWrite, processOf }: Rows): readonly number[] {
   const lastWrites = new Map<number | undefined, number>();
   for (let row = 0; row < count; row++) {
-    const [write, process] = [source[row] ?? uncertain, processOf(row)];
+    const write = source[row] ?? uncertain;
+    const process = processOf(row);
     if (isWrite(row)) lastWrites.set(process, row);
     const last = write >= 0 && processOf(write) === process ? (lastWrites.get(process) ?? write) : write;
     if (write < last) return [row, last];

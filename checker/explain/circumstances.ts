@@ -29,7 +29,8 @@ export function withCircumstances(violation: Violation, history: History): Viola
   const core = violation.operations.slice(-10).flatMap((index) => history.at(index) ?? []);
   const writes = core.flatMap((one) => sourceOf(one)?.index ?? []);
   const explained = writes.every((one) => violation.operations.includes(one)) ? violation : { ...violation, writes };
-  const [last, source] = [onKey.findLast((one) => written(one) !== null && precedes(one, read)), sourceOf(read)];
+  const last = onKey.findLast((one) => written(one) !== null && precedes(one, read));
+  const source = sourceOf(read);
   const isStale = violation.class === "stale read" && violation.evidence === undefined;
   if (!isStale || last === undefined || (source && !precedes(source, last))) return explained;
   const ofNodes = history.others.filter((one) => one.type === "node");

@@ -181,7 +181,9 @@ class Finder {
     if (seen === null || isWrite(one) || this.#at(one).function !== "put") return null;
     const by = this.#before(one, seen, false).find((other) => !this.#facts.canFollow(seen, other, one.return, one));
     if (by === undefined) return null;
-    const [value, operation, since] = [this.#value(seen), this.#index(one), this.#index(by)];
+    const value = this.#value(seen);
+    const operation = this.#index(one);
+    const since = this.#index(by);
     return this.#found("resurrected write", one, [{ says: "saw itself", value, operation, since }]);
   }
 
@@ -263,7 +265,8 @@ class Finder {
     }
     const value = this.#value(seen);
     const too: readonly Claim[] = shownBy === one ? [] : [{ says: "seen too", value, operation: this.#index(shownBy) }];
-    const [suspect, since] = [repeatedWrite(one, seen, this.#evidence), this.#index(by)];
+    const suspect = repeatedWrite(one, seen, this.#evidence);
+    const since = this.#index(by);
     if (
       suspect !== null &&
       this.#canWrite(suspect, (expected) => this.#facts.canFollow(expected, by, this.#until(one)))

@@ -80,7 +80,8 @@ function classifyByChecks<State>(
   last: Operation,
   deadlineMs: number,
 ): Kind {
-  const [kept, initial] = [keptOf(model, input), model.initial(input.initial)];
+  const kept = keptOf(model, input);
+  const initial = model.initial(input.initial);
   const indices = new Set(members.map(({ index }) => index));
   const isAnswered = ({ outcome }: Operation): boolean => outcome === "ok";
   /** Whether the core's answers are consistent in this history. */
@@ -173,7 +174,8 @@ export function coreOfModel<State>(
     return judgeCore(model, initial, operations, (one) => inside.has(one), deadlineMs) === "inconsistent";
   };
   const among = (indices: readonly number[]) => positions.filter((at) => indices.includes(operations[at]?.index ?? -1));
-  const [first, kept] = [among(named.slice(0, -1)), among(named.slice(-1))];
+  const first = among(named.slice(0, -1));
+  const kept = among(named.slice(-1));
   const seed = [...first, ...kept];
   const others = seed.length > 0 && isCore(seed) ? [] : positions.filter((position) => !seed.includes(position));
   if (!isCore([...seed, ...others])) return null;

@@ -44,7 +44,8 @@ describe("the culprit", () => {
   };
 
   test("is the read of what had been replaced, also while its writer was still under way", () => {
-    const [once, back] = [cas(1, 2, 0, 6), cas(2, 1, 1, 2)];
+    const once = cas(1, 2, 0, 6);
+    const back = cas(2, 1, 1, 2);
     for (const [from, to] of [
       [3, 6],
       [6, 7],

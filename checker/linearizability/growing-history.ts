@@ -99,7 +99,9 @@ export class GrowingHistory {
         part.rest = [...part.spent.splice(0), ...part.rest].sort((left, right) => left - right);
         return this.#holds(part, history, limits);
       }
-      [part.rest, part.spent, part.cut] = [allOf(part), [], null];
+      part.rest = allOf(part);
+      part.spent = [];
+      part.cut = null;
       return this.#holds(part, history, limits);
     }
     if (order === null) {

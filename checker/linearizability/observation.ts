@@ -105,7 +105,8 @@ function* rolesOf<State>(
 /** What the operations on one key have changed and seen. */
 function evidenceOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operation: Operation) => boolean) {
   let isWritten = false;
-  let [firstWriteNs, lastReadNs] = [Infinity, -Infinity];
+  let firstWriteNs = Infinity;
+  let lastReadNs = -Infinity;
   for (const { operation, writes, observes } of roles) {
     isWritten ||= writes;
     if (operation.outcome === "ok" && operation.callNs < firstWriteNs && provesWrite(operation))

@@ -49,7 +49,7 @@ export function* probedRoles<State>(
 
 function isRejected<State>(model: Model<State>, from: State, operation: Operation, times: number): boolean {
   try {
-    for (let [state, left] = [from, times]; left > 0; left--) {
+    for (let state = from, left = times; left > 0; left--) {
       const after = model.step(state, operation);
       if (after === "illegal") return true;
       ({ state } = after);

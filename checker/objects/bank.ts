@@ -102,7 +102,8 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const keys = keysIn(sequencesOf(run).operations);
   const banks = keys.flatMap((one) => judgeBank(one.operations, run, mayOverdraw));
   const count = (field: "reads" | "wrong"): number => banks.reduce((sum, one) => sum + one[field], 0);
-  const [reads, wrong] = [count("reads"), count("wrong")];
+  const reads = count("reads");
+  const wrong = count("wrong");
   const guess = banks.find(({ isGuessed }) => isGuessed)?.total;
   const unobserved = keys.length - banks.filter((one) => one.isObserved).length;
   const isObserved = unobserved < keys.length;

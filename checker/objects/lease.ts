@@ -167,7 +167,8 @@ const minLatencyNs = 20_000;
 
 /** When clocks may first have been wrong, and what the user can do about it. Null if they never were. */
 function firstClockFault(run: Recorded, isForeign: boolean) {
-  const [{ faults, clock = "times" }, { operations, others }] = [run, sequencesOf(run)];
+  const { faults, clock = "times" } = run;
+  const { operations, others } = sequencesOf(run);
   if (clock !== "times" || (isForeign && hasOne(operations, (one) => endNs(one) - one.callNs < minLatencyNs)))
     return { fromNs: -Infinity, advice: "the length of a lease needs a :time in nanoseconds on each event" };
   const movedNs = faults.flatMap(({ kind, isTolerated = false, requested }) =>

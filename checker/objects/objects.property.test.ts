@@ -21,7 +21,8 @@ function historyOf(random: Random, draw: Draw): readonly Operation[] {
   return Array.from({ length: count }, (_, index) => {
     const [name, input, output] = draw(random);
     const outcome = random.pick(["ok", "ok", "ok", "ok", "fail", "info"] as const);
-    const [from, to] = [10 * index, 10 * (index + random.pick([0, 0, 1, 3])) + index + 1];
+    const from = 10 * index;
+    const to = 10 * (index + random.pick([0, 0, 1, 3])) + index + 1;
     const more = { outcome, callEvent: from, returnEvent: to };
     return operation(
       index,

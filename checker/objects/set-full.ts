@@ -28,7 +28,8 @@ function check(run: Recorded): CheckerResult {
   const { operations } = sequencesOf(run);
   const counts = { attempted: 0, stable: 0, lost: 0, never_read: 0, stale: 0, duplicated: 0, phantom: 0 };
   const violations: Violation[] = [];
-  let [late, kept] = [0, 0];
+  let late = 0;
+  let kept = 0;
   for (const { operations: own } of keysIn(operations)) {
     const placed = made(own.length, (place) => byPlace(itemAt(own, place)));
     // An element that no read has shown yet may only be late, so the read that counts must have an answer.

@@ -69,7 +69,8 @@ function check(run: Recorded): CheckerResult {
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
   for (const { operations: own } of keysIn(sequencesOf(run).operations)) {
-    const [missing, unexpected]: [Message[], Operation[]] = [[], []];
+    const missing: Message[] = [];
+    const unexpected: Operation[] = [];
     for (const { attempts, acknowledged, taken } of messagesIn(own)) {
       if (acknowledged.length > taken.length) missing.push({ attempts, acknowledged, taken });
       if (attempts === 0) unexpected.push(...taken.slice(0, maxShown - unexpected.length));

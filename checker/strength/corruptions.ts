@@ -219,7 +219,8 @@ const readsOf = (parts: readonly Part[]): Read[] =>
 /** Gives each read the value before its own, and counts those that are caught, until `isDone`. */
 function exposing(reads: readonly Read[], isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean) {
   const judge = new Judge(workForReads);
-  let [tried, exposed] = [0, 0];
+  let tried = 0;
+  let exposed = 0;
   for (const { part, position, older } of reads) {
     if (isDone(tried, exposed, judge.exhausted)) break;
     const [previous] = older;

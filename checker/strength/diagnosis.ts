@@ -94,7 +94,8 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const { history } = run;
   const found: UnknownReason[] = [];
   if (has((cause) => symptoms.has(cause) || ofSlowNodes.has(cause)) && !has((cause) => cause === "nodes-starved")) {
-    const [quietNs, endNs] = [startOfPhase(history.others, "quiet") ?? 0, history.endNs];
+    const quietNs = startOfPhase(history.others, "quiet") ?? 0;
+    const endNs = history.endNs;
     const starved = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietNs, endNs);
     if (starved !== null) found.push(unknownReason("nodes-starved", starved));
   }
@@ -108,7 +109,8 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   // A final read repeats until its node answers, so the tries at one stuck node can outnumber all other operations.
   const isOfLoad = (index: number): boolean => history.phase(index) !== "final-read";
   const isUnanswered = (index: number): boolean => isOfLoad(index) && history.outcome(index) !== "ok";
-  const [unanswered, error] = [history.count(isUnanswered), commonestError(history.where(isUnanswered))];
+  const unanswered = history.count(isUnanswered);
+  const error = commonestError(history.where(isUnanswered));
   if (error !== null && unanswered > history.count(isOfLoad) / 2) {
     const sentence = `${unanswered} of ${history.count(isOfLoad)} operations of the load did not succeed; ${error.description}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
@@ -141,7 +143,8 @@ const busyShare = 0.9;
 
 /** Says that Minos, and not the system, kept the load below its rate. Null if that is not so. */
 export function runnerAsLimit(history: History): string | null {
-  const [dropped, { busy }] = [droppedIn(history), runnerLag(history.others)];
+  const dropped = droppedIn(history);
+  const { busy } = runnerLag(history.others);
   if (busy === null || busy < busyShare || dropped === 0) return null;
   const sent = `it sent ${history.length} of ${dropped + history.length} operations`;
   return `Minos itself was the limit: it was busy for ${Math.round(100 * busy)} % of the load, and ${sent}`;
@@ -173,11 +176,13 @@ function starvedNodes(
   const waits = new Map<string, { readonly sumNs: number; readonly untilNs: TimeNs }>();
   for (const event of history.others) {
     if (event.type !== "runner" || event.what !== "lag") continue;
-    const [node, waitedMs] = [stringIn(event.detail, "node"), numberIn(event.detail, "waited_ms")];
+    const node = stringIn(event.detail, "node");
+    const waitedMs = numberIn(event.detail, "waited_ms");
     if (node === null || waitedMs === null) continue;
     const { sumNs, untilNs } = waits.get(node) ?? { sumNs: 0, untilNs: fromNs };
     // The kernel counts a wait at its end, and a quota on each processor. No moment may count twice.
-    const [beganNs, endedNs] = [Math.max(untilNs, event.time - waitedMs * 1e6), Math.min(toNs, event.time)];
+    const beganNs = Math.max(untilNs, event.time - waitedMs * 1e6);
+    const endedNs = Math.min(toNs, event.time);
     const isOfFault = faults.some(
       ({ targets, requested, confirmedOff }) =>
         targets.includes(node) && (requested ?? Infinity) < endedNs && (confirmedOff ?? Infinity) > beganNs,

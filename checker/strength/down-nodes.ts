@@ -33,7 +33,8 @@ export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, 
     if (event.type !== "fault") continue;
     const { stage, fault, evidence, time } = event;
     for (const node of event.targets) {
-      const [faults, fromNs] = [getOrCreate(requested, node, () => new Set<number>()), since.get(node)];
+      const faults = getOrCreate(requested, node, () => new Set<number>());
+      const fromNs = since.get(node);
       if (stage === "requested") {
         faults.add(fault);
         restarted.delete(node);
@@ -84,11 +85,13 @@ export const showsWhomClientsReach = (history: History, declared: Declared, node
 
 /** Why the clients cannot be talking to the nodes of this run, or null. It looks for an `ok` that came before its node did. */
 export function answersOfDownNodes(history: History, declared: Declared): UnknownReason | null {
-  let [count, first] = [0, Infinity];
+  let count = 0;
+  let first = Infinity;
   for (const { index, isAnswered, isOwn } of callsWhileDown(history, declared))
     if (isAnswered && isOwn) [count, first] = [count + 1, Math.min(first, index)];
   if (count === 0) return null;
-  const [node, atS] = [history.node(first), (history.callNs(first) / 1e9).toFixed(1)];
+  const node = history.node(first);
+  const atS = (history.callNs(first) / 1e9).toFixed(1);
   const when = node === null ? "all servers were" : count === 1 ? "its node was" : "their node was";
   const example = `the ${history.function(first)}${node === null ? "" : ` through ${node}`} at ${atS} s`;
   return unknownReason(

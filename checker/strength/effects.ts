@@ -41,14 +41,16 @@ export function functionsWithoutEffect({ history, setup, signatures = {} }: Inpu
   const required = setup?.declared?.functions ?? [];
   const names = new Set(required);
   for (let index = 0; index < history.length; index++) names.add(history.function(index));
-  const [unknown, warnings]: [UnknownReason[], string[]] = [[], []];
+  const unknown: UnknownReason[] = [];
+  const warnings: string[] = [];
   for (const name of names) {
     const isOwn = (index: number): boolean => history.function(index) === name;
     const answers = () => history.where((index) => isOwn(index) && history.outcome(index) === "ok");
     const isAnswered = hasOne(answers(), () => true);
     const effect = (isAnswered ? signatures[name]?.effect : undefined) ?? anyAnswer;
     if (hasOne(answers(), (one) => effect.isIn(one, history))) continue;
-    const [calls, own] = [history.count(isOwn), () => history.where(isOwn)];
+    const calls = history.count(isOwn);
+    const own = () => history.where(isOwn);
     const lack = `no ${name} ${effect.did}${isAnswered ? ` in ${plural(calls, "call")}` : ""}${withCommonestError(own())}`;
     if ((!isAnswered && required.includes(name)) || hadChances(own(), effect, history))
       unknown.push(unknownReason(calls === 0 ? "too-short" : "function-fails", lack, "vacuous"));

@@ -41,7 +41,8 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
   const cutWith = (offeredBytes: number) => ({ link: "n1>n2", offeredBytes, deliveredBytes: 0, isRefused: false });
   const weaknessesWith = (good: number): number => {
     const faults = Array.from({ length: good + 1 }, (_, fault) => {
-      const [on, off] = [100 * fault, 100 * fault + 50];
+      const on = 100 * fault;
+      const off = 100 * fault + 50;
       const times = { requested: on, confirmedOn: on, healRequested: off, confirmedOff: off };
       return { fault, series: null, targets: [`n${fault}`], ...times, cuts: [cutWith(fault < good ? 9 : 0)] };
     }) as unknown as readonly FaultSpan[];

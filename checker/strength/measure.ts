@@ -105,7 +105,8 @@ export function measurePart(subject: PartMeasure["subject"], id: MeasureId, valu
 
 /** The bound that a plan sets, or the reason why it sets none. */
 export function boundOf(name: FloorName, plan: Pick<Observed, "floors" | "waivedFloors">): MeasureBound | null {
-  const [value, reason] = [plan.floors?.[name], plan.waivedFloors?.[name]];
+  const value = plan.floors?.[name];
+  const reason = plan.waivedFloors?.[name];
   if (value !== undefined) return { kind: name.startsWith("max_") ? "at-most" : "at-least", value };
   return reason === undefined ? null : { kind: "not-asked", reason };
 }

@@ -36,7 +36,8 @@ export function completedShare({ history, faults }: MeasuredRun): number {
   const succeeded = history.where((index) => history.outcome(index) === "ok");
   const latencies = Float64Array.from(succeeded, ({ callNs, returnNs }) => (returnNs ?? callNs) - callNs);
   if (latencies.length === 0) return 0;
-  const [fromNs, untilNs] = [history.callNs(0), history.endNs];
+  const fromNs = history.callNs(0);
+  const untilNs = history.endNs;
   const threads = history.others.find((event) => event.type === "header")?.concurrency ?? Infinity;
   const offeredPerNs = (history.length + droppedIn(history)) / (untilNs - fromNs);
   const perNs = Math.min(offeredPerNs, threads / (quantile(latencies, 0.5) ?? 0));
@@ -80,7 +81,7 @@ export function leadersDeposed({ history, faults }: MeasuredRun): number {
 export function sentToDeposed({ history }: MeasuredRun): number {
   const sent = new Set<number>();
   for (const { from, time } of leaderChanges(history.others))
-    for (let [index, end] = [history.calledBy(time), history.calledBy(time + aSecondNs)]; index < end; index++)
+    for (let index = history.calledBy(time), end = history.calledBy(time + aSecondNs); index < end; index++)
       if (history.node(index) === from) sent.add(index);
   return sent.size;
 }
@@ -132,7 +133,7 @@ export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): numbe
     if (confirmedOn === null || confirmedOff === null) return [];
     const untilNs = Math.min(history.endNs, ...starts.filter((startNs) => startNs >= confirmedOff));
     let reads = 0;
-    for (let [index, end] = [history.calledBy(confirmedOff - 1), history.calledBy(untilNs)]; index < end; index++) {
+    for (let index = history.calledBy(confirmedOff - 1), end = history.calledBy(untilNs); index < end; index++) {
       const operation = history.outcome(index) === "ok" ? history.at(index) : undefined;
       if (operation !== undefined && keysWritten(operation, setup?.declared?.reads).length === 0) reads += 1;
     }

@@ -17,11 +17,13 @@ export interface OverlapWatch {
  */
 export function sweepOverlaps(history: History, watch: OverlapWatch): number {
   const keysAt = keyNumbersIn(history);
-  const [called, ended]: [number[], number[]] = [[], []];
+  const called: number[] = [];
+  const ended: number[] = [];
   // For each open operation, and each of its keys: how many had ended there before its call.
   const firstBefore = new Int32Array(history.length);
   const furtherBefore = new Map<number, number[]>();
-  let [next, max] = [0, 0];
+  let next = 0;
+  let max = 0;
   const callUntil = (timeNs: number): void => {
     for (; next < history.length && history.callNs(next) <= timeNs; next++) {
       if (!watch.counts(next)) continue;
@@ -37,7 +39,7 @@ export function sweepOverlaps(history: History, watch: OverlapWatch): number {
       }
     }
   };
-  for (let [position, count] = [0, history.events.length]; position < count; position++) {
+  for (let position = 0, count = history.events.length; position < count; position++) {
     const index = history.completedBy(position);
     if (index < 0 || !watch.counts(index)) continue;
     callUntil(history.completedNs(index));

@@ -15,7 +15,9 @@ export interface RunnerLag {
 
 export function runnerLag(events: readonly HistoryEvent[]): RunnerLag {
   let worstMs = 0;
-  let [p99Ms, throttledMs, busy]: [number | null, number | null, number | null] = [null, null, null];
+  let p99Ms: number | null = null;
+  let throttledMs: number | null = null;
+  let busy: number | null = null;
   for (const event of events) {
     if (event.type !== "runner" || event.what !== "lag") continue;
     worstMs = Math.max(worstMs, numberIn(event.detail, "lag_ms") ?? 0);

@@ -56,7 +56,8 @@ const measureRequired = (name: keyof typeof requiredFloors, run: RunWithFloors):
 /** Measures each optional requirement that is set, or that is waived with a reason. */
 export function measureOptional(run: RunWithFloors): readonly RunMeasure[] {
   return floorNames.flatMap((name) => {
-    const [{ measure }, bound] = [floorTable[name], boundOf(name, run)];
+    const { measure } = floorTable[name];
+    const bound = boundOf(name, run);
     if (!(name in optionalFloors) || measure === null || bound === null) return [];
     return measureRun(measureIdOf(name), Math.round(measure(run) * 10_000) / 10_000, bound);
   });
@@ -90,7 +91,8 @@ function measureFault(span: FaultSpan, history: History): readonly PartMeasure[]
 /** Only operations with a known outcome count. */
 function concurrencyByKey(history: History): { readonly concurrent: number; readonly max: number } {
   const isAnswered = (index: number): boolean => history.outcome(index) !== "info";
-  let [overlapped, last] = [0, -1];
+  let overlapped = 0;
+  let last = -1;
   const max = sweepOverlaps(history, {
     counts: isAnswered,
     completed(index, _, overlapping) {

@@ -32,7 +32,8 @@ export function collectionHistory(shape: CollectionShape, random: Random): reado
   const operations: Operation[] = [];
   let drain: { readonly id: number; readonly from: number; readonly own: Operation[] } | null = null;
   for (let at = 0; at < count; at++) {
-    const [from, to] = [at - random.integer(0, spread), at + random.integer(0, spread)];
+    const from = at - random.integer(0, spread);
+    const to = at + random.integer(0, spread);
     const [name, input, output, effect] = next();
     if (name === "dequeue" && shape.isRich === true && random.chance(0.7)) {
       drain ??= { id: at, from, own: [] };
@@ -58,8 +59,10 @@ export function collectionHistory(shape: CollectionShape, random: Random): reado
 function callsOf(shape: CollectionShape, random: Random): () => Call {
   const { model, readShare, values, amounts = [1], isRich = false, removeShare = 0, initial = null } = shape;
   const first = Array.isArray(initial) ? (initial as readonly JsonValue[]) : [];
-  const [members, line] = [new Set(first), [...first]];
-  let [total, last] = [typeof initial === "number" ? initial : 0, 0];
+  const members = new Set(first);
+  const line = [...first];
+  let total = typeof initial === "number" ? initial : 0;
+  let last = 0;
   const fresh = (): number => (values === undefined ? (last += 1) : random.integer(1, values));
   const old = (): number => (values === undefined ? Math.max(1, last - random.integer(0, 5)) : fresh());
   const answer = (told: JsonValue): JsonValue => (isRich && random.chance(0.4) ? told : null);

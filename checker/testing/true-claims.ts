@@ -113,7 +113,8 @@ const truths: Truths = {
     return saw(seen, value) && object.at(operation).outcome === "info" && object.shows(seen, object.at(operation));
   },
   replaced: ({ value, by, before }, object) => {
-    const [one, later] = [object.at(by), object.at(before)];
+    const one = object.at(by);
+    const later = object.at(before);
     const text = canonical(value);
     const writers = object
       .begunBy(object.until(later))
@@ -126,7 +127,8 @@ const truths: Truths = {
     );
   },
   "left behind": ({ value, by, before }, object) => {
-    const [one, later] = [object.at(by), object.at(before)];
+    const one = object.at(by);
+    const later = object.at(before);
     return isOver(one, later) && !object.since(one, object.until(later)).has(canonical(value));
   },
   "still there": ({ value, since, seenBy: observer }, object) => {
@@ -150,7 +152,9 @@ const truths: Truths = {
   },
   "seen too": ({ value, operation }, object) => saw(object.at(operation), value),
   gone: ({ operation, since, shownBy }, object) => {
-    const [missing, after, shown] = [object.at(operation), object.at(since), object.at(shownBy)];
+    const missing = object.at(operation);
+    const after = object.at(since);
+    const shown = object.at(shownBy);
     const [value] = seenBy(shown);
     return (
       missing.outcome === "ok" &&
@@ -232,8 +236,10 @@ const truths: Truths = {
   overtook: ({ operation, since, later }, object) =>
     saw(object.at(operation), object.at(later).input) && isOver(object.at(since), object.at(later)),
   "out later": ({ operation, after }, object) => {
-    const [second, first] = [object.at(operation), object.at(after)];
-    const [one, other] = [drainPlaceOf(first.input), drainPlaceOf(second.input)];
+    const second = object.at(operation);
+    const first = object.at(after);
+    const one = drainPlaceOf(first.input);
+    const other = drainPlaceOf(second.input);
     const overtook = object.claims.find((claim) => claim.says === "overtook");
     const isLater = isOver(first, second) || (one?.drain === other?.drain && (one?.place ?? 0) < (other?.place ?? 0));
     return isLater && saw(second, object.at(overtook?.since ?? -1).input);
@@ -244,15 +250,19 @@ const truths: Truths = {
       object.operations.map(({ index }) => index),
     ) !== "consistent",
   "forked reads": ({ operation, other, holds, lacks }, object) => {
-    const [one, two] = [object.at(operation), object.at(other)];
+    const one = object.at(operation);
+    const two = object.at(other);
     return saw(one, holds) && !saw(one, lacks) && saw(two, lacks) && !saw(two, holds);
   },
   skips: ({ operation, since, later }, object) => {
-    const [read, first, second] = [object.at(operation), object.at(since), object.at(later)];
+    const read = object.at(operation);
+    const first = object.at(since);
+    const second = object.at(later);
     return saw(read, second.input) && !saw(read, first.input) && isOver(first, second);
   },
   behind: ({ operation, since, added }, object) => {
-    const [answer, before] = [object.at(operation), object.at(since)];
+    const answer = object.at(operation);
+    const before = object.at(since);
     const adds = object.operations.filter((one) => one.function === "add" && one.outcome !== "fail");
     const sum = adds.reduce(
       (all, one) => all + (isOver(before, one) && isOver(one, answer) ? Number(one.input) : 0),
@@ -262,7 +272,8 @@ const truths: Truths = {
     return isOver(before, answer) && sum === added && gap !== 0 && adds.every(({ input }) => Number(input) * gap <= 0);
   },
   "left in": ({ operation, value, since }, object) => {
-    const [empty, put] = [object.at(operation), object.at(since)];
+    const empty = object.at(operation);
+    const put = object.at(since);
     const begun = object.begunBy(object.until(empty)).filter((one) => one.function === "dequeue" && one !== empty);
     // Its only copy was returned by an answered dequeue.
     const isAccounted = object.operations.some((one) => saw(one, value));
@@ -294,7 +305,8 @@ const truths: Truths = {
   "holds twice": ({ operation, value }, object) =>
     seenBy(object.at(operation)).filter((seen) => seen === canonical(value)).length > 1,
   lacks: ({ operation, value, since }, object) => {
-    const [read, known] = [object.at(operation), object.at(since)];
+    const read = object.at(operation);
+    const known = object.at(since);
     const knows = known.function === "add" ? meant(known) === canonical(value) : saw(known, value);
     return knows && isOver(known, read) && read.function === "get" && !saw(read, value);
   },
@@ -310,8 +322,10 @@ const truths: Truths = {
     return typeof output === "number" && output > most && most === boundOf(object, object.at(operation), "most");
   },
   "less than before": ({ operation, before }, object) => {
-    const [later, earlier] = [object.at(operation), object.at(before)];
-    const [now, then] = [later.output, earlier.output];
+    const later = object.at(operation);
+    const earlier = object.at(before);
+    const now = later.output;
+    const then = earlier.output;
     const isLess =
       typeof now === "number" && typeof then === "number"
         ? now < then

@@ -14,8 +14,10 @@ const replay = (isLegal: (operation: Operation) => boolean): Specification<true>
 
 export function setSpecification(initial: JsonValue): Specification<true> {
   // By element: 0 if it is absent, else the last step that added or showed it. An array is much faster than a Map.
-  const [whole, others] = [[] as number[], new Map<string | number, number>()];
-  let [size, now] = [0, 1];
+  const whole = [] as number[];
+  const others = new Map<string | number, number>();
+  let size = 0;
+  let now = 1;
   /** Returns the step before. */
   const mark = (item: JsonValue, step: number): number => {
     const isWhole = typeof item === "number" && (item & 0x7fffffff) === item;

@@ -73,7 +73,8 @@ export function verifyCore<State>(
     const { key, state, used, latestCall } = branch;
     if (best.get(key) !== latestCall) continue;
     onStep();
-    const [isUsed, tried] = [new Set(used), new Set<string | number>()];
+    const isUsed = new Set(used);
+    const tried = new Set<string | number>();
     const ends = core.map(({ returnNs }, at) => (isUsed.has(at) ? Infinity : (returnNs ?? Infinity)));
     const deadline = ends.reduce((min, end) => Math.min(min, end), Infinity);
     if (deadline === Infinity) return "consistent";

@@ -55,7 +55,8 @@ export function verifyLinearization<State>(
     if (operation?.outcome === "ok") marks[place] = required;
   }
   const placeOf = finderIn(indices);
-  let [state, latestCallNs] = [initial, -Infinity];
+  let state = initial;
+  let latestCallNs = -Infinity;
   for (let at = 0; at < order.length; at++) {
     const index = order[at] ?? -1;
     const place = placeOf(index);
@@ -73,7 +74,8 @@ export function verifyLinearization<State>(
   return missing === undefined ? null : `${named(missing)} is missing`;
 }
 
-const [required, placed] = [1, 2];
+const required = 1;
+const placed = 2;
 
 /** Finds the place of an index, or -1. Indices nearly always ascend, and an order stays near its last one. */
 function finderIn(indices: Float64Array): (index: number) => number {
@@ -82,7 +84,7 @@ function finderIn(indices: Float64Array): (index: number) => number {
   return (index) => {
     for (let tries = 0; tries < 32 && indices[near] !== index; tries++)
       near += (indices[near] ?? Infinity) < index ? 1 : -1;
-    for (let [low, high] = [0, indices.length]; low < high && indices[near] !== index;) {
+    for (let low = 0, high = indices.length; low < high && indices[near] !== index;) {
       near = (low + high) >> 1;
       if ((indices[near] ?? Infinity) < index) low = near + 1;
       else high = near;

@@ -14,11 +14,15 @@ const starts = 64;
 export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number): readonly Link[] | null {
   const loop = edges.find(({ from, to }) => to === first || from === to);
   if (loop !== undefined) return [loop];
-  const [tails, heads] = [Int32Array.from(edges, ({ from }) => from + 1), Int32Array.from(edges, ({ to }) => to + 1)];
+  const tails = Int32Array.from(edges, ({ from }) => from + 1);
+  const heads = Int32Array.from(edges, ({ to }) => to + 1);
   // A node without incoming or outgoing edges is on no cycle.
-  const [ahead, behind, next] = [peel(tails, heads), peel(heads, tails), new Map<number, Link[]>()];
+  const ahead = peel(tails, heads);
+  const behind = peel(heads, tails);
+  const next = new Map<number, Link[]>();
   for (const [at, edge] of edges.entries()) if (ahead.isLeft(at) && behind.isLeft(at)) addTo(next, edge.from, edge);
-  let [best, tried] = [null as readonly Link[] | null, 0];
+  let best = null as readonly Link[] | null;
+  let tried = 0;
   for (const node of next.keys()) {
     best = cycleThrough(node, next, best?.length ?? Infinity) ?? best;
     if (++tried >= starts && best !== null) break;
@@ -29,7 +33,9 @@ export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number
 /** Repeatedly removes nodes without incoming edges. Returns their order, and which edges are left. Nodes count from 0. */
 export function peel(tails: Int32Array, heads: Int32Array) {
   const size = 1 + tails.reduce((most, tail, at) => Math.max(most, tail, heads[at] ?? 0), 0);
-  const [incoming, lastEdge, order] = [new Int32Array(size), new Int32Array(size).fill(-1), [] as number[]];
+  const incoming = new Int32Array(size);
+  const lastEdge = new Int32Array(size).fill(-1);
+  const order = [] as number[];
   heads.forEach((head) => (incoming[head] = (incoming[head] ?? 0) + 1));
   /** By edge: the previous one with the same tail. */
   const before = tails.map((tail, at) => {
@@ -49,7 +55,7 @@ export function peel(tails: Int32Array, heads: Int32Array) {
 /** By breadth first: the shortest cycle through this node that is shorter than the bound. */
 function cycleThrough<Link extends Edge>(start: number, next: ReadonlyMap<number, readonly Link[]>, bound: number) {
   const reachedBy = new Map<number, Link>();
-  for (let [length, frontier] = [1, [start]]; length < bound && frontier.length > 0; length++) {
+  for (let length = 1, frontier = [start]; length < bound && frontier.length > 0; length++) {
     const edges = frontier.flatMap((node) => next.get(node) ?? []);
     const cycle = edges.filter(({ to }) => to === start).slice(0, 1);
     // The list grows during the loop, until it is back at the start.

@@ -90,7 +90,8 @@ function contradictionIn({ sessions, provedBy }: Sessions, wanted: readonly Weak
   );
   const rowOf = new Map(rows.map(({ at }, row) => [at, row])).set(initialWrite, initialWrite);
   const source = Int32Array.from(rows, ({ write }) => rowOf.get(write) ?? uncertain);
-  const [isWrite, processOf] = [(row: number) => rows[row]?.writes === true, (row: number) => rows[row]?.process];
+  const isWrite = (row: number) => rows[row]?.writes === true;
+  const processOf = (row: number) => rows[row]?.process;
   const { cycle, by } = orderWrites({ source, isWrite, processOf }, wanted);
   const positions = cycle.flatMap((row) => rows[row] ?? []).flatMap(({ at, write }) => [at, write]);
   return { by, witness: withProofs(positions, provedBy) };

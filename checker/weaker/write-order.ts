@@ -44,8 +44,14 @@ export function orderWrites(
   const sourceOf = (row: number): number => source[row] ?? uncertain;
   // The rows `earlier` and `later` show that the write `from` stands before the write `to`, by the model at `label`.
   const column = (): Int32Array => new Int32Array(count * (3 * models.length + 1));
-  const [from, to, earlier, later, labels] = [column(), column(), column(), column(), column()];
-  let [size, pairs, label] = [0, 0, 0];
+  const from = column();
+  const to = column();
+  const earlier = column();
+  const later = column();
+  const labels = column();
+  let size = 0;
+  let pairs = 0;
+  let label = 0;
   const add = (tail: number, head: number, one: number, other: number): void => {
     if (tail === initialWrite || tail === head) return;
     // Nothing stands before the initial value, so such an edge is a cycle.
@@ -58,7 +64,8 @@ export function orderWrites(
     const linksKinds = model === "read-your-writes" || model === "writes-follow-reads";
     const beginsWithWrite = model === "read-your-writes" || model === "monotonic-writes";
     for (let row = 0; row < count; row++) {
-      const [write, orders] = [sourceOf(row), model === "sequential" || isWrite(row) === beginsWithWrite];
+      const write = sourceOf(row);
+      const orders = model === "sequential" || isWrite(row) === beginsWithWrite;
       if (write > row && processOf(write) === processOf(row)) add(write, initialWrite, row, write);
       const old =
         model === "sequential" || model === "writes-follow-reads" ? (replaced?.[row] ?? uncertain) : uncertain;
@@ -82,16 +89,19 @@ export function orderWrites(
     label += 1;
   }
   final?.acknowledged.forEach((write) => add(write, final.write, write, final.read));
-  const [{ isLeft }, edges] = [peel(from.subarray(0, size), to.subarray(0, size)), [] as (Edge & { at: number })[]];
+  const { isLeft } = peel(from.subarray(0, size), to.subarray(0, size));
+  const edges = [] as (Edge & { at: number })[];
   for (let at = 0; at < size; at++) if (isLeft(at)) edges.push({ from: from[at] ?? 0, to: to[at] ?? 0, at });
   const ring = cycleIn(edges, initialWrite)?.map(({ at }) => at) ?? [];
   const joints = ring.map((at, place) => {
     const next = ring[(place + 1) % ring.length] ?? at;
-    const [end, start] = [later[at] ?? 0, earlier[next] ?? 0];
+    const end = later[at] ?? 0;
+    const start = earlier[next] ?? 0;
     return { end, start, goesOn: labels[at] === labels[next] && processOf(end) === processOf(start) && end <= start };
   });
   // The ends of a stretch in one session are enough. If it is the whole cycle, it needs a step between them.
-  const [ends, inside] = [joints.filter(({ goesOn }) => !goesOn), joints.find(({ goesOn }) => goesOn)];
+  const ends = joints.filter(({ goesOn }) => !goesOn);
+  const inside = joints.find(({ goesOn }) => goesOn);
   const cycle = [...ends, ...(inside && ends.length === 1 ? [inside] : [])].flatMap(({ end, start }) => [end, start]);
   return { cycle, pairs, by: models.filter((_, one) => ring.some((at) => labels[at] === one)) };
 }

@@ -68,7 +68,9 @@ export function findingsOf(tried: TriedDescription): readonly Finding[] {
 const finding =
   (kind: Finding["kind"]) =>
   (sentence: string, advice: string): Finding => ({ kind, sentence, advice });
-const [wrong, missing, unused] = [finding("wrong"), finding("missing"), finding("unused")];
+const wrong = finding("wrong");
+const missing = finding("missing");
+const unused = finding("unused");
 
 const times = (count: number): string => (count === 1 ? "once" : `${count} times`);
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
@@ -293,7 +295,8 @@ function* ofFaults({ faults, events, advice }: Observed): Generator<Finding> {
 function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Observed): Generator<Finding> {
   const spans = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
     faults.flatMap((fault) => {
-      const [began, ended] = [fault[from], fault[to]];
+      const began = fault[from];
+      const ended = fault[to];
       return kinds.includes(fault.kind) && began !== null && ended !== null ? [(ended - began) / 1e6] : [];
     });
   const longestBootMs = Math.max(bootMs, ...spans(["kill", "terminate"], "healRequested", "confirmedOff"));

@@ -58,10 +58,8 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
     try {
       const repository = await Repository.at(options.repository, signal);
-      const [good, bad] = [
-        await repository.commit(options.good, "--good"),
-        await repository.commit(options.bad, "--bad"),
-      ];
+      const good = await repository.commit(options.good, "--good");
+      const bad = await repository.commit(options.bad, "--bad");
       const bug = knownBadOf(plan);
       if (bug !== null) terminal.err(`the mutant ${bug} is left out: commits are tested as they are`);
       terminal.err(`recorded: ${recorded.summary}`);

@@ -34,7 +34,8 @@ export function registerDoctor(command: Command, session: Session): void {
     .action(async ({ system, compose, profile, allow }: Readonly<Record<string, string | undefined>>) => {
       const { terminal } = session;
       const { colors } = terminal;
-      const [startedMs, findings] = [performance.now(), [] as Finding[]];
+      const startedMs = performance.now();
+      const findings = [] as Finding[];
       const file = compose ?? (system === undefined ? composeFileIn(".") : undefined);
       const project = { file: file?.split(",") ?? [], profiles: profile?.split(","), allow: allow?.split(",") };
       const show = (found: readonly Finding[]): boolean => {
@@ -84,7 +85,8 @@ async function systemFindings(name: string): Promise<readonly Finding[]> {
   const unsupported: Finding[] = [];
   const { findingOf } = await import("../../docker/index.js");
   const loaded = await findingOf(async () => {
-    const [system, size] = [await systemNamed(name), { nodes: nodeNames(3), replication: 3 }];
+    const system = await systemNamed(name);
+    const size = { nodes: nodeNames(3), replication: 3 };
     const cluster = await backendNamed("local").create({ system, ...size, runId: "doctor", directory: "." });
     for (const [what, capability] of Object.entries(capabilitiesOf(cluster, system)))
       if (!capability.able) unsupported.push(ability(`local: ${what}`, `unsupported: ${capability.reason}`));

@@ -71,7 +71,8 @@ async function smaller(whole: JudgedSimulation, found: Found, terminal: Terminal
   });
   terminal.status("");
   if (shrunk === null) return whole;
-  const [before, after] = [sizeOf(whole), sizeOf(shrunk.hunted)];
+  const before = sizeOf(whole);
+  const after = sizeOf(shrunk.hunted);
   terminal.out(
     `shrunk from ${before.faults} faults and ${before.operations} operations to ` +
       `${after.faults} and ${after.operations} in ${(shrunk.elapsedMs / 1000).toFixed(1)} s, ${shrunk.tried} tried`,

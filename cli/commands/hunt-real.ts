@@ -35,8 +35,10 @@ export async function beginReal(flags: HuntFlags) {
 type Opened = { record: BatchRecord; work: HuntWork; hunt: RealHunt; leftMs: number };
 
 export function performRealHunt(flags: HuntFlags, opened: Opened, terminal: Terminal): Promise<ExitCode> {
-  const [{ record, work, hunt, leftMs }, { results, parallel, shrinkTime }] = [opened, flags];
-  const [{ plan, system }, folder] = [hunt.prepared, join(record.folder.directory, "..", "..", "memory")];
+  const { record, work, hunt, leftMs } = opened;
+  const { results, parallel, shrinkTime } = flags;
+  const { plan, system } = hunt.prepared;
+  const folder = join(record.folder.directory, "..", "..", "memory");
   // All hunts in one version of a system share their memory of crash points.
   const name = `${relative("", sourceOf(plan).file ?? plan.system)}-${system.version}`
     .replaceAll(/\W+/g, "-")

@@ -55,7 +55,8 @@ export function composeSetup(flags: ComposeFlags, path: string) {
   const [idle] = (["language", "client", "profile", "allow"] as const).filter((flag) => flags[flag] !== undefined);
   if (compose === undefined && idle === undefined) return null;
   if (compose === undefined) throw new UsageError(`--${idle} needs --compose`, "add --compose docker-compose.yml");
-  const [files, directory] = [compose.split(","), resolve(path)];
+  const files = compose.split(",");
+  const directory = resolve(path);
   const lacking = files.find((one) => !existsSync(one) || !statSync(one).isFile());
   if (lacking !== undefined)
     throw new UsageError(`--compose: there is no file ${lacking}`, "name the compose file that starts your system");

@@ -135,7 +135,8 @@ async function withOptions({ path, replay: read }: StoredRepro, flags: ReplayFla
 
 /** A program that only logs more has another build, and still makes the recorded history. */
 function hashOf({ directory }: Run, plan: Plan): string {
-  const [{ isEditedInPlace }, { build }] = [sourceOf(plan), plan];
+  const { isEditedInPlace } = sourceOf(plan);
+  const { build } = plan;
   const { events } = readStoredHistory(directory);
   return historyHash(events.map((event) => (event.type === "header" && isEditedInPlace ? { ...event, build } : event)));
 }

@@ -53,7 +53,8 @@ export function registerReport(command: Command, session: Session): void {
         return;
       }
       const { input, page } = built;
-      const [{ valid, summary }, judgedAgain] = [input.verdict, "judgedAgain" in input && input.judgedAgain];
+      const { valid, summary } = input.verdict;
+      const judgedAgain = "judgedAgain" in input && input.judgedAgain;
       if (judgedAgain) terminal.err(summary);
       terminal.out(page);
       const pictures = [options.svg, options.png].filter((file) => file !== undefined).map((file) => resolve(file));
@@ -65,7 +66,8 @@ export function registerReport(command: Command, session: Session): void {
         for (const file of pictures) terminal.out(file);
       }
       if (options.edn !== undefined) {
-        const [file, isOfRun] = [resolve(options.edn), input.events.at(0)?.type === "header"];
+        const file = resolve(options.edn);
+        const isOfRun = input.events.at(0)?.type === "header";
         makeFolder(dirname(file));
         writeText(file, ednPieces(input.events, !isOfRun || valid));
         terminal.out(file);

@@ -20,7 +20,8 @@ export interface Performed {
 
 /** Runs a command. Calls must not overlap, because they change the working folder. */
 export async function perform(args: readonly string[], cwd = process.cwd()): Promise<Performed> {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const stream = new Writable({
     write(chunk, _, done) {
       out += String(chunk);

@@ -17,10 +17,13 @@ function closedFolder(parent = tmpdir()): string {
 test.for([tmpdir(), "/dev/shm"])(
   "a confined node below %s reaches its own files, and has no capability",
   async (at) => {
-    const [home, elsewhere, memory] = [closedFolder(at), closedFolder(), `/dev/shm/minos-${randomUUID()}`];
+    const home = closedFolder(at);
+    const elsewhere = closedFolder();
+    const memory = `/dev/shm/minos-${randomUUID()}`;
     for (const folder of ["store/n1/data", "server/bin"]) mkdirSync(join(home, folder), { recursive: true });
     symlinkSync(join(home, "store"), join(elsewhere, "link"));
-    const [directory, path] = [join(elsewhere, "link/n1"), join(home, "server/bin/serve")];
+    const directory = join(elsewhere, "link/n1");
+    const path = join(home, "server/bin/serve");
     writeFileSync(join(home, "server/part"), "part");
     const script = `#!/bin/sh -e
 cat "$(dirname "$0")/../part" >"$HOME/written"

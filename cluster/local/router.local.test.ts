@@ -9,7 +9,8 @@ import { startServer } from "../toxiproxy/testing/leased.js";
 import { Callers, Router } from "./router.js";
 import { leasePorts } from "./ports.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 const host = "127.0.0.1";
 
 /** A server that keeps its connections unread. */

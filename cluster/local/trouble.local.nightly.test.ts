@@ -114,7 +114,8 @@ test("two concurrent clusters are isolated", async () => {
   if (first === undefined) throw new Error("no node");
   expect(await other.operateUntilOk(first, "get", "whose", null)).toMatchObject({ output: null });
   const ports = (bench: BenchCluster) => listeningOf(bench.options.runId).map(({ localPort }) => localPort);
-  const [ofOne, ofOther] = [ports(one), ports(other)];
+  const ofOne = ports(one);
+  const ofOther = ports(other);
   // Three ports of each node, six link proxies, the proxy server's own.
   expect([ofOne.length, ofOther.length]).toEqual([16, 16]);
   expect(ofOne.filter((port) => ofOther.includes(port))).toEqual([]);

@@ -16,9 +16,12 @@ const max = { comparedBytes: 2 ** 14, fileBytes: 2 ** 27, reports: 10_000 } as c
 export function followAssertions(node: NodeName, path: string, emit: (event: ClusterEvent) => void) {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   // It stays open, so a node cannot put a link or a pipe in its place.
-  const [file, reported, over] = [openSync(path, "w+"), new Set<string | number>(), new AbortController()];
+  const file = openSync(path, "w+");
+  const reported = new Set<string | number>();
+  const over = new AbortController();
   chmodSync(path, 0o666);
-  let [offset, before] = [0, Buffer.alloc(0)];
+  let offset = 0;
+  let before = Buffer.alloc(0);
 
   /** Reports what is new. `hasEnded`: nothing will follow, so a line without its end counts too. */
   function read(hasEnded = false): void {

@@ -106,7 +106,10 @@ export class LogFollower {
     await this.finishLine();
     this.reportPanic();
     this.#panics.outlived = undefined;
-    [this.#lifeOffset, this.#reports, this.#requestedEnd, this.#recent] = [this.#offset, 0, null, []];
+    this.#lifeOffset = this.#offset;
+    this.#reports = 0;
+    this.#requestedEnd = null;
+    this.#recent = [];
     try {
       if (this.#offset > 0)
         appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);

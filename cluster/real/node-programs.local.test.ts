@@ -8,7 +8,8 @@ import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { programsOf } from "./node-programs.js";
 
 test.runIf(process.platform === "linux")("a process that has stopped with a program resumes with it", async () => {
-  const [node, children] = ["n1" as NodeName, [spawn("cat"), spawn("sort")]];
+  const node = "n1" as NodeName;
+  const children = [spawn("cat"), spawn("sort")];
   onTestFinished(() => children.forEach((child) => child.kill("SIGKILL")));
   await Promise.all(children.map((child) => once(child, "spawn")));
   const interceptors = new RealInterceptors(new ExpectedExits(), () => undefined);

@@ -15,7 +15,8 @@ import type { RealNode } from "./real-node.js";
 const restartAfterMs = 500;
 const disksEveryMs = 250;
 /** The search for servers is costly, so its interval doubles. The maximum applies only until one is found. */
-const [firstSearchMs, maxSearchMs] = [200, 2_000];
+const firstSearchMs = 200;
+const maxSearchMs = 2_000;
 /** A line belongs to the end of a server for this long. */
 const recentMs = 2_000;
 
@@ -99,7 +100,8 @@ export class NodeWatch {
   }
 
   #poll(): void {
-    const [nowMs, due] = [steadyUnixMs(), this.#due];
+    const nowMs = steadyUnixMs();
+    const due = this.#due;
     if (nowMs >= due.disksMs) {
       due.disksMs = nowMs + disksEveryMs;
       this.#checkDisks();

@@ -76,7 +76,8 @@ export class PanicReader {
     const text = this.#hasSuspect ? `${this.#lines.join("\n")}\n` : "";
     const width = prefix.exec(text)?.[0].length;
     const bare = width === undefined ? "" : `${this.#lines.map((line) => line.slice(width)).join("\n")}\n`;
-    [this.#lines, this.#hasSuspect] = [[], false];
+    this.#lines = [];
+    this.#hasSuspect = false;
     for (const { text: pattern, endOf, isException = false } of patterns)
       for (const match of [...(isException ? bare + text : text).matchAll(new RegExp(pattern, "gm"))].toReversed()) {
         const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");

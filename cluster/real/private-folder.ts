@@ -128,7 +128,8 @@ export function removeDeadFolders(): CleanReport {
   } catch {
     // A user without a home has no cache.
   }
-  const [dead, kept]: [string[], string[]] = [[], []];
+  const dead: string[] = [];
+  const kept: string[] = [];
   for (const parent of parents)
     for (const name of namesIn(parent)) {
       // The folders of an older Minos have a dash instead of a place.

@@ -264,8 +264,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   /** Watches a node for evidence about its ends and for its assertions, from the first call on. */
   protected watchOf(node: NodeName): NodeWatch {
-    const [directory, { crashPatterns }] = [this.directoryOf(node), this.shared.system];
-    const [emit, member] = [(event: ClusterEvent): void => this.emit(event), () => this.member(node)];
+    const directory = this.directoryOf(node);
+    const { crashPatterns } = this.shared.system;
+    const emit = (event: ClusterEvent): void => this.emit(event);
+    const member = () => this.member(node);
     const watch = this.#watches.get(node) ?? new NodeWatch({ node, directory, crashPatterns, emit, member });
     this.#watches.set(node, watch);
     return watch;

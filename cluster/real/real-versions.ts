@@ -84,7 +84,9 @@ export class RealVersions implements Versions {
   }
 
   async complete(): Promise<boolean> {
-    const [{ nodes }, { system }, at] = [this.cluster, this.options, this.#completed];
+    const { nodes } = this.cluster;
+    const { system } = this.options;
+    const at = this.#completed;
     if (nodes.some((node) => this.#seen.get(node)?.at(-1) !== this.steps[at]?.version)) return true;
     const isDone = (node: NodeName) =>
       limited(async (signal) =>

@@ -58,7 +58,8 @@ export async function sampleStatus(options: StatusSamplerOptions): Promise<void>
 /** All nodes that have answered wait for the same round, because waking up costs more than asking. */
 function roundsOf({ everyMs, signal }: StatusSamplerOptions): () => Promise<void> {
   let next: Promise<void> | null = null;
-  let [begin, beganMs] = [(): void => undefined, performance.now()];
+  let begin = (): void => undefined;
+  let beganMs = performance.now();
   signal.addEventListener("abort", () => begin(), { once: true });
   return () =>
     (next ??= new Promise((resolve) => {

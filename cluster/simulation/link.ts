@@ -77,7 +77,8 @@ export const defaultRules: DeterministicLinks = {
       current: null as Candidate | null,
       admit: (connection: Candidate, rank: ConnectionRank) => {
         if ((rank.incarnation - greatest.incarnation || rank.connection - greatest.connection) <= 0) return false;
-        [greatest, gate.current] = [rank, connection];
+        greatest = rank;
+        gate.current = connection;
         return true;
       },
       counts: (connection: Candidate) => connection === gate.current,

@@ -13,7 +13,8 @@ test("simulated code gets virtual time and the seed's random numbers", () => {
 });
 
 test("other code gets its own clocks, also after an error", () => {
-  const [date, random] = [Date, Math.random];
+  const date = Date;
+  const random = Math.random;
   const machine = new Machine({ nowNs: 0 }, createRandom(1, "machine"));
   expect(() => machine.run(() => JSON.parse("{"))).toThrow(SyntaxError);
   expect([Date, Math.random]).toEqual([date, random]);

@@ -60,7 +60,10 @@ export class Machine {
     const { Date: date, performance: timer } = globalThis;
     const { hrtime } = process;
     // oxlint-disable-next-line typescript/unbound-method -- they are only put back
-    const [outer, now, bigint, random] = [running, timer.now, hrtime.bigint, Math.random];
+    const outer = running;
+    const now = timer.now;
+    const bigint = hrtime.bigint;
+    const random = Math.random;
     // oxlint-disable-next-line typescript/no-this-alias -- the virtual functions are made only once
     running = this;
     globalThis.Date = virtual.Date;

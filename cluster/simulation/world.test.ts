@@ -6,7 +6,8 @@ import { drawSettings, settingNames, type PinnedSettings } from "./settings.js";
 import { echoSystem, type EchoDisk, type EchoNode } from "./testing/echo-system.js";
 import { World } from "./world.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 const there = { from: n1, to: n2 };
 const second = 1e9;
 const quiet: PinnedSettings = {
@@ -300,7 +301,8 @@ describe("processes", () => {
   test("clocks drift apart by what the seed says", () => {
     const { world } = worldOf({ driftPpm: 100_000 });
     world.runUntil(20 * second);
-    const [one, other] = [nodeOf(world, n1).ticks, nodeOf(world, n2).ticks];
+    const one = nodeOf(world, n1).ticks;
+    const other = nodeOf(world, n2).ticks;
     expect(one).not.toBe(other);
     for (const ticks of [one, other]) expect(Math.abs(ticks - 2000)).toBeLessThanOrEqual(250);
   });

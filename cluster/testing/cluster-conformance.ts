@@ -297,7 +297,8 @@ export function clusterConformance(name: string, create: CreateCluster, settings
         }
         return smallest;
       };
-      const [there, back] = [link(1, 0), link(0, 1)];
+      const there = link(1, 0);
+      const back = link(0, 1);
       const quiet = { there: await minWaiting(there), back: await minWaiting(back) };
       // What the link is offered within the latency is under way at any time. Counters that are
       // read socket by socket may be off by a few bytes, so a half of it must be seen, and what is

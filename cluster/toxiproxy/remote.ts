@@ -108,7 +108,8 @@ export class RemoteProxy {
     upstream: Address,
     redialMs = 0,
   ): Promise<RemoteProxy> {
-    const [from, to] = [formatAddress(listen.host, listen.port), formatAddress(upstream.host, upstream.port)];
+    const from = formatAddress(listen.host, listen.port);
+    const to = formatAddress(upstream.host, upstream.port);
     return new RemoteProxy(server, await server.create(name, from, to, true, redialMs, bootTimeoutMs), redialMs);
   }
 

@@ -54,7 +54,8 @@ describe("startProxyServer", () => {
 /** An API in front of the server's own that swallows every request that matches. */
 async function hangingApi(api: string, hangs: (method: string, path: string) => boolean): Promise<string> {
   const front: Server = createServer((request, response) => {
-    const [method, path] = [request.method ?? "", request.url ?? ""];
+    const method = request.method ?? "";
+    const path = request.url ?? "";
     if (hangs(method, path)) return;
     const chunks: Buffer[] = [];
     request.on("data", (bytes: Buffer) => chunks.push(bytes));

@@ -22,7 +22,8 @@ export const startIn =
     const variables = Object.entries(environment).map((pair) => pair.join("="));
     const options = { Cmd: argsOf(command), Env: variables, AttachStdin: true };
     const { stream: input, exitCode } = await startInside(container, options, "start a client in its container");
-    const [output, errors] = [new PassThrough(), new PassThrough()];
+    const output = new PassThrough();
+    const errors = new PassThrough();
     docker.modem.demuxStream(input, output, errors);
     let isKilled = false;
     const ended = new Promise((resolve) => input.on("error", resolve).once("end", resolve).once("close", resolve)).then(
@@ -46,7 +47,8 @@ export async function withLoneClient<T>(
   use: (start: StartClient) => Promise<T>,
 ): Promise<T> {
   await project.build();
-  const [docker, identity] = [connectEngine(), newIdentity("describe")];
+  const docker = connectEngine();
+  const identity = newIdentity("describe");
   const model = deriveLoneClient({ project, identity, clientCommand: argsOf(command) });
   const name = shortNameOf(identity, "client");
   // Before a run begins, Ctrl-C ends the process at once.

@@ -19,7 +19,8 @@ const rightToTrace = 1n << 19n;
 
 await describeWithCompose("clocks in services", () => {
   test("a server that changes its user by itself gets a slow clock, and only the interceptor may trace", async () => {
-    const [system, directory] = [tinySystem(), temporaryFolder()];
+    const system = tinySystem();
+    const directory = temporaryFolder();
     const services = { n1: { entrypoint: ["node", "-e", changeUser] } };
     const project = await readProject(await writeProject(directory, system, nodeNames(2), { services }));
     const options = { system, nodes: nodeNames(2), replication: 2, runId: `clocks-${process.pid}`, directory, project };

@@ -57,7 +57,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #bootOver = new AbortController();
 
   constructor(private readonly options: ComposeClusterOptions) {
-    const [{ nodes, client }, { servers = [] }] = [options.project.roles, options.system];
+    const { nodes, client } = options.project.roles;
+    const { servers = [] } = options.system;
     const running = deferred<{ readonly docker: Docker; readonly started: Started }>();
     const clientContainer = async () => {
       const { docker, started } = await running.promise;
@@ -108,7 +109,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const images = new Images(docker, engine, imageLabelsOf(identity), null, signal);
     const lost = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
     this.#events = new EngineEvents(docker, identity.cluster, (event) => void this.#take(event), lost);
-    const [hasLoopDisks, emit] = [prepare.includes("power-cut"), (event: ClusterEvent) => this.emit(event)];
+    const hasLoopDisks = prepare.includes("power-cut");
+    const emit = (event: ClusterEvent) => this.emit(event);
     const disksOfNode = (node: NodeName) => disksOf(project, node);
     const [image, disks] = await allOrFirstError([
       filterImage(images),

@@ -46,7 +46,8 @@ export async function withFilledCopies(
     folders.set(key, (await ask(`inspect ${volume.name}`, () => volume.inspect())).Mountpoint);
   }
   const mounted = (one: Mount): Mount => {
-    const [part, { target, read_only = false }] = [partOf(one), one];
+    const part = partOf(one);
+    const { target, read_only = false } = one;
     const source = join(literal(folders.get(one.source) ?? ""), part ?? "");
     return part === undefined ? one : { type: "bind", source, target, read_only, bind: { create_host_path: true } };
   };

@@ -14,7 +14,8 @@ await describeWithCompose("damage to the files of a service", () => {
   test("a learnt crash point names the file; the node refuses it, and serves again after `undo`", async () => {
     const directory = mkdtempSync(join(tmpdir(), "minos-damage-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));
-    const [system, nodes] = [await systemNamed("store"), nodeNames(3)];
+    const system = await systemNamed("store");
+    const nodes = nodeNames(3);
     const project = await readProject(await writeProject(directory, system, nodes));
     const timed = { target: { by: "name", nodes: ["n3"] }, at_ms: 0, for_ms: 100 } as const;
     await withStore(

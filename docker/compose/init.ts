@@ -26,7 +26,8 @@ export async function writeRoles({ file, client, ...choice }: ComposeOptions, wa
   hideVariables(project.files, project.model, {});
   hideCommand(client ?? "");
   for (const note of project.notes) watch.tell?.(note);
-  const [path, { nodes, serve, exclude }] = [ownFileOf(project.file), extensionOf(project.model, project.file)];
+  const path = ownFileOf(project.file);
+  const { nodes, serve, exclude } = extensionOf(project.model, project.file);
   const kept = existsSync(path) ? `${path}; delete it to guess again` : (nodes ?? serve ?? exclude) && "your x-minos";
   if (kept !== undefined) return [...describeRoles(project.roles), `kept     ${kept}`];
   const described = await describe(project, client ?? "", {}, client === undefined);
@@ -42,7 +43,9 @@ export async function writeRoles({ file, client, ...choice }: ComposeOptions, wa
 
 /** Boots the project without nodes, so that any service may end. Rejects with ClusterError, as for a missing image. */
 async function observe(given: Project, client: DescribedClient, signal: AbortSignal, { tell }: Watch) {
-  const [docker, known, isAsked] = [connectEngine(), systemOfClient("init", client), client.command !== ""];
+  const docker = connectEngine();
+  const known = systemOfClient("init", client);
+  const isAsked = client.command !== "";
   const services = without(given.model.services, given.roles.client ?? "");
   for (const { image = "" } of Object.values(services).filter(({ build }) => build === undefined))
     await ask(`find the image ${image}`, () => docker.getImage(image).inspect());

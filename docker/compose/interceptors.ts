@@ -14,7 +14,8 @@ export async function behindInterceptors(
 ): Promise<Model> {
   const services = { ...derived.services };
   for (const node of project.roles.nodes) {
-    const [interceptor, service] = [interceptorOf(node), services[node]];
+    const interceptor = interceptorOf(node);
+    const service = services[node];
     if (interceptor === undefined || service === undefined) continue;
     const { image, entrypoint, command, volumes = [] } = service;
     const read = () => wholeCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, literal);

@@ -21,7 +21,8 @@ async function tryProject(options: ComposeOptions): Promise<string> {
 
 /** A filter answers only after the kernel has taken its queue and its rule. */
 async function tryFilter(): Promise<string> {
-  const [docker, identity] = [connectEngine(), newIdentity("doctor")];
+  const docker = connectEngine();
+  const identity = newIdentity("doctor");
   const images = new Images(
     docker,
     await readEngine(docker),

@@ -133,7 +133,8 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   /** Any signal but SIGKILL does what `docker stop` does: the service's own signal, and a kill after its grace period. */
   override async end(signal: string): Promise<void> {
-    const [{ inspection }, { graceMs }] = [this, this.options];
+    const { inspection } = this;
+    const { graceMs } = this.options;
     const isKill = signal === "SIGKILL";
     await super.end(
       isKill ? signal : ((inspection.Config as { readonly StopSignal?: string }).StopSignal ?? "SIGTERM"),
@@ -156,7 +157,10 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   override async pause(): Promise<void> {
     const before = this.#state;
-    if (before === "healthy" || before === "starting") [this.#stateBeforePause, this.#state] = [before, "paused"];
+    if (before === "healthy" || before === "starting") {
+      this.#stateBeforePause = before;
+      this.#state = "paused";
+    }
     // A check that is just starting must not freeze with the container.
     if (this.#check !== null) await within(checkStartsWithinMs, this.#check);
     await super.pause().catch((error: unknown) => {
@@ -189,8 +193,10 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   async #checkHealth(): Promise<string | null> {
-    const [{ inspection }, { docker }] = [this, this.options];
-    const [command, incarnation] = [healthCommandOf(inspection), this.#incarnation];
+    const { inspection } = this;
+    const { docker } = this.options;
+    const command = healthCommandOf(inspection);
+    const incarnation = this.#incarnation;
     const limitMs = (inspection.Config.Healthcheck?.Timeout ?? 0) / 1e6 || defaultHealthLimitMs;
     const why =
       command === null

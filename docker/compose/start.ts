@@ -54,7 +54,8 @@ export async function startProject(given: Start): Promise<Started> {
 
 async function startInOrder(start: Start): Promise<void> {
   const { derived } = start;
-  const [started, met] = [new Set<string>(), new Set<string>()];
+  const started = new Set<string>();
+  const met = new Set<string>();
   const waits = new Map<string, Promise<unknown>>();
   while (started.size < Object.keys(derived.services).length) {
     const wave = nextWave(derived, started, met);

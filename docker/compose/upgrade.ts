@@ -98,7 +98,8 @@ export class ServiceVersions extends RealVersions {
     const image = this.#steps.get(Image)?.image ?? (hasMoved ? Image : Config.Image);
     if (this.options.system.runningVersion === undefined) return image;
     // A mount may cover the program of the new image.
-    const [version, before] = [await super.read(node, signal), this.#programs.get(node)];
+    const version = await super.read(node, signal);
+    const before = this.#programs.get(node);
     if (before?.version === version && before.image !== image) return `${version}, as in ${before.image}`;
     this.#programs.set(node, { image, version });
     return image;

@@ -95,7 +95,9 @@ async function saveImages(folder: string, image: string, pause: string): Promise
 async function configure(folder: string, volume: string, pause: string): Promise<void> {
   const write = (name: string, content: string | object): void =>
     writeFileSync(join(folder, name), typeof content === "string" ? content : JSON.stringify(content));
-  const [key, certificate, token] = [join(folder, "key.pem"), join(folder, "cert.pem"), randomUUID()];
+  const key = join(folder, "key.pem");
+  const certificate = join(folder, "cert.pem");
+  const token = randomUUID();
   const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=minos -addext subjectAltName=IP:127.0.0.1".split(" ");
   await outputOf("openssl", ...request, "-keyout", key, "-out", certificate);
   write("tokens.csv", `${token},admin,admin,system:masters\n`);

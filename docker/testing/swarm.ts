@@ -48,7 +48,8 @@ wait
 find /sys/fs/cgroup/"$4" /sys/fs/cgroup/*/"$4" -depth -type d -delete`;
 
 async function startEngine(folder: string, name: string): Promise<Engine> {
-  const [host, log] = [`unix://${join(folder, `${name}.sock`)}`, join(folder, `${name}.log`)];
+  const host = `unix://${join(folder, `${name}.sock`)}`;
+  const log = join(folder, `${name}.log`);
   const group = `${basename(folder)}-${name}`;
   const [program, ...args] = [...sudo, "sh", "-c", outside, "sh", inside, name, host, group, log];
   // Detached, so that Ctrl-C leaves the script time to remove the control groups.

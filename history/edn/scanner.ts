@@ -93,7 +93,10 @@ export class Scanner {
       if (kind === 1) continue;
       if (kind === 2 || (kind === 3 && isJson)) gap = gap === 0 ? (bytes[at] ?? 0) : -1;
       else if (kind === 3 || this.#rareBlank(at) === 0) break;
-      else [at, gap] = [at + this.#rareBlank(at) - 1, -1];
+      else {
+        at = at + this.#rareBlank(at) - 1;
+        gap = -1;
+      }
     }
     this.gap = gap;
     return (this.at = at);
@@ -340,7 +343,8 @@ export class Scanner {
   /** Parses `(…)`, `\c`, `#{…}`, `##Inf`, `#"…"`, `#<…>` and tags. `#_ form` and the metadata `^form` are no forms. */
   #rareForm(at: number, depth: number): boolean {
     const { bytes, cells, leaves, size, end } = this;
-    const [first, second] = [String.fromCharCode(bytes[at] ?? 0), String.fromCharCode(bytes[at + 1] ?? 0)];
+    const first = String.fromCharCode(bytes[at] ?? 0);
+    const second = String.fromCharCode(bytes[at + 1] ?? 0);
     this.hasOddToken = true;
     if (first === "(") this.#collection(kinds.list, at + 1, ascii.closeList, depth);
     else if (first === "\\") {

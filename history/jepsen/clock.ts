@@ -105,7 +105,8 @@ function recordedTimes(entries: Entries): Float64Array {
     if ((times[at] ?? 0) < 0 || (times[at] ?? 0) > maxNs) isExact &&= !entries.shape(at).isClient;
   }
   if (isExact) return times;
-  let [min, max] = [-1, -1];
+  let min = -1;
+  let max = -1;
   for (let at = 0; at < times.length; at++) {
     if (!entries.shape(at).isClient || Number.isNaN(seconds[at])) continue;
     if (nanoseconds[at] === noUnit) return times;

@@ -99,7 +99,8 @@ export function eventsOf(
 
   const unjudged = withEarlierMistakes(build, () => {
     for (const call of calls) transactionIn(call);
-    const [requireKeyAgain, again] = [keysRequired(keyed), new Interpreter(stated, settled)];
+    const requireKeyAgain = keysRequired(keyed);
+    const again = new Interpreter(stated, settled);
     for (const call of calls) if (transactionIn(call) === null) requireKeyAgain(call);
     for (const call of calls) if (transactionIn(call) === null) statedBy(call, how.model);
     for (const one of stated) again.take(one);

@@ -227,7 +227,8 @@ function batchesOf(
     const runs = parts.length === 1 || isMoved || (isMember && !hasFields) ? parts : [parts.flat()];
     const before = positions.get(key);
     const own = runs.map((pairs, at): LogBatch => {
-      const [first, next] = [pairs[0]?.[0] ?? 0, (pairs.at(-1)?.[0] ?? 0) + 1];
+      const first = pairs[0]?.[0] ?? 0;
+      const next = (pairs.at(-1)?.[0] ?? 0) + 1;
       const old = positions.get(key);
       const min = end.type === "ok" ? next : Math.min(before?.min ?? first, first);
       positions.set(key, { min, max: end.type === "ok" ? next : Math.max(old?.max ?? next, next) });

@@ -106,7 +106,9 @@ export class ScannedMap extends Scanned {
     const slots = renamed(slotsOf(keys), this.meanings);
     const field = (name: string): Edn | null => (slots.has(name) ? this.formOf(slots.get(name) ?? 0) : null);
     const bad = (problem: string, name: string) => this.#bad(problem, slots.get(name));
-    const [typeForm, who, f] = [field("type"), field("process"), field("f")];
+    const typeForm = field("type");
+    const who = field("process");
+    const f = field("f");
     const type = nameIn(typeForm);
     if (!isEntryType(type)) {
       const found = `${short(typeForm)}${typeForm === null ? ownHistoryHint : ""}`;

@@ -16,7 +16,8 @@ export interface PlainLayout {
 export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainLayout {
   const hasKey = entries.hasShape((shape) => shape.hasKey);
   const inPairs = keyed === "yes" && !hasKey;
-  const [key, value] = [keyed === "yes" ? 1 : null, inPairs ? 2 : 0];
+  const key = keyed === "yes" ? 1 : null;
+  const value = inPairs ? 2 : 0;
   const fits = (shape: Shape, at: number): boolean =>
     shape.names.length === 0 &&
     shape.hasValue &&

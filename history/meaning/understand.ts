@@ -337,7 +337,8 @@ export class Interpreter {
 
   /** The answer as that of the model: the old value, the new total, or whether anything changed. */
   #result(stated: Stated, done: Meaning, answer: JsonValue): Meaning {
-    const [{ function: name }, { input }] = [stated, done];
+    const { function: name } = stated;
+    const { input } = done;
     const flag = typeof answer === "boolean" ? answer : null;
     if (name === "put") return { ...done, output: { previous: answer } };
     if (name === "add" || name === "remove") return { ...done, output: answer };

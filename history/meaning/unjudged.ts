@@ -32,7 +32,8 @@ function mayExplain([name, value]: Extra, called: string): boolean {
   // A lock that is taken may answer with an empty grant.
   if (called === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
   if (value === null || flagOf(value) === /exclusive/i.test(name) || strict.test(stringOf(value) ?? "")) return false;
-  const [role, words] = [roleOf(name), weakening.get(called)];
+  const role = roleOf(name);
+  const words = weakening.get(called);
   if (words !== undefined && has(name, words)) return true;
   if (!writing.has(called) && !acknowledging.has(called) && !/^(?:txn|transaction)$/.test(called)) return false;
   const mayBeNo = role === "status" || (/^(?:result|response|reply)$/i.test(name) && saidBy(value) === "unclear");

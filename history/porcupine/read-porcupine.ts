@@ -201,13 +201,16 @@ function packedOf(operations: readonly Understood[]) {
     }))
     .sort((left, right) => left.from - right.from);
   // Porcupine needs no ids of clients. An id whose answered operations overlap is shared, and so is no session.
-  const [shared, answered] = [new Set<number>(), new Map<number, number>()];
+  const shared = new Set<number>();
+  const answered = new Map<number, number>();
   for (const { one, from, to } of inOrder) {
     const { client, returned } = one.record;
     if (from < (answered.get(client) ?? -Infinity)) shared.add(client);
     if (returned !== null && one.meaning.outcome !== "info") answered.set(client, to);
   }
-  const [packed, lines, indents] = [new History(), new IntList(), new IntList()];
+  const packed = new History();
+  const lines = new IntList();
+  const indents = new IntList();
   const placeOf = placesIn(lines, indents);
   const pairing = new Pairing(placeOf);
   const append = (event: Timed, { line, column }: TextPlace): void => {
@@ -222,14 +225,16 @@ function packedOf(operations: readonly Understood[]) {
   const endBefore = (time: number): void => {
     for (let next; (next = ends[ended]) !== undefined && next.to < time; ended++) {
       const { record, function: name, key, error, meaning } = next.one;
-      const [{ outcome: type, output }, { to, process }] = [meaning, next];
+      const { outcome: type, output } = meaning;
+      const { to, process } = next;
       const end = { type, time: to, process, function: name, key, output };
       append(error === null ? end : { ...end, error }, record.place);
     }
   };
   for (const next of inOrder) {
     const { record, function: name, key, meaning } = next.one;
-    const [{ client, place }, { from: time, to }] = [record, next];
+    const { client, place } = record;
+    const { from: time, to } = next;
     endBefore(time);
     const process = (next.process = time > (last.get(client) ?? -Infinity) ? client : nextProcess(client));
     if (process === client) last.set(client, shared.has(client) || meaning.outcome === "info" ? Infinity : to);

@@ -106,7 +106,8 @@ export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
 /** Pairs events into operations. Their times are the positions of the events, from 1. Throws MalformedHistory. */
 export function recordsOfEvents(forms: Iterable<readonly [Edn, TextPlace]>, names: Names): Iterable<Recorded> {
   const records = new Map<string, Recorded>();
-  let [latest, time] = [-Infinity, 0n];
+  let latest = -Infinity;
+  let time = 0n;
   const pair = ([form, place]: readonly [Edn, TextPlace]): void => {
     const others = names.fieldsOf(form);
     const id = take(others, "id");

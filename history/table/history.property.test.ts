@@ -56,7 +56,8 @@ function eventsOf(steps: readonly Step[]): HistoryEvent[] {
       const more = hasMore ? { attempts: count, error: `error ${count}`, systemIndex: count * 2 ** 30 } : {};
       return { type, time, ...about, output: carried, ...more };
     }
-    const [process, name] = [hasMore ? at : -at - 1, `f${count}`];
+    const process = hasMore ? at : -at - 1;
+    const name = `f${count}`;
     open.set(thread, { process, function: name, key });
     const more = hasMore ? ({ intended: Math.floor((time * count) / 2), phase: "load" } as const) : {};
     const node = count === 0 ? null : `n${thread}`;
@@ -75,7 +76,8 @@ const stored = (events: readonly HistoryEvent[]) =>
 const histories = fc.array(step, { maxLength: 30, size: "max" }).map(eventsOf);
 
 function expectSameAsFile(events: readonly HistoryEvent[]): void {
-  const [history, lines] = [packed(events), stored(events)];
+  const history = packed(events);
+  const lines = stored(events);
   expect(history.eventList().map(formatEvent).join("")).toBe(events.map(formatEvent).join(""));
   expect(JSON.stringify(history.operationList())).toBe(JSON.stringify(operationsOf(lines)));
   expect(digestOf(history)).toBe(digestOf(operationsOf(lines)));
@@ -98,7 +100,8 @@ test("so does a history of several pages", () => {
 });
 
 test("a later change of an appended event does not reach the history", () => {
-  const [list, about] = [[1], { time: 0, process: 0, function: "put" }];
+  const list = [1];
+  const about = { time: 0, process: 0, function: "put" };
   const history = packed([
     { type: "invoke", ...about, thread: 0, node: null, key: list, input: list },
     { type: "ok", ...about, key: list, output: list },
@@ -115,7 +118,8 @@ test("open operations and the parts of keys are those that brute force finds", (
       const operations = operationsOf(lines);
       const times = lines.map((event) => ("time" in event ? event.time : 0));
       const picked = [one, other].map((place) => (times[place % times.length] ?? 0) + shift - 1);
-      const [fromNs, untilNs] = [Math.min(...picked), Math.max(...picked)];
+      const fromNs = Math.min(...picked);
+      const untilNs = Math.max(...picked);
       const isOpen = ({ callNs, returnEvent }: Operation): boolean =>
         callNs <= untilNs && (times[returnEvent ?? -1] ?? Infinity) >= fromNs;
       const byKey = [...new Set(operations.map(({ key }) => canonical(key)))].map((name) => [

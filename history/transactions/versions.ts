@@ -17,7 +17,8 @@ export class Versions {
     const rounded = this.#upTo(value);
     const known = rounded[value] ?? NaN;
     if (!Number.isNaN(known) && (known !== version || this.#digits[value] !== undefined)) {
-      const [one, other] = [this.#exactly(value), digits ?? exactNumber(JSON.stringify(version))];
+      const one = this.#exactly(value);
+      const other = digits ?? exactNumber(JSON.stringify(version));
       if (one !== other) throw new MalformedHistory(`one value of a key has two versions, ${one} and ${other}`);
       return;
     }

@@ -52,7 +52,8 @@ function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operat
  */
 function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Operation): boolean {
   const fault = faultBetween(faults, read.callNs, read.callNs);
-  const [fromNs, toNs] = [fault?.confirmedOn ?? Infinity, fault?.healRequested ?? Infinity];
+  const fromNs = fault?.confirmedOn ?? Infinity;
+  const toNs = fault?.healRequested ?? Infinity;
   if (fault?.kind !== "partition" || write.callNs < fromNs || endNs(read) > toNs) return false;
   const during = those(operations, ({ callNs }) => callNs > fromNs && callNs < toNs);
   const own = [...during].filter((one) => one.node === read.node && keysWritten(one).length > 0);
@@ -70,7 +71,8 @@ function ofRegisters(violation: Violation, run: ProgramRun): string | false {
   const [by = Infinity] = claims.flatMap((claim) =>
     claim.says === "replaced" || claim.says === "left behind" ? claim.by : [],
   );
-  const [read, write] = [run.operations.at(culprit), run.operations.at(by)];
+  const read = run.operations.at(culprit);
+  const write = run.operations.at(by);
   if (name !== "stale read" || read?.function !== "get" || write === undefined) return false;
   return isStaleRead(run, read, write, key) && staleRead;
 }
@@ -82,7 +84,8 @@ function ofTransactions({ class: name, counterexample, timeNs }: Violation, run:
   if (/-(?:process|realtime)$/.test(name))
     return (
       edges.some(({ kind, from, to, key }) => {
-        const [read, write] = [shown[from], shown[to]];
+        const read = shown[from];
+        const write = shown[to];
         return kind === "rw" && read !== undefined && write !== undefined && isStaleRead(run, read, write, key);
       }) && staleRead
     );

@@ -100,7 +100,8 @@ export const eachKey =
       const unknown = result.unknown.map((one) => ({ ...one, sentence: `key ${show(key)}: ${one.sentence}` }));
       return { ...result, violations, unknown };
     });
-    const [violations, unknown] = [results.flatMap((one) => one.violations), results.flatMap((one) => one.unknown)];
+    const violations = results.flatMap((one) => one.violations);
+    const unknown = results.flatMap((one) => one.unknown);
     const sentence = "In the end, the final reads of each key are right.";
     const bound = results.every((one) => one.isBoundByTime) ? ({ isBoundByTime: true } as const) : {};
     return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), sentence, ...bound };
@@ -110,6 +111,7 @@ export const eachKey =
 export function latencyOf(name: string, durationsNs: readonly number[]): readonly Figure[] {
   const sorted = durationsNs.toSorted((one, other) => one - other);
   const ms = (ns = 0): number => (ns < 1e7 ? Math.round(ns / 1e5) / 10 : Math.round(ns / 1e6));
-  const [median, max] = [ms(sorted[Math.floor(sorted.length / 2)]), ms(sorted.at(-1))];
+  const median = ms(sorted[Math.floor(sorted.length / 2)]);
+  const max = ms(sorted.at(-1));
   return sorted.length === 0 ? [] : [{ name: `median ${name}`, value: median, unit: "ms", detail: `max ${max} ms` }];
 }

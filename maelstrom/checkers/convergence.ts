@@ -246,7 +246,8 @@ function whyMiscounted(
   open: readonly Operation[],
   isPossible: (read: Operation) => boolean,
 ): readonly [string, string] {
-  const [value, total] = [Number(read.output), sumOf(adds)];
+  const value = Number(read.output);
+  const total = sumOf(adds);
   const openGains = sumOf(open.filter(({ input }) => Number(input) > 0));
   const gains = sumOf(adds.filter(({ input }) => Number(input) > 0)) + openGains;
   if (value > gains)

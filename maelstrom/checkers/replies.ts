@@ -41,7 +41,8 @@ function mistakesOf({ events, operations, others = listed(events) }: ProgramRun)
       const call = events.at(callEvent);
       return callEvent < at && call?.type === "invoke" && call.thread === fieldOf(detail, "thread");
     });
-    const [shape, sentence] = [textIn(detail, "mistake"), textIn(detail, "sentence")];
+    const shape = textIn(detail, "mistake");
+    const sentence = textIn(detail, "sentence");
     const shown = operation === undefined ? [] : [operation];
     const violation = { ...mistake(["protocol", shape], "protocol error", shown, sentence), timeNs: time };
     return [{ shape, node: event.node, operation, violation }];
@@ -100,7 +101,8 @@ export function checkReplies(
   run: ProgramRun & Pick<Recorded, "endedByViolation"> & { readonly model: string },
   requiredShare: number,
 ): CheckerResult {
-  const [{ faults, model, endedByViolation = false }, operations] = [run, listed(run.operations)];
+  const { faults, model, endedByViolation = false } = run;
+  const operations = listed(run.operations);
   // Maelstrom fails a run in which one echo does not come back.
   const share = model === "echo" ? 1 : requiredShare;
   const violations: Violation[] = [];
@@ -188,7 +190,8 @@ export function measureMessages(
   leftOutLinkFaults = false,
 ): CheckerResult {
   const counts = messageCountsIn(others);
-  const [sent, dropped] = [numberIn(counts, "sent"), numberIn(counts, "dropped")];
+  const sent = numberIn(counts, "sent");
+  const dropped = numberIn(counts, "dropped");
   const waits = listed(operations).flatMap(({ outcome, callNs, returnNs }) =>
     outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
   );

@@ -14,11 +14,9 @@ function file(name: string, text: string, mode: number): string {
 }
 
 test("a script runs by its first line if it can, and else by its extension", () => {
-  const [own, plain, marked] = [
-    file("a.py", "#!/bin/sh", 0o755),
-    file("b.py", "#!/bin/sh", 0o644),
-    file("c.js", "", 0o755),
-  ];
+  const own = file("a.py", "#!/bin/sh", 0o755);
+  const plain = file("b.py", "#!/bin/sh", 0o644);
+  const marked = file("c.js", "", 0o755);
   expect([own, plain, marked].map(commandOf)).toEqual([[own], ["python3", plain], [process.execPath, marked]]);
 });
 
@@ -34,11 +32,9 @@ test("a missing program and one that may not run are refused", () => {
 });
 
 test("Windows starts a file by its ending, and finds a batch file beside a shell script or on PATH", () => {
-  const [script, batch, program] = [
-    file("app", "#!/bin/sh", 0o755),
-    file("app.bat", "", 0o644),
-    file("e.exe", "", 0o644),
-  ];
+  const script = file("app", "#!/bin/sh", 0o755);
+  const batch = file("app.bat", "", 0o644);
+  const program = file("e.exe", "", 0o644);
   vi.stubEnv("PATH", folder);
   onTestFinished(() => void vi.unstubAllEnvs());
   const found = [script, "app", join(folder, "e"), "e"].map((first) => windowsCommandOf(first, []));

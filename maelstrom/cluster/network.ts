@@ -88,7 +88,8 @@ export class Network {
   /** Ends cuts and delays. Without `links`, it ends every fault of every link. */
   heal(links?: readonly DirectedLink[]): void {
     for (const link of links === undefined ? this.#links.values() : this.#named(links)) {
-      [link.cut, link.shape] = [null, {}];
+      link.cut = null;
+      link.shape = {};
       if (links === undefined) link.loss = null;
       for (const parcel of link.held.splice(0)) {
         this.bytesUnderWay -= parcel.bytes;

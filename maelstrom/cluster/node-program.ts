@@ -125,7 +125,10 @@ export class NodeProgram implements ProgramNode {
     // A write to a dead process fails, and its exit is reported anyway.
     for (const emitter of [child, child.stdin]) emitter.on("error", () => undefined);
     const output = new OutputLines(this.options);
-    [this.#output, this.#unsent, this.#paused, this.#stopped] = [output, "", [], []];
+    this.#output = output;
+    this.#unsent = "";
+    this.#paused = [];
+    this.#stopped = [];
     child.stdout.setEncoding("utf8").on("data", (text: string) => output.read(text));
     child.stderr.on("data", (bytes: Buffer) => this.#keep(bytes));
     this.#starts += 1;

@@ -9,12 +9,15 @@ import type { ProtocolMistake } from "./protocol.js";
 import { Router } from "./router.js";
 import { parseProgramSettings } from "./settings.js";
 
-const [n0, n1] = [nodeName("n0"), nodeName("n1")];
+const n0 = nodeName("n0");
+const n1 = nodeName("n1");
 const link = { from: n0, to: n1 };
 const hooks = { called: () => undefined, returned: () => undefined };
 
 function routerWith(settings = "") {
-  const [lines, mistakes, floods] = [[] as string[], [] as ProtocolMistake[], [] as string[]];
+  const lines = [] as string[];
+  const mistakes = [] as ProtocolMistake[];
+  const floods = [] as string[];
   const inbox = { isRunning: true, unreadBytes: 0, unfinishedLine: "", write: (line: string) => void lines.push(line) };
   const router = new Router({
     nodes: [n0, n1],

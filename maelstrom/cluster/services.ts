@@ -79,7 +79,8 @@ function lastWriteWins(random: Random, memory: Memory): Service {
       memory.bytes -= bytesOf(key, merged.get(key));
       merged.set(key, value);
     }
-    const [replica, key] = [random.integer(0, 1), identityOf(request["key"])];
+    const replica = random.integer(0, 1);
+    const key = identityOf(request["key"]);
     const own = unmerged.findLast((write) => write.replica === replica && write.key === key);
     // Maelstrom's lww-kv ignores this field.
     const plain = { ...request, create_if_not_exists: false };

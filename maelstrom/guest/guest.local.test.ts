@@ -51,7 +51,8 @@ test.each(["commonjs", "module"])("TypeScript follows its tsconfig.json in a pac
 
 test.each(["main.cjs", "main.mjs"])("a breakpoint in %s stops at its line", async (name) => {
   const file = writeProgram({ [name]: "#!/usr/bin/env node\nlet step = 1;\nstep = 2;\nstep = 3;\n" });
-  const [session, steps] = [new Session(), [] as unknown[]];
+  const session = new Session();
+  const steps = [] as unknown[];
   session.connect();
   onTestFinished(() => session.disconnect());
   session.on("Debugger.paused", ({ params }) => {

@@ -12,7 +12,9 @@ describe("time and chance", () => {
       for (const value of [Math.random(), crypto.randomUUID(), c.randomInt(1e9), c.randomBytes(8).join(),
         crypto.getRandomValues(new Uint32Array(2)).join(), require("fs").mkdtempSync("a")]) console.log(value);`);
     const linesOf = async (seed: number) => (await live(file, { seed })).output.trim().split("\n");
-    const [first, again, other] = [await linesOf(1), await linesOf(1), await linesOf(2)];
+    const first = await linesOf(1);
+    const again = await linesOf(1);
+    const other = await linesOf(2);
     expect(again).toEqual(first);
     expect(new Set([...first, ...other]).size).toBe(12);
   });

@@ -110,7 +110,8 @@ export class ProgramHost implements FaultHost {
   view(spec: Pick<Fault, "kind">, open: Iterable<Injection>): ClusterView {
     const { nodes } = this.run.cluster;
     const running = new Map<NodeName, State>(nodes.map((node) => [node, "running"]));
-    const [states, busyLinks] = [new Map(running), new Set<string>()];
+    const states = new Map(running);
+    const busyLinks = new Set<string>();
     for (const { spec: other, action, targets } of open) {
       if ("nodes" in action) for (const node of action.nodes) states.set(node, stateUnder(other));
       else if (isLoss(other) === isLoss(spec)) for (const link of targets) busyLinks.add(link);

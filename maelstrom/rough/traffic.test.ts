@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { nodeName } from "../../cluster/index.js";
 import { Traffic } from "./traffic.js";
 
-const [n0, n1] = [nodeName("n0"), nodeName("n1")];
+const n0 = nodeName("n0");
+const n1 = nodeName("n1");
 
 test("only the latest messages decide who sends most", () => {
   const traffic = new Traffic(2);

@@ -26,7 +26,8 @@ export class VirtualClock implements Clock {
    */
   noise(random: Random): () => number {
     const salt = random.uint32();
-    let [lastNs, state] = [-1, 0];
+    let lastNs = -1;
+    let state = 0;
     return () => {
       const { nowNs } = this.queue;
       if (nowNs !== lastNs) state = splitMix(splitMix(salt + nowNs / 0x1_0000_0000) ^ nowNs);

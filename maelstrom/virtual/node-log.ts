@@ -14,7 +14,11 @@ export class NodeLog {
   constructor(private readonly keptBytes: number) {}
 
   append(atNs: number, text: string): void {
-    if (this.#newerBytes > this.keptBytes) [this.#older, this.#newer, this.#newerBytes] = [this.#newer, [], 0];
+    if (this.#newerBytes > this.keptBytes) {
+      this.#older = this.#newer;
+      this.#newer = [];
+      this.#newerBytes = 0;
+    }
     this.#newer.push({ atNs, text });
     this.#newerBytes += text.length + 1;
   }

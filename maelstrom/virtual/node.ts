@@ -121,7 +121,8 @@ export class VirtualNode implements ProgramNode {
    * whether it has reached the step. Call `end` at once afterwards.
    */
   async runToStep(skips: number, withinMs: number): Promise<boolean> {
-    const [current, { clock, disk }] = [this.#current, this.options];
+    const current = this.#current;
+    const { clock, disk } = this.options;
     if (current?.exit !== null || current.isPaused || disk.writes === 0) return false;
     return new Promise((resolve) => {
       clock.after(withinMs, () => resolve(false));

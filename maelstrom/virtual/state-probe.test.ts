@@ -12,11 +12,9 @@ async function stateFileOf(atStart: string, onRequest: string): Promise<string |
     let cache;
     require("readline").createInterface({ input: process.stdin })
       .on("line", (line) => { if (line === "init") { ${atStart} } else { ${onRequest}; console.log(cache, Date.now()) } });`;
-  const [program, [disk], clock] = [
-    guestProgramOf([process.execPath, writeProgram(code)]),
-    twoDisks(),
-    new EventQueue(),
-  ];
+  const program = guestProgramOf([process.execPath, writeProgram(code)]);
+  const [disk] = twoDisks();
+  const clock = new EventQueue();
   const probe = new StateProbe(program, disk);
   const unheard = { onOutput: () => undefined, onError: expect.unreachable, onEnd: () => undefined };
   const guest = startGuest({ program, disk, clock, random: createRandom(1), ...unheard });

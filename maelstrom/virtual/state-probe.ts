@@ -42,7 +42,8 @@ export class StateProbe {
   }
 
   #probe(): string | undefined {
-    const [present, copy] = [this.disk.files(), this.disk.copy({ isEmpty: false })];
+    const present = this.disk.files();
+    const copy = this.disk.copy({ isEmpty: false });
     const again = this.#start(copy);
     const read = [...copy.filesRead].map((path) => relative(copy.home, path)).filter((path) => !path.startsWith(".."));
     if (read.length === 0) return undefined;

@@ -32,7 +32,8 @@ interface Register {
 }
 
 function registers(random: Random, count: number, writesUntilFrozen: number): TaskSource {
-  let [keys, values] = [0, largestRepeated];
+  let keys = 0;
+  let values = largestRepeated;
   const fresh = (repeats: boolean): Register => ({ key: keys++, repeats, latest: 0, writes: 0, unknown: 0 });
   const inUse = Array.from({ length: count }, (_, place) => fresh(place % 2 === 0));
   const frozen: Register[] = [];

@@ -133,7 +133,8 @@ export function inTurn(...generators: Generator[]): Generator {
 
 /** Each thread sends the request at its place, once. All start at the same time. */
 export function atOnce(requests: readonly ClientRequest[]): Generator {
-  let [sent, ended] = [0, 0];
+  let sent = 0;
+  let ended = 0;
   return {
     next({ nowMs }) {
       const request = requests[sent];

@@ -62,7 +62,8 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
       ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
     },
     ({ options }) => {
-      let [elements, repeats] = [0, false];
+      let elements = 0;
+      let repeats = false;
       const write = (): Task => {
         // The challenges promise that the messages of a broadcast differ.
         repeats = !repeats && add === "add" && elements % addedTwiceEvery === 2;

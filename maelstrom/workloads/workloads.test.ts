@@ -17,7 +17,8 @@ function create(name: string, more: Partial<WorkloadOptions> = {}, seed = 1) {
 
 /** The operations of a generator. Each is answered a millisecond after its call. */
 function drive(generator: Generator, answer: (operation: PlannedOperation) => JsonValue = () => null) {
-  const [all, open]: [PlannedOperation[], PlannedOperation[]] = [[], []];
+  const all: PlannedOperation[] = [];
+  const open: PlannedOperation[] = [];
   for (let nowMs = 0; ;) {
     const freeThreads = [0, 1, 2, 3].filter((thread) => !open.some((one) => one.thread === thread));
     const step = freeThreads.length === 0 ? null : generator.next({ nowMs, freeThreads });

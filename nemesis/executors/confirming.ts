@@ -93,7 +93,8 @@ class ConfirmingExecutor implements Executor {
 
   async run(signal: AbortSignal): Promise<void> {
     const { faults, groups, pace } = this.#options;
-    const [originMs, stopped] = [this.#nowMs(), this.#stop.signal];
+    const originMs = this.#nowMs();
+    const stopped = this.#stop.signal;
     const nowMs = (): number => this.#nowMs() - originMs;
     const sleepUntil = async (atMs: number): Promise<void> => {
       while (!stopped.aborted && nowMs() < atMs) await this.#delay(atMs - nowMs(), stopped);

@@ -69,11 +69,13 @@ export class OverlappingExecutor implements Executor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const [{ plan }, { faults, triggers }] = [this.options, this.options.schedule];
+    const { plan } = this.options;
+    const { faults, triggers } = this.options.schedule;
     const unfit = triggers.findIndex((trigger) => !this.host.takes(trigger));
     if (unfit >= 0)
       throw new ClusterError(`this cluster cannot carry out triggers[${unfit}]`, "remove it from the plan");
-    [this.#originNs, this.#loading] = [this.host.nowNs(), signal];
+    this.#originNs = this.host.nowNs();
+    this.#loading = signal;
     const timed = Promise.all([...faults.map((fault) => this.#one(fault, signal)), this.#playScenes(signal)]);
     const triggered: Promise<void>[] = [];
     if (triggers.length > 0) {
@@ -99,7 +101,8 @@ export class OverlappingExecutor implements Executor {
 
   /** A membership change may take until the load ends. After the heal, each half gets the bound of recovery. */
   #deadline(): () => boolean {
-    const [loading, giveUpMs] = [this.#loading, this.#nowMs + this.options.plan.recovery_bound_ms];
+    const loading = this.#loading;
+    const giveUpMs = this.#nowMs + this.options.plan.recovery_bound_ms;
     return loading === null ? () => this.#nowMs >= giveUpMs : () => loading.aborted || this.#leftMs <= 0;
   }
 

@@ -227,7 +227,8 @@ test("the leader is the node that more than half of the members name", () => {
     groups: [{ group: 0, members: [], leader, ballot: "", phase: "", decidedIndex: 0, logHash: "" }],
   });
   const layout = { group: 0, members: nodes.slice(0, 3) };
-  const [old, fresh] = [node(1), node(2)];
+  const old = node(1);
+  const fresh = node(2);
   expect(agreedLeader([status(old, old), status(fresh, fresh), status(node(3), fresh)], layout)).toBe(fresh);
   expect(agreedLeader([status(old, old), status(fresh, fresh)], layout)).toBeNull();
   // Another group's node has no vote.

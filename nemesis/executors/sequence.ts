@@ -48,13 +48,16 @@ export class Sequences {
   /** Resolves when all steps have ended. `index` is the number of the first. No step begins once `isDropped` says so. */
   async carryOut(steps: readonly Fault[], index: number, isDropped: (index: number) => boolean): Promise<void> {
     const { nowMs, delay, stopped, request, leaderOf, control } = this.options;
-    const [first, underWay] = [steps[0], [] as Promise<() => Promise<unknown>>[]];
+    const first = steps[0];
+    const underWay = [] as Promise<() => Promise<unknown>>[];
     if (first === undefined) return;
     const groups = this.options.groupsOf(first);
     const [group = 0] = groups === "all" ? [] : groups;
     const leader = (): NodeName | null => leaderOf(group);
     const ended: FaultAction[] = [];
-    let [originMs, lastLeader, lastForMs] = [nowMs(), leader(), 0];
+    let originMs = nowMs();
+    let lastLeader = leader();
+    let lastForMs = 0;
     for (const [at, spec] of steps.map((one) => this.#scaled(one)).entries()) {
       if (isDropped(index + at)) break;
       const dueMs = (): number => originMs + (spec.start_ms ?? 0);
@@ -101,7 +104,8 @@ export class Sequences {
 
   async #timeElection(spec: Fault, leader: () => NodeName | null, over: AbortSignal): Promise<void> {
     const { nowMs, control } = this.options;
-    const [isReplaced, sinceMs] = [replaces(leader(), leader), nowMs()];
+    const isReplaced = replaces(leader(), leader);
+    const sinceMs = nowMs();
     await control.untilSeen(() => over.aborted || isReplaced(), spec.for_ms);
     // If the expected election has not come, it takes at least this long.
     if (isReplaced() || spec.for_ms > this.#expectedMs) this.#electionsMs.push(nowMs() - sinceMs);
@@ -114,7 +118,8 @@ export class Sequences {
     return async () => {
       const action = ended.at(-1);
       if (action === undefined) return false;
-      const [was, is] = [await (before ??= observer.poll({ links: true })), await observer.poll({ links: true })];
+      const was = await (before ??= observer.poll({ links: true }));
+      const is = await observer.poll({ links: true });
       const isBack = (link: DirectedLink): boolean =>
         "links" in action ? action.links.map(linkName).includes(linkName(link)) : action.nodes.includes(link.to);
       return [...is.links].some(

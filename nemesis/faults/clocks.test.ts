@@ -31,7 +31,8 @@ async function seen(fields: Record<string, JsonValue>, readings: Partial<ClockRe
 
 const jump = { kind: "clock-jump", offset_ms: 500 };
 const slow = { kind: "clock-rate", rate: 0.9 };
-const [moved, slowed] = [[{ wallAheadMs: 500 }], [{}, { monotonicAheadMs: -30 }]];
+const moved = [{ wallAheadMs: 500 }];
+const slowed = [{}, { monotonicAheadMs: -30 }];
 
 test("only a reading of the node itself confirms a fault", async () => {
   expect(await seen(jump, moved)).toMatchObject({ confirmed: true });

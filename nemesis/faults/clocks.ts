@@ -166,7 +166,8 @@ function seeGain(
   let first: ClockReading | undefined;
   return (reading) => {
     const was = (first ??= reading);
-    const [overMs, gainedMs] = [reading.machineMs - was.machineMs, reading[clock] - was[clock]];
+    const overMs = reading.machineMs - was.machineMs;
+    const gainedMs = reading[clock] - was[clock];
     const wantedMs = (msPerS * overMs) / 1000;
     const isRight = Math.abs(gainedMs - wantedMs) <= share * Math.abs(wantedMs) + edgeMs;
     // Restart the measurement: the first reading may predate the change, or a step came late.

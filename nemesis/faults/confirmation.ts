@@ -85,7 +85,8 @@ export function once<N extends string, Rest extends readonly unknown[]>(
 
 /** Bytes that a link delivered between two samples; 0 if one of them lacks the link. */
 export function deliveredSince(before: Sample, sample: Sample, name: string): number {
-  const [was, is] = [before.links.get(name), sample.links.get(name)];
+  const was = before.links.get(name);
+  const is = sample.links.get(name);
   return was === undefined || is === undefined ? 0 : is.deliveredBytes - was.deliveredBytes;
 }
 

@@ -18,7 +18,9 @@ export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confi
   see(sample) {
     const sum = (name: "broken" | "relayed" | "bypassed"): number =>
       nodes.reduce((total, node) => total + growth(node, name, before, sample), 0);
-    const [broken, relayed, bypassed] = [sum("broken"), sum("relayed"), sum("bypassed")];
+    const broken = sum("broken");
+    const relayed = sum("relayed");
+    const bypassed = sum("bypassed");
     const byNode = Object.fromEntries(nodes.map((node) => [node, growth(node, "broken", before, sample)]));
     const evidence = { connections_broken: byNode, operations_relayed: relayed, operations_not_relayed: bypassed };
     const all = nodes.flatMap((node) => sample.clients?.get(node) ?? []);

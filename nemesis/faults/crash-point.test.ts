@@ -37,7 +37,8 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   const time = createVirtualTime();
   const fake = createFakeCluster(nodes, time.nowMs);
   const calls = fake.calls as string[];
-  const [listeners, orders] = [new Set<(event: InterceptorEvent) => void>(), new Map<NodeName, InterceptorOrder>()];
+  const listeners = new Set<(event: InterceptorEvent) => void>();
+  const orders = new Map<NodeName, InterceptorOrder>();
   const tell = (event: InterceptorEvent): void => listeners.forEach((listener) => listener(event));
   function come(node: NodeName, point: string): void {
     tell({ type: "seen", node, point });
@@ -169,7 +170,8 @@ test("kills that meet no point leave the run unknown", async () => {
 });
 
 test("a fault at a log line does not cover for files that the interceptor cannot see", async () => {
-  const [atLine, world] = [{ how: "hang", point: "log *" }, { points: ["log saved"] }];
+  const atLine = { how: "hang", point: "log *" };
+  const world = { points: ["log saved"] };
   expect((await play([atLine], world)).result?.valid).toBe(true);
   expect((await play([atLine, { how: "hang" }], world)).result?.valid).toBe("unknown");
 });

@@ -117,7 +117,8 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: Given
   });
   return {
     async begin(cluster, control) {
-      const [{ points }, { how }] = [control, given];
+      const { points } = control;
+      const { how } = given;
       const tier = points.tiers[targeted[0] ?? ""];
       const way =
         how === "any" ? points.chooseWay(given, tier) : { ...(isShort(how) && { point: "write *" }), ...given, how };

@@ -96,7 +96,8 @@ async function revive(node: NodeName, control: NodeControl): Promise<void> {
 
 function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): Action {
   const done = new Map<NodeName, Damage>();
-  const [refused, broken] = [new Set<NodeName>(), new Set<NodeName>()];
+  const refused = new Set<NodeName>();
+  const broken = new Set<NodeName>();
   async function begin(node: NodeName, cluster: Cluster, control: NodeControl): Promise<void> {
     if (spec.undo === true && (await control.hasExited(node))) {
       await revive(node, control);

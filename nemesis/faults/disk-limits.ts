@@ -80,7 +80,8 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
   /** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
   const confirmWrites = (before: Sample, fits: (is: boolean, was: boolean) => boolean): Confirmation =>
     confirmNodes(nodes, probes, (node, sample) => {
-      const [was, is] = [before.writes?.get(node), sample.writes?.get(node)];
+      const was = before.writes?.get(node);
+      const is = sample.writes?.get(node);
       const evidence = {
         bytes,
         durable_after_ms: is === undefined ? null : Math.round(is.tookMs),

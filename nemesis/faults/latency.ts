@@ -83,7 +83,8 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof ofLinks>>>
 export const delaying = (delay: Delay): Action => ({
   ...shaping(delay.links, delay.shape),
   begin: async (cluster) => {
-    const [{ links, shape, also }, part] = [delay, partOf(cluster, "links")];
+    const { links, shape, also } = delay;
+    const part = partOf(cluster, "links");
     const more = new Set(also?.links.map(linkName));
     const plain = links.filter((link) => !more.has(linkName(link)));
     await part.shape(plain, shape);
@@ -100,7 +101,8 @@ function withLimit({ also }: Delay, all: Confirmation, confirmLimited: typeof co
   return {
     probes: all.probes,
     see: (sample) => {
-      const [delays, limits] = [all.see(sample).byLink ?? [], limited.see(sample).byLink];
+      const delays = all.see(sample).byLink ?? [];
+      const limits = limited.see(sample).byLink;
       return observationOfLinks([...delays].map(([name, observation]) => [name, both(observation, limits?.get(name))]));
     },
   };

@@ -42,7 +42,8 @@ export const leftBehind = defineKind("left-behind", {
 });
 
 function leaveBehind(node: NodeName, members: readonly NodeName[], writes: number): Action {
-  const [links, others] = [linksAround(node, members), members.filter((member) => member !== node)];
+  const links = linksAround(node, members);
+  const others = members.filter((member) => member !== node);
   const seen = { missed_writes: 0, delivered_bytes: null as number | null };
   const isBehind = (): boolean => seen.missed_writes > 0 && seen.delivered_bytes === 0;
   return {

@@ -111,7 +111,8 @@ function confirmUnthrottled(links: readonly DirectedLink[]): Confirmation {
     const stretch = lastOver(2 * stretchMs, readings.add(link, sample));
     if (stretch === null) return notYet("not measured yet");
     const { first, last } = stretch;
-    const [offered, delivered] = [last.offered - first.offered, last.delivered - first.delivered];
+    const offered = last.offered - first.offered;
+    const delivered = last.delivered - first.delivered;
     const underWay = Math.abs(offered - delivered);
     return {
       confirmed: delivered > 0 && underWay <= slackBytes + underWayShare * offered,

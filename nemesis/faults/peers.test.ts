@@ -12,7 +12,8 @@ test.each([
 ])("in a group of %i, the up-to-date nodes wait only for an election that can come", async (size, expected) => {
   const nodes = nodeNames(size);
   const view = { nodes, groups: [{ group: 0, members: nodes }], leaders: new Map() } as unknown as ClusterView;
-  const [targeted, calls] = [nodes.slice(0, 1), [] as string[]];
+  const targeted = nodes.slice(0, 1);
+  const calls = [] as string[];
   const control = {
     startIfDown: async () => void calls.push("start"),
     untilOneLeads: async () => void calls.push("elect"),

@@ -25,7 +25,8 @@ export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, 
 
 /** Counts planned actions as done. Otherwise two faults that are due at once could each take a minority. */
 export function withClaims(view: ClusterView, actions: readonly FaultAction[]): ClusterView {
-  const [lost, changing] = [new Set(view.lost), new Map(view.changing)];
+  const lost = new Set(view.lost);
+  const changing = new Map(view.changing);
   for (const action of actions)
     for (const node of "nodes" in action ? action.nodes : []) {
       if (action.harmsDisks === true) lost.add(node);

@@ -95,7 +95,8 @@ export const stop = (nodes: readonly NodeName[], how: Way): Action => ({
  */
 export const confirmStopped = (nodes: readonly NodeName[], before: Sample, renewed = false): Confirmation =>
   confirmNodes(nodes, { processes: nodes }, (node, sample) => {
-    const [was, is] = [before.processes.get(node), sample.processes.get(node)];
+    const was = before.processes.get(node);
+    const is = sample.processes.get(node);
     const gone = is?.state === "exited" || (renewed && is?.state === "never-started");
     const evidence = {
       pid: was?.pid ?? null,
@@ -110,7 +111,8 @@ export const confirmStopped = (nodes: readonly NodeName[], before: Sample, renew
 /** A new process runs. Whether it is ready is checked when the fault ends. */
 export const confirmRenewed = (nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes }, (node, sample) => {
-    const [was, is] = [before.processes.get(node), sample.processes.get(node)];
+    const was = before.processes.get(node);
+    const is = sample.processes.get(node);
     const ran = was?.state === "running" && was.incarnation !== null;
     const evidence = {
       pid: [was?.pid ?? null, is?.pid ?? null],

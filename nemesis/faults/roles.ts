@@ -56,7 +56,8 @@ export function renamed(fault: Fault, nameOf: (name: string) => string | undefin
 
 /** No plan knows which nodes are jobs. Another node gets a fault that would only hit one that has finished. */
 export function withoutJobs(fault: Fault, nodes: readonly NodeName[], jobs: readonly string[]): Fault {
-  const [job, other] = [namesOf(fault).find((one) => jobs.includes(one)), nodes.find((one) => !jobs.includes(one))];
+  const job = namesOf(fault).find((one) => jobs.includes(one));
+  const other = nodes.find((one) => !jobs.includes(one));
   if (job === undefined) return fault;
   const keep = (name: string) => (jobs.includes(name) ? undefined : name);
   const move = (name: string) => (name === job ? other : name === other ? undefined : keep(name));

@@ -67,7 +67,8 @@ export function confirmChurning(links: readonly DirectedLink[], limitBytes: numb
     const is = readLink(sample, link);
     if (is === null) return notYet("unseen");
     const was = first.get(name) ?? is;
-    const [delivered, accepted] = [is.delivered - was.delivered, is.accepted - was.accepted];
+    const delivered = is.delivered - was.delivered;
+    const accepted = is.accepted - was.accepted;
     const allowed = limitBytes * (was.open + accepted);
     // If too much came out, some of it may have been under way when the fault began.
     if (was === is || delivered > allowed) first.set(name, is);

@@ -45,7 +45,9 @@ const seenBy = (nodes: readonly NodeName[], seen: ReadonlyMap<NodeName, JsonValu
   confirmGathered(() => ({ confirmed: seen.size === nodes.length, evidence: Object.fromEntries(seen) }));
 
 function pauseProgram(nodes: readonly NodeName[], place: number): Action {
-  const [chosen, paused, resumed] = [new Map<NodeName, string>(), new Map(), new Map()];
+  const chosen = new Map<NodeName, string>();
+  const paused = new Map();
+  const resumed = new Map();
   const set =
     (isPaused: boolean): Action["begin"] =>
     (cluster, control) =>
@@ -71,7 +73,8 @@ function pauseProgram(nodes: readonly NodeName[], place: number): Action {
 }
 
 function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
-  const [held, released] = [new Map<NodeName, JsonValue>(), new Map<NodeName, JsonValue>()];
+  const held = new Map<NodeName, JsonValue>();
+  const released = new Map<NodeName, JsonValue>();
   let stopListening = (): void => undefined;
   return {
     async begin(cluster) {

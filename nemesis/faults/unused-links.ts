@@ -24,7 +24,8 @@ export function confirmUsed(
   let undialled: readonly DirectedLink[] = [];
 
   function isUnused(link: DirectedLink, sample: Sample, observation: ObservedLink | undefined): boolean {
-    const [is, was] = [readLink(sample, link), quiet.get(linkName(link))];
+    const is = readLink(sample, link);
+    const was = quiet.get(linkName(link));
     if (is === null || observation === undefined) return false;
     const isQuiet = was !== undefined && (was.offered === is.offered || observation.isTooLittle === true);
     const sinceMs = isQuiet ? was.sinceMs : sample.endedMs;

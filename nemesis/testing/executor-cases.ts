@@ -302,7 +302,8 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       const wrong = (links: readonly DirectedLink[]): DirectedLink[] => [
         ...new Map(
           links.map((link) => {
-            const [from, to] = [nodes[1] ?? link.from, nodes[2] ?? link.to];
+            const from = nodes[1] ?? link.from;
+            const to = nodes[2] ?? link.to;
             return link.from === nodes[0] ? [`${from}>${to}`, { from, to }] : [`${to}>${from}`, { from: to, to: from }];
           }),
         ).values(),

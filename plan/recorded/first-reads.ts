@@ -40,7 +40,8 @@ function firstRead(own: Sequence<Operation>, model: string) {
   const odd = outvoted(own);
   let first: { readonly value: JsonValue; readonly callNs: number; readonly endNs: number } | undefined;
   for (const operation of own) {
-    const [value, { index, callNs, returnNs: endNs }] = [valueObserved(operation), operation];
+    const value = valueObserved(operation);
+    const { index, callNs, returnNs: endNs } = operation;
     if (callNs > (first?.endNs ?? Infinity)) break;
     if (value !== undefined && endNs !== null && !odd.has(index) && endNs < (first?.endNs ?? Infinity))
       first = { value, callNs, endNs };

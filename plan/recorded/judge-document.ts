@@ -151,7 +151,8 @@ function asWorkload(document: HistoryDocument, settings: DocumentSettings): Judg
   const { model: name, ...asked } = settings.asked;
   if (header === null || name === undefined || name === header.model) return null;
   if (unusedOption(document, asked, { model: header.model, initial }) !== null) return null;
-  const [checker, model] = [checkerOfWorkload(name, header.model), modelNamed(name)];
+  const checker = checkerOfWorkload(name, header.model);
+  const model = modelNamed(name);
   if (checker === null || (model !== null && refusedOperation(packed, model) === null)) return null;
   const by = { model: header.model, initial, checker };
   return judgedAs(document, by, judgeBy(document, { ...settings, asked }, by));

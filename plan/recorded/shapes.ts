@@ -98,7 +98,9 @@ export function samplesOf(history: History): readonly Operation[] {
   const branch = (): Tree => ((branches += 1), new Map());
   const below = (tree: Tree, step: unknown): Tree => getOrCreate(tree, step, branch);
   const isNew = (index: number): boolean => {
-    const [name, input, before] = [history.function(index), history.input(index), branches];
+    const name = history.function(index);
+    const input = history.input(index);
+    const before = branches;
     let tree = below(below(seen, name), history.outcome(index));
     if (name === "cas") for (const value of writtenBy(name, input)) tree = below(tree, outlineOf(value));
     const key = history.keys[history.keyNumber(index)] ?? null;

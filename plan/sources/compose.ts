@@ -12,7 +12,8 @@ import { pathFrom, serviceOptions, type SystemChoice, type SystemSource } from "
 
 /** `file` may be several paths with commas between them. */
 export function composeSource(file: string, choice: SystemChoice): SystemSource {
-  const [{ client }, files] = [choice, file.split(",")];
+  const { client } = choice;
+  const files = file.split(",");
   const inner = client === undefined ? namedSource(choice) : clientSource(client, choice);
   const services = serviceOptions.flatMap((name) =>
     choice[name] === undefined ? [] : [[name, choice[name]] as const],

@@ -48,7 +48,8 @@ function kindOf(choice: SystemChoice): SystemSource {
 
 /** Whether a hunt simulates the system: it does if it can, unless `on` says otherwise. Rejects as `load` does. */
 export async function huntsInSimulation(choice: SystemChoice): Promise<boolean> {
-  const [{ on = "auto", compose, client }, source] = [choice, sourceOf(choice)];
+  const { on = "auto", compose, client } = choice;
+  const source = sourceOf(choice);
   if (on !== "auto") return on === "simulation";
   if (source.drawsLoad) return true;
   if ((compose ?? client) !== undefined) return false;

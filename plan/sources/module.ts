@@ -26,7 +26,8 @@ export async function systemOfModule(path: string, choice: SystemChoice = {}): P
       throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/system-module.md shows how a module looks");
     }
   };
-  const [declared, pairs] = [orRefusal(() => declaredIn(exported)), pairsIn(choice.settings)];
+  const declared = orRefusal(() => declaredIn(exported));
+  const pairs = pairsIn(choice.settings);
   const own = pairs.filter(([name]) => Object.hasOwn(declared, name));
   const given = await madeWith(file, exported["default"], chosenSettings(path, declared, own));
   const system = orRefusal(() => withParts(file, { ...exported, default: given }));

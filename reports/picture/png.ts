@@ -43,7 +43,8 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
     );
   const directory = mkdtempSync(join(temporary, "minos-picture-"));
   try {
-    const [page, picture] = [join(directory, "picture.svg"), join(directory, "picture.png")];
+    const page = join(directory, "picture.svg");
+    const picture = join(directory, "picture.png");
     writeFileSync(page, drawn.svg);
     const complaint = await run(chromium, [
       "--headless",

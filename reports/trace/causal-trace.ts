@@ -262,7 +262,8 @@ const maxLosses = 2;
 
 /** The first messages that never arrived, after the violation's first request. Those to its last node come first. */
 function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
-  const [first, last] = [traced[0]?.pair.call, traced.at(-1)?.pair.call];
+  const first = traced[0]?.pair.call;
+  const last = traced.at(-1)?.pair.call;
   if (first === undefined) return [];
   const lost = events
     .filter((event) => event.what === "send")

@@ -125,7 +125,8 @@ export function lateSteps(events: readonly TraceEvent[], told: ReadonlySet<numbe
 /** The step of equal messages from one node, or to one. */
 export function messageStep(all: readonly [Send, ...Send[]], isAgain = false): Step {
   const [first] = all;
-  const [from, to] = [new Set(all.map(({ node }) => node ?? "")), new Set(all.map((one) => one.to))];
+  const from = new Set(all.map(({ node }) => node ?? ""));
+  const to = new Set(all.map((one) => one.to));
   const lost = all.filter(isLost).map((one) => (from.size > 1 ? `from ${one.node}` : `to ${one.to}`));
   const fate = lost.length === 0 ? "" : lost.length === all.length ? " (lost)" : ` (lost ${listOf(lost)})`;
   const text = `${listOf(from)} → ${listOf(to)}${isAgain ? ", again" : ""}: ${briefOf(first)}${fate}`;
@@ -183,7 +184,9 @@ export function chainTo(answer: Pick<Step, "node" | "timeNs">, between: readonly
     if (event.what === "receive" && event.node === node && timeNs - event.time_ns < atOnceNs) wanted ??= event.id;
     if (event.what !== "send" || event.id !== wanted) continue;
     chain.push(event);
-    [node, timeNs, wanted] = [event.node, event.time_ns, null];
+    node = event.node;
+    timeNs = event.time_ns;
+    wanted = null;
   }
   return chain;
 }

@@ -114,7 +114,8 @@ export function compareBallots(left: string, right: string): number {
     const parts = text === "none" ? [] : text.split(".").map((part) => Number(part.replace(/^n/, "")));
     return parts.length === 2 ? [parts[0] ?? 0, 0, parts[1] ?? 0] : parts;
   };
-  const [a, b] = [numbers(left), numbers(right)];
+  const a = numbers(left);
+  const b = numbers(right);
   for (let at = 0; at < 3; at += 1) {
     const difference = (a[at] ?? 0) - (b[at] ?? 0);
     if (difference !== 0) return difference;

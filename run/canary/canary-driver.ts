@@ -37,7 +37,9 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
   const random = createRandom(plan.seed, `canary ${name}`);
   const told: FalsifiedAnswer[] = [];
   // The load uses no thread from `concurrency` on.
-  let [operations, opportunities, secrets] = [0, 0, plan.concurrency];
+  let operations = 0;
+  let opportunities = 0;
+  let secrets = plan.concurrency;
   let nextDue = random.integer(1, firstWithin);
   let isHonest = false;
 
@@ -62,7 +64,8 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
 
   function callOf(invocation: Invocation, events: InvocationEvents): Call {
     const { thread, node, function: asked, key } = invocation;
-    let [index, hasReturned]: [number | null, boolean] = [null, false];
+    let index: number | null = null;
+    let hasReturned: boolean = false;
     // The history numbers an operation at its call, or at its answer if it was never sent.
     const numbered = (): number => (index ??= operations++);
     const called = (): void => {

@@ -172,7 +172,8 @@ test("two concurrent reads swap answers; a read without a partner gets its own l
   const clients = new Clients("swapped-replies");
   let swapped = 0;
   for (let round = 1; round <= rounds; round += 1) {
-    const [first, second] = [clients.call("get"), clients.call("get")];
+    const first = clients.call("get");
+    const second = clients.call("get");
     first.reply(reply("one"));
     second.reply(reply("two"));
     const isSwapped = first.heard[0]?.output === "two";

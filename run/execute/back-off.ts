@@ -81,7 +81,8 @@ export function withBackOff(load: Generator, { nodes, ratePerS }: BackOffOptions
       const state = stateOf(update.operation.thread);
       if (state !== undefined && update.reply.outcome !== "ok") state.misses += 1;
       else if (state !== undefined) {
-        [state.misses, state.restsUntilMs] = [0, 0];
+        state.misses = 0;
+        state.restsUntilMs = 0;
         served += 1;
         servesUntilMs = update.nowMs + Math.min(longestRestMs, longestServiceMs);
       }

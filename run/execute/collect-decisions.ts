@@ -41,7 +41,8 @@ export class DecisionArchive {
       from: () => log.from,
       isFull: () => isFull(log),
       take: (page) => {
-        const [first, last] = [page[0], page.at(-1)];
+        const first = page[0];
+        const last = page.at(-1);
         if (first === undefined || last === undefined || (log.from > 0 && last.index <= log.from)) return false;
         log.decisions.length = log.decisions.findLastIndex(({ index }) => index < first.index) + 1;
         for (const decision of page) log.decisions.push(decision);

@@ -7,7 +7,8 @@ import { compareReplicas, type ComparisonInput } from "./compare-replicas.js";
 
 const nodes = nodeNames(3);
 const whole = { healed: true, problems: [], linksHealed: true, refused: [] };
-const [right, wrong] = [{ data: { k9: 1, k10: 2 } }, { data: { k10: 3 } }];
+const right = { data: { k9: 1, k10: 2 } };
+const wrong = { data: { k10: 3 } };
 
 /** `digest` gets the node, and the seconds since the comparison began. */
 async function compare(digest?: (node: string, atS: number) => unknown, more: object = {}) {

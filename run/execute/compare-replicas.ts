@@ -75,7 +75,9 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
 
 /** The sets of replicas that must be equal now, why each other one is in none, and each damaged one beside its set. */
 async function readReplicas({ cluster, system, groups, heal }: ComparisonInput, stop: AbortSignal) {
-  const [replicas, damaged, missed]: [Replica[], Replica[], string[]] = [[], [], []];
+  const replicas: Replica[] = [];
+  const damaged: Replica[] = [];
+  const missed: string[] = [];
   const asked = groups.flatMap(({ group, members }) =>
     members.map(async (node) => {
       if (members.length < 2) return;

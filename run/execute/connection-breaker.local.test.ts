@@ -69,7 +69,8 @@ async function putsUnder(fault: ConnectionFault, { retries = false, chances = [t
   });
   const counts = { broken: 0, relayed: 0, bypassed: 0, relayProblem: null };
   const breaker = new Breaker(fault, { random, lengths: new Map(), redials: new Set() }, counts);
-  const [outcomes, evidence] = [[] as string[], [] as object[]];
+  const outcomes = [] as string[];
+  const evidence = [] as object[];
   for (const input of [0, 1, 2, 3]) {
     const { relayed, completed } = breaker.begin({ thread: 0, function: "put", key: "k", timeoutMs: 30 }, false);
     const hooks = { called: () => undefined, returned: () => undefined };

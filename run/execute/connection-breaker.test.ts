@@ -4,7 +4,8 @@ import type { Outcome } from "../../history/index.js";
 import type { ConnectionFault } from "../../nemesis/index.js";
 import { ClientFaults } from "./client-faults.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 
 function under(fault: ConnectionFault) {
   const clients = new ClientFaults(() => undefined);

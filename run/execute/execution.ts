@@ -223,7 +223,9 @@ export class Execution {
   async #phases(recorder: Recorder, driver: Driver): Promise<void> {
     const { plan, system, signal } = this.input;
     const { servers: nodes, answering, clientsRoute, onlyLeaderServes } = servingIn(this.input);
-    const [recording, runtime, freeze] = [this.#recording, this.#runtime, this.#freeze];
+    const recording = this.#recording;
+    const runtime = this.#runtime;
+    const freeze = this.#freeze;
     const groups = this.#watch.groups();
     this.#run = createLoad(this.input, groups, recording.note);
     const { run, pace, writtenOnce } = pacing(this.input, this.#run, {

@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import type { GroupStatus, NodeName } from "../../cluster/index.js";
 import { waitForCatchUp } from "./phases.js";
 
-const [ahead, behind] = ["n1" as NodeName, "n2" as NodeName];
+const ahead = "n1" as NodeName;
+const behind = "n2" as NodeName;
 const groups = [{ group: 0, members: [ahead, behind] }];
 
 /** Time passes by pauses of 20 ms; `decided` says what the replica that is behind has by then. */

@@ -112,7 +112,8 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
 /** Load and faults, the final heal, and the time that the system needs after it. */
 async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<Quiet> {
   const { loop, run, nemesis, recording, nowNs } = options;
-  const [noMoreFaults, noMoreLoad] = [recording.stop.signal, recording.stopLoad.signal];
+  const noMoreFaults = recording.stop.signal;
+  const noMoreLoad = recording.stopLoad.signal;
   const failures: unknown[] = [];
   const fail = (error: unknown): void => {
     failures.push(error);
@@ -122,7 +123,8 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   const endLoad = (): void => ended.abort();
   noMoreLoad.addEventListener("abort", endLoad, { once: true });
   if (noMoreLoad.aborted) endLoad();
-  let [isOver, isLoaded] = [false, true];
+  let isOver = false;
+  let isLoaded = true;
   recording.record({ type: "phase", phase: "load" });
   const mayBegin = options.untilFaults?.();
   const loading = loop
@@ -243,14 +245,15 @@ async function untilConverged(options: PhasesOptions, read: () => Promise<unknow
   if (!isWeaker(consistency) || recorder.history.hasFunction(transactionFunction)) return;
   const note = (convergence: string) => recording.record({ type: "runner", what: "note", detail: { convergence } });
   if (plan.convergence === "off" || system.guaranteesRecovery === false) return note("off");
-  const [{ history }, { initialValue: initial, onlyLeaderServes = false }] = [recorder, system];
+  const { history } = recorder;
+  const { initialValue: initial, onlyLeaderServes = false } = system;
   const known = { mode: "run", consistency, initial, onlyLeaderServes, isUnsettled: endsUnsettled(history) } as const;
   const lags = (): boolean =>
     resultsOf(linearizable("register"), growingRun({ ...known, history, faults: [] })).some(({ unknown }) =>
       unknown.some(({ code }) => code === "not-settled"),
     );
   const endNs = nowNs() + plan.recovery_bound_ms * 1e6;
-  for (let [pauseMs, isLast] = [100, false]; !interrupted.aborted && lags(); pauseMs *= 2) {
+  for (let pauseMs = 100, isLast = false; !interrupted.aborted && lags(); pauseMs *= 2) {
     if (isLast) return note("missed");
     const leftMs = Math.max(0, Math.ceil((endNs - nowNs()) / 1e6));
     isLast = leftMs <= pauseMs;

@@ -132,7 +132,8 @@ class Drive {
     if (this.signal.aborted || this.#failure !== null) this.#exhausted = true;
     // If no thread is free, wait for a completion. Timers for each arrival would only waste time.
     while (!this.#exhausted && this.#free.length > 0) {
-      const [keepGoing, { writesRest }] = [this.keepGoing(), this.loop.clients];
+      const keepGoing = this.keepGoing();
+      const { writesRest } = this.loop.clients;
       const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#free, keepGoing, writesRest });
       if (step.type === "operation") {
         this.#start(step.operation);

@@ -83,7 +83,8 @@ test("a user's checker ends a run only with a violation, and not after the check
       ? { valid: false, violations: [{ class: "debt", sentence: "a balance is negative" }] }
       : { valid: "unknown", unknown: [{ code: "vacuous", sentence: "no final read yet" }] },
   );
-  const [going, stopped] = [watched(checker), watched(checker)];
+  const going = watched(checker);
+  const stopped = watched(checker);
   stopped.stop();
   for (const { call } of [going, stopped]) for (const balance of [1, -1]) call(0, "get", null)(balance);
   expect([going.seen, stopped.seen]).toMatchObject([[{ checker: "mine", class: "debt" }], []]);

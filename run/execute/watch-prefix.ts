@@ -69,14 +69,16 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   let dueNs = isVirtual ? minVirtualPauseNs : 0;
   /** No number of answers brings a check before this. */
   let soonestNs = 0;
-  let [slowNs, unchecked] = [0, 0];
+  let slowNs = 0;
+  let unchecked = 0;
   let cancel: (() => void) | null = null;
   // Only an answer can make a history wrong.
   const unsubscribe = recorder.subscribe(({ type }) => {
     if (type !== "ok" && type !== "fail") return;
     if (!isVirtual && ++unchecked === maxUnchecked && soonestNs < dueNs) {
       cancel?.();
-      [cancel, dueNs] = [null, soonestNs];
+      cancel = null;
+      dueNs = soonestNs;
     }
     if (cancel !== null) return;
     if (!isVirtual) cancel = clock.at(Math.max(dueNs, clock.now()), () => end(judge()));
@@ -111,7 +113,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
       ? Math.max(minVirtualPauseNs, nowNs / 2)
       : Math.min(maxRealPauseNs, pausePerCheck * tookNs);
     soonestNs = nowNs + Math.round(pauseNs);
-    [dueNs, unchecked] = [Math.max(soonestNs, nowNs + minPauseNs), 0];
+    dueNs = Math.max(soonestNs, nowNs + minPauseNs);
+    unchecked = 0;
     // One long check alone may have met the garbage collector.
     slowNs = tookNs > slowMs * 1e6 ? slowNs + Math.min(tookNs, maxRealPauseNs) : 0;
     return slowNs < maxSlowMs * 1e6 ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;

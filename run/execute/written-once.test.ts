@@ -58,7 +58,8 @@ function begin(workload: Workload = register, system: Partial<System> = {}, isVi
   }
   /** Returns how long it took. */
   async function timed(work: Promise<void> | undefined): Promise<number> {
-    const [beganMs, state] = [Date.now(), { isDone: false }];
+    const beganMs = Date.now();
+    const state = { isDone: false };
     void work?.then(() => (state.isDone = true));
     while (!state.isDone) await vi.advanceTimersByTimeAsync(10);
     return Date.now() - beganMs;

@@ -45,7 +45,9 @@ type Client = { node: NodeName; thread: number; unread: Set<Written>; isWriteDue
 
 /** One key follows so many writes of the load. A gap of 50 entries then holds one, even if the log has reads too. */
 const writesPerKey = 8;
-const [pollMs, retryMs, staleMs] = [10, 100, 1_000];
+const pollMs = 10;
+const retryMs = 100;
+const staleMs = 1_000;
 /** A sweep reads the new keys, and so many that were read before: a restart loses the newest, and a snapshot any. */
 const afterFault = { newest: 8, older: 16, waitMs: 1_000 };
 const atEnd = { newest: 32, older: 224, waitMs: 5_000 };
@@ -87,7 +89,8 @@ export class WrittenOnce {
     readonly evidence: Evidence,
     private readonly options: WrittenOnceOptions,
   ) {
-    const [nodes, first] = [servingIn(test).servers.flatMap((node) => [node, node]), options.firstThread];
+    const nodes = servingIn(test).servers.flatMap((node) => [node, node]);
+    const first = options.firstThread;
     this.#clients = nodes.map((node, at) => ({ node, thread: first + at, unread: new Set(), isAwaited: true }));
     // All clients may wait on this signal at once.
     setMaxListeners(0, this.over.signal);
@@ -126,7 +129,8 @@ export class WrittenOnce {
 
   /** The final reads. They ask again for what a node lacks, to tell a lost write from a stale read. */
   async readFinally(signal: AbortSignal): Promise<void> {
-    const [{ driver, runtime }, { evidence }] = [this.options, this];
+    const { driver, runtime } = this.options;
+    const { evidence } = this;
     evidence.lostFromNs = driver.now() + (evidence.mayLag ? this.test.plan.recovery_bound_ms : staleMs) * 1e6;
     await this.sweep(signal, atEnd);
     for (let isLast = false; !isLast && evidence.missing().length > 0 && !signal.aborted;) {
@@ -148,7 +152,8 @@ export class WrittenOnce {
   readonly #busy = (): readonly Client[] => this.#clients.filter(({ unread }) => unread.size > 0);
 
   async #work(client: Client): Promise<void> {
-    const [{ runtime, writesRest }, { signal }] = [this.options, this.over];
+    const { runtime, writesRest } = this.options;
+    const { signal } = this.over;
     while (!signal.aborted) {
       const [written] = client.unread;
       if (client.isWriteDue === true && !writesRest()) await this.#write(client);
@@ -159,8 +164,10 @@ export class WrittenOnce {
 
   /** An indeterminate write may or may not be there, so no client reads it. */
   async #write(client: Client): Promise<void> {
-    const [number, { system, plan }] = [++this.#counts.puts, this.test];
-    const [key, random] = [`once${number}`, createRandom(plan.seed, `size ${number}`)];
+    const number = ++this.#counts.puts;
+    const { system, plan } = this.test;
+    const key = `once${number}`;
+    const random = createRandom(plan.seed, `size ${number}`);
     // Each doubling of the size is equally likely, and nine values of ten are short.
     const bytes = Math.min(system.maxValueBytes ?? 0, random.chance(0.1) ? 2 ** 16 : 2 ** 8) ** random.unit();
     const value = system.maxValueBytes === undefined ? number : `v${number}`.padEnd(bytes, `-${number}`);
@@ -170,8 +177,10 @@ export class WrittenOnce {
   }
 
   async #read(client: Client, written: Written): Promise<boolean> {
-    const [{ driver, onViolation }, { clientsRoute, onlyLeaderServes }] = [this.options, servingIn(this.test)];
-    const [callNs, reader] = [driver.now(), clientsRoute ? "The system" : client.node];
+    const { driver, onViolation } = this.options;
+    const { clientsRoute, onlyLeaderServes } = servingIn(this.test);
+    const callNs = driver.now();
+    const reader = clientsRoute ? "The system" : client.node;
     const { outcome, output } = await this.#ask(client, "get", written.key, null);
     if (this.over.signal.aborted) return false;
     client.isAwaited = outcome === "ok" || (client.isAwaited && !onlyLeaderServes);
@@ -184,7 +193,8 @@ export class WrittenOnce {
   }
 
   async #ask({ node, thread }: Client, name: string, key: string, input: JsonValue): Promise<ClientReply> {
-    const [{ driver }, timeoutMs] = [this.options, this.test.plan.operation_timeout_ms];
+    const { driver } = this.options;
+    const timeoutMs = this.test.plan.operation_timeout_ms;
     const request = { thread, node, function: name, key, input, timeoutMs };
     const reply = await new Promise<ClientReply>((done) => driver.invoke(request, { ...untimed, done }));
     if (reply.outcome === "info") driver.retire(thread);
@@ -215,8 +225,10 @@ class Evidence {
 
   /** Takes an answered read, and returns whether it was right. A system of texts may return a number as one. */
   take(read: Read): boolean {
-    const [{ key, value }, { reader, output, callNs }] = [read.written, read];
-    const [miss, isRight] = [this.#misses.get(`${reader} ${key}`), output === value || output === String(value)];
+    const { key, value } = read.written;
+    const { reader, output, callNs } = read;
+    const miss = this.#misses.get(`${reader} ${key}`);
+    const isRight = output === value || output === String(value);
     if (isRight) this.shown.add(key);
     if (miss ?? !isRight) this.#misses.set(`${reader} ${key}`, { ...(miss ?? read), lastNs: isRight ? null : callNs });
     return isRight;

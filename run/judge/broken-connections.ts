@@ -61,10 +61,8 @@ export function suspectOf(violation: Violation, broken: readonly Suspect[], hist
   const named = new Set([...operations, ...related, ...writes]);
   if (named.size === 0) return undefined;
   const calls = [...named].map((index) => history.callNs(index));
-  const [firstNs, lastNs] = [
-    calls.reduce((a, b) => Math.min(a, b)),
-    calls.reduce((a, b) => Math.max(a, b), timeNs ?? 0),
-  ];
+  const firstNs = calls.reduce((a, b) => Math.min(a, b));
+  const lastNs = calls.reduce((a, b) => Math.max(a, b), timeNs ?? 0);
   // A fault of the nodes explains what follows it better, unless a write of the violation was repeated.
   const ofNodes = faultSpans(history.others).filter(({ kind }) => !isConnectionFault(kind));
   const isOvertaken = ({ callNs }: Operation): boolean =>

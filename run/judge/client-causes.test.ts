@@ -91,17 +91,15 @@ test("a connection that is closed after the last answer of its operation is no c
 });
 
 test("a break long before a violation, before a kill, or in a read that has no part in it, is no cause", () => {
-  const [early, stale] = [
-    [
-      ["put", 5, 0, 1],
-      ["get", 5, 9_990, 9_991],
-      ["put", 6, 9_992, 9_993],
-    ],
-    [
-      ["put", 7, 10_000, 10_001],
-      ["put", 8, 10_002, 10_003],
-      ["get", 7, 10_004, 10_005],
-    ],
+  const early = [
+    ["put", 5, 0, 1],
+    ["get", 5, 9_990, 9_991],
+    ["put", 6, 9_992, 9_993],
+  ] as const;
+  const stale = [
+    ["put", 7, 10_000, 10_001],
+    ["put", 8, 10_002, 10_003],
+    ["get", 7, 10_004, 10_005],
   ] as const;
   expect(messageOf([...early, ...stale], withClientCauses, [breakAt(0), breakAt(1)])).not.toContain(
     "broken connection",

@@ -16,7 +16,8 @@ function roleOf(spec: JsonValue): string {
 /** Finds the pairs in which a confirmed fault was requested during an open operation. */
 export function coverageOf(history: History, functions: readonly string[]): Coverage {
   const events = history.others;
-  const [seen, possible] = [new Set<string>(), new Set<string>()];
+  const seen = new Set<string>();
+  const possible = new Set<string>();
   const confirmed = new Set(
     events.flatMap((event) => (event.type === "fault" && event.stage === "confirmed-on" ? [event.fault] : [])),
   );

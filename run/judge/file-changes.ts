@@ -27,7 +27,8 @@ const below = (value: JsonValue, ...names: readonly string[]): JsonValue =>
 function changesOf({ evidence, targets }: FaultEvent) {
   return targets.flatMap((node) =>
     [below(evidence, "interceptors", node, "files"), below(evidence, "files", node)].flatMap(listOf).flatMap((one) => {
-      const [file, what] = [below(one, "file"), below(one, "what")];
+      const file = below(one, "file");
+      const what = below(one, "what");
       if (typeof file !== "string" || typeof what !== "string") return [];
       const bytes = what === "name-undone" ? 0 : (numberIn(one, "bytes") ?? 0);
       const place = bytes === 0 ? file : `${plural(bytes, "byte")} at byte ${numberIn(one, "offset")} of ${file}`;

@@ -128,7 +128,8 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
   const known = environment instanceof DamagedFile ? null : environment;
   const zeroMs = known?.clock_zero_unix_ms ?? null;
   const cause = verdict.violations.find(({ timeNs }) => timeNs !== null);
-  const [causeNs, isOneLife] = [cause?.timeNs ?? null, cause?.class === "crash"];
+  const causeNs = cause?.timeNs ?? null;
+  const isOneLife = cause?.class === "crash";
   // Minos itself writes the logs of simulated nodes, so they add nothing.
   const logs =
     known?.virtual_time === true

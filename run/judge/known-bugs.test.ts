@@ -46,7 +46,8 @@ describe("a crash", () => {
 
   test("is not known by the line of another node, or of another life", () => {
     const both = [violation("crash", 29.5), crash];
-    const [first, second] = [exit("n1", 29.5, said), exit("n1", 30, "another error")];
+    const first = exit("n1", 29.5, said);
+    const second = exit("n1", 30, "another error");
     expect(accepted({}, both, [first, exit("n2", 30, "another error")], [29.4])).toEqual([true, false]);
     expect(accepted({}, both, [first, event("n1", "started", 29.6), second], [29.4])).toEqual([true, false]);
     expect(accepted({}, [crash], [exit("n1", 30, said), exit("n2", 30, "another error")])).toEqual([false]);
@@ -58,10 +59,8 @@ describe("a crash", () => {
   });
 
   test("explains an unavailable system only while it keeps every node down", () => {
-    const [both, down] = [
-      [crash, violation("unavailable", 45)],
-      [event("n1", "started", 0), exit("n1", 30, said)],
-    ];
+    const both = [crash, violation("unavailable", 45)];
+    const down = [event("n1", "started", 0), exit("n1", 30, said)];
     expect(accepted({}, both, down, [29.9])).toEqual([true, true]);
     for (const running of [event("n2", "started", 31), event("n1", "started", 31)])
       expect(accepted({}, both, [...down, running], [29.9])).toEqual([true, false]);

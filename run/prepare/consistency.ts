@@ -16,7 +16,8 @@ export function convergenceOf({ system: { defaults }, consistency, convergence }
 
 /** The plan's model. Throws UsageError if it is unknown, or if the workload would require something else. */
 export function consistencyOf(workload: Workload, system: System, asked?: string): Pick<Plan, "consistency"> {
-  const [{ name, checker, functions }, { defaults = {} }] = [workload, system];
+  const { name, checker, functions } = workload;
+  const { defaults = {} } = system;
   if ("isolation" in defaults) throw new UsageError("system.defaults.isolation: unknown field", 'write "consistency"');
   if (checker.level !== undefined && (asked ?? checker.level) !== checker.level)
     throw new UsageError(`--consistency: the checker of the workload ${name} requires ${checker.level}`);

@@ -19,8 +19,10 @@ interface Room {
 /** The same load, which starts at most `operations` until the time limit. */
 export function withinRoom(load: Generator, room: Room): Generator {
   const { timeLimitMs, operations = maxPlannedOperations } = room;
-  const [atOnce, gapMs] = [(1 - reserve) * operations, timeLimitMs / (reserve * operations)];
-  let [started, isSlowed] = [0, false];
+  const atOnce = (1 - reserve) * operations;
+  const gapMs = timeLimitMs / (reserve * operations);
+  let started = 0;
+  let isSlowed = false;
   return {
     next(context) {
       const untilMs = (started + 1 - atOnce) * gapMs;

@@ -9,7 +9,8 @@ import { parseYaml, readText } from "../user-files.js";
 import type { PreparedTest } from "./test.js";
 
 const matching = (form: RegExp, message: string) => v.pipe(v.string(message), v.regex(form, message));
-const [text, notList] = [matching(/^.+$/, "expected one line of text"), "expected a list, as in [a, b]"];
+const text = matching(/^.+$/, "expected one line of text");
+const notList = "expected a list, as in [a, b]";
 const fields = {
   title: text,
   link: matching(/^https?:\/\/\S+$/, "expected the address of its report"),

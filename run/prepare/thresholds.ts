@@ -13,7 +13,8 @@ export function thresholdsOf(
   const ofWorkload = workload !== undefined && hasWatchers(workload) ? system.watchThresholds : {};
   // Only `launch` applies them, and a simulation launches nothing.
   const declared = on.isVirtual === true ? {} : { ...system.thresholds, ...ofWorkload };
-  const [names, stated] = [Object.keys(declared), thresholdsIn(test.thresholds)];
+  const names = Object.keys(declared);
+  const stated = thresholdsIn(test.thresholds);
   const unknown = Object.keys(stated).find((name) => !names.includes(name));
   if (unknown !== undefined)
     throw names.length === 0

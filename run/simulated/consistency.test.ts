@@ -88,7 +88,8 @@ test("a weaker model gets a workload without cas, and refuses those that need mo
 });
 
 test("the former field is refused, except in a stored plan", async () => {
-  const [system, former] = [await store(), { isolation: "causal" }];
+  const system = await store();
+  const former = { isolation: "causal" };
   const naming = { hint: expect.stringContaining("consistency") as string };
   await expect(prepare({ system, ...common, ...former })).rejects.toMatchObject(naming);
   await expect(prepare({ ...common, system: { ...system, defaults: former as object } })).rejects.toMatchObject(naming);

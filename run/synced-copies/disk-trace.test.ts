@@ -18,7 +18,8 @@ function traceOf(...calls: readonly string[]): DiskTrace {
 
 const write = (file = "3</data/log>"): string => `write(${file}, "${tag}", 10) = 10`;
 const sync = "fdatasync(3</data/log>) = 0";
-const [begin, end] = ["8 fsync(3</data/log> <unfinished ...>", "8 <... fsync resumed>)    = 0"];
+const begin = "8 fsync(3</data/log> <unfinished ...>";
+const end = "8 <... fsync resumed>)    = 0";
 const halves = '[{iov_base="mQz00", iov_len=5}, {iov_base="0000X", iov_len=5}], 2';
 
 test.each<[string, number, string[]]>([
@@ -51,7 +52,8 @@ test.each<[string, string[]]>([
 const copiesIn = (...disks: DiskTrace[]) => countCopies([{ tag, calledMs: 0, answeredMs: 2900 }], disks, 100);
 
 test("a node counts only if its sync ends before the answer", () => {
-  const [early, late] = [traceOf(write(), sync), traceOf(sync, write(), sync)];
+  const early = traceOf(write(), sync);
+  const late = traceOf(sync, write(), sync);
   expect(copiesIn(early, late, early).counted).toEqual([{ copies: 2, writes: 1 }]);
 });
 

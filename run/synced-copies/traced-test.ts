@@ -63,7 +63,8 @@ function tagged(system: System, tags: () => Tags): System {
 
 /** Traces the nodes from the end of the boot until the teardown. */
 function traced(cluster: Cluster, directory: string, newTags: () => Tags): Cluster {
-  const [boot, teardown] = [cluster.boot.bind(cluster), cluster.teardown.bind(cluster)];
+  const boot = cluster.boot.bind(cluster);
+  const teardown = cluster.teardown.bind(cluster);
   const ends: EndTrace[] = [];
   let begun: { readonly tags: Tags; readonly aheadMs: number } | null = null;
   let result = notCounted("the nodes were not traced");
@@ -106,9 +107,12 @@ function withUnknownReason(result: Result, foreign: string | null): Result {
  * milliseconds, so this narrows the difference down until it has seen a tick from both sides.
  */
 function wallClockAheadMs(): number {
-  let [minMs, maxMs] = [-Infinity, Infinity];
+  let minMs = -Infinity;
+  let maxMs = Infinity;
   for (let polls = 0; polls < 1e6 && maxMs - minMs > clockToleranceMs / 10; polls++) {
-    const [beforeMs, wallMs, afterMs] = [steadyUnixMs(), Date.now(), steadyUnixMs()];
+    const beforeMs = steadyUnixMs();
+    const wallMs = Date.now();
+    const afterMs = steadyUnixMs();
     [minMs, maxMs] = [Math.max(minMs, wallMs - afterMs), Math.min(maxMs, wallMs + 1 - beforeMs)];
   }
   return maxMs;

@@ -26,7 +26,8 @@ export function warningOfStep(
       `${name} ${to} is older than ${from}, and Minos makes no downgrade of it`,
       "choose the first version with --system-version",
     );
-  const [left, reached] = [lineOf(from), lineOf(to)];
+  const left = lineOf(from);
+  const reached = lineOf(to);
   if (left === reached) return undefined;
   const { lines = [], minVersionBefore = {}, source } = path ?? {};
   const skipped = lines.filter((line) => isOlder(left, line) && isOlder(line, reached));

@@ -8,7 +8,8 @@ const backOff = { duration: 200, next: () => backOff };
 
 export const etcd3Directories = ({ kv }: Etcd3, options: IOptions): Directories => ({
   async change(directory, { name, value }, timeoutMs) {
-    const [key, limit] = [Buffer.from(prefixOf(directory) + name), { deadline: Date.now() + timeoutMs + 100 }];
+    const key = Buffer.from(prefixOf(directory) + name);
+    const limit = { deadline: Date.now() + timeoutMs + 100 };
     if (value !== undefined)
       return Number((await kv.put({ key, value: Buffer.from(JSON.stringify(value)) }, limit)).header.revision);
     const { deleted, header } = await kv.deleteRange({ key }, limit);

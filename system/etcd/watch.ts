@@ -67,7 +67,8 @@ function eventIn(message: Message, prefix: string): WatchEvent {
   const entry = message.message(event.pair);
   if (entry === null) throw new Error("etcd's event has no key");
   const text = message.integer(event.isDelete) === 1 ? null : entry.text(pair.value);
-  const [revision, old] = [entry.integer(pair.revision), message.message(event.previous)];
+  const revision = entry.integer(pair.revision);
+  const old = message.message(event.previous);
   // After a compaction, the previous value may be gone.
   const before = {
     created: entry.integer(pair.creation) === revision,

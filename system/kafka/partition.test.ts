@@ -33,7 +33,8 @@ async function batchOf(value: string): Promise<Buffer> {
 /** Polls a broker that answers with these bytes as its records. */
 function polled(...batches: readonly Buffer[]) {
   const integers = (...all: number[]) => all.reduce((encoder, one) => encoder.writeInt32(one), new Encoder()).buffer;
-  const [name, records] = [Buffer.from([0, topic.length, ...Buffer.from(topic)]), Buffer.concat(batches)];
+  const name = Buffer.from([0, topic.length, ...Buffer.from(topic)]);
+  const records = Buffer.concat(batches);
   const body = Buffer.concat([
     integers(0, 1),
     name,

@@ -60,7 +60,8 @@ export async function recordsOf(query: Query, key: string, from: number, end: nu
 
 /** The records that this broker knows to be committed. A follower serves them from version 11 of the fetch on. */
 export async function digestOf(query: Query): Promise<Digest> {
-  const [data, maxBytes]: [Record<string, string>, number] = [{}, 64 * fetchBytes];
+  const data: Record<string, string> = {};
+  const maxBytes: number = 64 * fetchBytes;
   for (let position = 0; ;) {
     const topics = listed({ fetchOffset: String(position), maxBytes });
     const request = exchangeOf("Fetch", { topics, maxWaitTime: 0, minBytes: 0, maxBytes }, 11);
@@ -89,7 +90,8 @@ export async function electFirst(query: Query, replicas: readonly number[]): Pro
   const topics = [{ topic, partitionAssignment: [{ partition: 0, replicas }] }];
   await query(exchangeOf("AlterPartitionReassignments", { topics }));
   // kafkajs has no codec for ElectLeaders.
-  const [allTopics, timeoutMs] = [-1, 5_000];
+  const allTopics = -1;
+  const timeoutMs = 5_000;
   const encode = async () => new Encoder().writeInt32(allTopics).writeInt32(timeoutMs);
   await query({ request: { apiKey: 43, apiVersion: 0, encode }, response: { decode: async () => null } });
 }

@@ -3,7 +3,8 @@ import { ObjectId, type Collection } from "mongodb";
 import { storedValue, type ClientInvocation, type JsonValue } from "../../cluster/index.js";
 import type { MongoDbSettings } from "./index.js";
 
-export const [database, collection] = ["minos", "documents"];
+export const database = "minos";
+export const collection = "documents";
 export const readingFunctions = ["get", "set-get", "counter-get"];
 export const functions = [...readingFunctions, "put", "cas", "set-add", "counter-add", "generate"];
 
@@ -26,7 +27,8 @@ export async function perform(
   { function: name, key, input, timeoutMs }: ClientInvocation,
   readConcern: MongoDbSettings["reads"],
 ): Promise<JsonValue> {
-  const [own, stamp] = [{ _id: JSON.stringify(key) }, new ObjectId()];
+  const own = { _id: JSON.stringify(key) };
+  const stamp = new ObjectId();
   const read = () => documents.findOne(own, { readConcern, maxTimeMS: Math.ceil(timeoutMs) });
   switch (name) {
     case "get":
@@ -36,7 +38,8 @@ export async function perform(
       return null;
     case "cas": {
       const swap = input as { readonly expected: JsonValue; readonly new: JsonValue };
-      const [expected, wanted] = [JSON.stringify(swap.expected), JSON.stringify(swap.new)];
+      const expected = JSON.stringify(swap.expected);
+      const wanted = JSON.stringify(swap.new);
       // The update compares, and not its filter. So a mismatch is a write too.
       const value = { $cond: [{ $eq: ["$value", expected] }, wanted, "$value"] };
       const old = (await documents.findOneAndUpdate(own, [{ $set: { stamp, value } }], { upsert: true }))?.value;

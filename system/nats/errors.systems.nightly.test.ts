@@ -29,7 +29,8 @@ const writes: Writes = {
  * The client's next request then finds no leader, and times out.
  */
 async function passRefusal(cluster: ErrorScene["cluster"], old: NodeName, follower: NodeName): Promise<void> {
-  const [links, back] = [partOf(cluster, "links"), [{ from: old, to: follower }]];
+  const links = partOf(cluster, "links");
+  const back = [{ from: old, to: follower }];
   await elapse(1.7 * underWayMs);
   await links.cut([{ from: follower, to: old }], "stall");
   await links.heal(back);

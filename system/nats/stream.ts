@@ -11,7 +11,8 @@ const batch = 64;
 /** Minos supports batches from this release on. It polls an older server message by message. */
 const batchesSince = "2.15";
 const maxRequests = 16;
-const [notFound, endOfBatch] = [404, 204];
+const notFound = 404;
+const endOfBatch = 204;
 
 export interface Stream {
   readonly name: string;

@@ -21,7 +21,8 @@ export function bucketDirectories(connection: NatsConnection, client: JetStreamC
       return (await client.publish(prefixOf(key) + name, body, { headers: marks })).seq;
     },
     async watch(key, from, sink) {
-      const [prefix, inbox] = [prefixOf(key), createInbox()];
+      const prefix = prefixOf(key);
+      const inbox = createInbox();
       const receive = receiver(prefix, from, sink);
       const silence = setTimeout(() => sink.end(new Error("the consumer is silent")), silenceMs).unref();
       const subscription = connection.subscribe(inbox, {
@@ -53,7 +54,8 @@ export function bucketDirectories(connection: NatsConnection, client: JetStreamC
 
 /** NATS may lose a message on its way, and promises only that the consumer's own numbers show this. */
 export function receiver(prefix: string, from: number, sink: Pick<EventSink, "event" | "end">) {
-  let [received, hasBegun] = [0, false];
+  let received = 0;
+  let hasBegun = false;
   return (message: Pick<Msg, "headers" | "reply" | "subject" | "string">): void => {
     const lose = (): void => sink.end(new Error("a message of the consumer was lost or repeated"));
     if ((message.headers?.code ?? 0) !== 0)

@@ -35,7 +35,8 @@ test("a transaction sees its own writes, and a repeated one gets its first answe
 });
 
 test("the hashes of the log and of the state cover the elements", () => {
-  const [one, other] = [command(1, ["append", "x", 1]), command(1, ["append", "x", 2])];
+  const one = command(1, ["append", "x", 1]);
+  const other = command(1, ["append", "x", 2]);
   expect(replicaAfter(one).stateHash).not.toBe(replicaAfter(other).stateHash);
   expect(new Hasher().command(one).digest()).not.toEqual(new Hasher().command(other).digest());
 });

@@ -11,7 +11,8 @@ async function writeAtDeafFollower({ cluster, leader, followers: [deaf], write }
   await write(deaf, timeoutMs);
 }
 
-const [old, refused] = [Buffer.from("old"), Buffer.from("refused")];
+const old = Buffer.from("old");
+const refused = Buffer.from("refused");
 
 /** The server refuses the request, "/present" keeps its value, and "/absent" stays absent. */
 const changesNothing = (request: (session: Session) => Promise<boolean>): Provocation => ({

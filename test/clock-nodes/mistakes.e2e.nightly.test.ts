@@ -8,7 +8,8 @@ import { lenientFloors, lenientPlan, minos, temporaryFolder } from "../testing/m
 const floors = { ...lenientFloors, operations_per_node: 0 };
 
 async function run(settings: string, timeLimit: string) {
-  const [program, env] = [join(temporaryFolder(), "store"), { ...process.env, CGO_ENABLED: "0" }];
+  const program = join(temporaryFolder(), "store");
+  const env = { ...process.env, CGO_ENABLED: "0" };
   execFileSync("go", ["build", "-o", program, join(import.meta.dirname, "store.go")], { env });
   const system = ["--system", join(import.meta.dirname, "system.mjs"), "--set", settings];
   const args = [

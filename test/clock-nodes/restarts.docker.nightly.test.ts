@@ -9,12 +9,14 @@ import { fieldOf } from "../../history/index.js";
 import { temporaryFolder } from "../testing/minos.js";
 import { tinySystem } from "../tiny-system/description.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 const dayMs = 86_400_000;
 
 async function bootLocal({ prepare }: { readonly prepare: readonly CapabilityName[] }) {
   const size = { nodes: nodeNames(2), replication: 2 };
-  const [runId, directory] = [`clock-${process.pid}-${Date.now()}`, temporaryFolder()];
+  const runId = `clock-${process.pid}-${Date.now()}`;
+  const directory = temporaryFolder();
   const cluster = createLocalCluster({ system: tinySystem(), ...size, runId, directory, prepare });
   onTestFinished(async () => expect((await cluster.teardown()).leftBehind).toEqual([]));
   await cluster.boot(AbortSignal.timeout(30_000));

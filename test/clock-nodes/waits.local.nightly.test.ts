@@ -48,7 +48,8 @@ const isAbout = (ms: number, wantedMs: number): boolean => ms > 0.75 * wantedMs 
 test.for(Object.entries(runtimes))(
   "each wait of %s has its length, an hour off and at other rates",
   async ([, row]) => {
-    const [waits, command] = [row[0], row[1]()];
+    const waits = row[0];
+    const command = row[1]();
     const seeAll = troubles.map(async (trouble) => {
       const { start, interceptor } = await withClock(trouble);
       const { firstLine, ended } = start(command);

@@ -29,7 +29,8 @@ test.each(allModels)("%s gives a packed history the verdict of its events, and m
       const verdict = judge({ mode: "history", events, checker, initial: null, corruptions: { count: 0 } });
       return JSON.stringify([verdict.summary, verdict.violations.map(({ sentence }) => sentence), verdict.unknown]);
     };
-    const [expected, packed] = [judged(given), given.mapped((event) => event)];
+    const expected = judged(given);
+    const packed = given.mapped((event) => event);
     const lists = [vi.spyOn(packed, "operationList"), vi.spyOn(packed, "eventList")];
     expect(judged(packed)).toBe(expected);
     for (const list of lists) expect(list).not.toHaveBeenCalled();

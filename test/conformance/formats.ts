@@ -28,7 +28,8 @@ interface Line {
 }
 
 function linesOf(steps: readonly Step[]): readonly Line[] {
-  let [time, restarts] = [0, 0];
+  let time = 0;
+  let restarts = 0;
   const processes = new Map<number, number>();
   const late: Omit<Line, "time">[] = [];
   const lines = steps.flatMap((step): Line[] => {

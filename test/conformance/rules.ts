@@ -52,7 +52,8 @@ const writesRule: Rule = {
       subject.expect(`${name} and --initial`, shown, notValid, ["edn"], { initial });
     }
     subject.expect("reads that show failed writes", changed(valid, "write", { outcome: "fail" }), notValid);
-    const [unread, open] = [without(valid, "final"), changed(emptied(valid), "write", { outcome: "info" })];
+    const unread = without(valid, "final");
+    const open = changed(emptied(valid), "write", { outcome: "info" });
     if (unread.length < valid.length)
       subject.expect("acknowledged writes only on a key without reads", onTwoKeys(unread, open), notValid, ["jsonl"]);
     const seen = changed(valid, "write", { outcome: "info" });
@@ -93,7 +94,8 @@ const lossRule: Rule = {
   claim: "calls nothing lost unless a read could have found it",
   apply(subject) {
     const { valid, faulty, converges } = subject.sample;
-    const [reads, before] = [having(faulty, "final"), without(faulty, "final")];
+    const reads = having(faulty, "final");
+    const before = without(faulty, "final");
     const [first] = reads;
     if (first === undefined) {
       if (/\blost\b/.test(subject.check("jsonl", faulty).text)) subject.failures.push("a loss needs a final read");
@@ -161,7 +163,8 @@ const formatsRule: Rule = {
       histories.some(([, steps]) => subject.check(format, steps).verdict === "unknown"),
     );
     if (converges) {
-      const [stale, right] = [having(faulty, "final"), changed(having(valid, "final"), "final", { process: 2 })];
+      const stale = having(faulty, "final");
+      const right = changed(having(valid, "final"), "final", { process: 2 });
       const behind = [...without(valid, "final"), ...stale, ...right];
       histories.push(
         ["one reader that stays behind", behind, subject.check("jsonl", behind).verdict],

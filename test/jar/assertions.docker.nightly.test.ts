@@ -9,7 +9,9 @@ import { lenientFloors, minos, temporaryFolder } from "../testing/minos.js";
 import { jarClient, jarFile, jarModule, jarProgram } from "./jar.js";
 
 /** The old one empties the file at each start. The new one appends, and fails an assertion about cgo by itself. */
-const [oldGo, newGo, python] = ["v0.7.2", "v0.9.0", "antithesis==0.4.0"];
+const oldGo = "v0.7.2";
+const newGo = "v0.9.0";
+const python = "antithesis==0.4.0";
 const programs = mkdtempSync(join(tmpdir(), "minos-assertions-"));
 
 function buildInGo(version: string): void {
@@ -91,7 +93,8 @@ test("a confined node is valid if it fails an assertion only after an injected e
 });
 
 test("compose keeps a failure that the engine's restart erases, from any user on a read-only root", async () => {
-  const [cwd, image] = [temporaryFolder(), "minos.local/jar-assertions"];
+  const cwd = temporaryFolder();
+  const image = "minos.local/jar-assertions";
   mkdirSync(join(cwd, "data"));
   chmodSync(join(cwd, "data"), 0o777);
   copyFileSync(join(programs, oldGo, "exits"), join(cwd, "exits"));

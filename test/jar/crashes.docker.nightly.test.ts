@@ -105,7 +105,8 @@ test("a node that runs but does not serve after its restart is named", async () 
 test.skipIf(process.getuid?.() !== 0).each(["space", "inodes"])(
   "a data disk without %s for a moment makes the run unknown",
   async (lack) => {
-    const [cwd, disk] = [temporaryFolder(), temporaryFolder()];
+    const cwd = temporaryFolder();
+    const disk = temporaryFolder();
     execFileSync("mount", ["-t", "tmpfs", "-o", "size=8m,nr_inodes=64", "tmpfs", disk]);
     onTestFinished(() => void execFileSync("umount", ["--lazy", disk]));
     // A bind mount would get a copy on another disk.

@@ -26,7 +26,8 @@ x-minos: { claims_durability: true, election_timeout: 300ms, recovery_bound: 5s,
 };
 
 test("the commands in the Markdown repeat a lost write from the archive, which holds no secret", async () => {
-  const [cwd, empty] = [temporaryFolder(), temporaryFolder()];
+  const cwd = temporaryFolder();
+  const empty = temporaryFolder();
   mkdirSync(join(cwd, "conf"));
   for (const [name, text] of Object.entries(project)) writeFileSync(join(cwd, name), text);
   copyFileSync(jarFile("compose/client.py"), join(cwd, "client.py"));

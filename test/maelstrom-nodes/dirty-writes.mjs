@@ -12,7 +12,8 @@ function write(key, value) {
 serve({
   copy: ({ key, value }) => void values.set(key, value),
   async txn({ txn }) {
-    const [own, steps] = [new Map(), []];
+    const own = new Map();
+    const steps = [];
     for (const [action, key, value] of txn) {
       await sleep(1 + 3 * Math.random());
       if (action === "w") {

@@ -3,7 +3,8 @@
 import { ask, self, send, serve } from "../../examples/maelstrom/mistakes/runtime.mjs";
 
 const owner = "n0";
-const [logs, committed] = [{}, {}];
+const logs = {};
+const committed = {};
 const logOf = (key) => (logs[key] ??= []);
 
 function pairsFrom([key, first]) {

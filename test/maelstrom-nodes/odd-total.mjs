@@ -1,7 +1,8 @@
 // g-counter on one node. Mistake: it answers one addition of 4 with "crash", and counts half of it.
 import { serve } from "../../examples/maelstrom/mistakes/runtime.mjs";
 
-let [total, hasCrashed] = [0, false];
+let total = 0;
+let hasCrashed = false;
 
 serve({
   add({ delta }) {

@@ -2,7 +2,8 @@
 import { ask, self, serve } from "../../examples/maelstrom/mistakes/runtime.mjs";
 
 const counts = {};
-let [own, written] = [0, Promise.resolve()];
+let own = 0;
+let written = Promise.resolve();
 
 async function refresh(key) {
   const { value = 0 } = await ask("seq-kv", { type: "read", key });

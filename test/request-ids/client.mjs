@@ -2,15 +2,15 @@
 import { createInterface } from "node:readline";
 import { open } from "./library.mjs";
 
-let [address, connection, timeoutMs] = [null, null, 0];
+let address = null;
+let connection = null;
+let timeoutMs = 0;
 
 async function perform({ f, key, input, node, nodes, ports, timeout_ms }) {
   if (f === "describe") return { functions: ["counter-add", "counter-get"], workload: "counter" };
   if (f === "open") {
-    [address, timeoutMs] = [
-      { host: process.env.HOST ?? nodes[node], port: Number(process.env.PORT ?? ports[node]) },
-      timeout_ms,
-    ];
+    address = { host: process.env.HOST ?? nodes[node], port: Number(process.env.PORT ?? ports[node]) };
+    timeoutMs = timeout_ms;
     connection = await open(address);
     return null;
   }

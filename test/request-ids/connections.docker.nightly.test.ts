@@ -8,7 +8,8 @@ import { minos, temporaryFolder } from "../testing/minos.js";
 const folder = resolve("test/request-ids");
 
 async function run(memory: string, { inContainer = false, host = "" }) {
-  const [cwd, image] = [temporaryFolder(), await nodeImage()];
+  const cwd = temporaryFolder();
+  const image = await nodeImage();
   const both = { image, init: true, volumes: [`${folder}:/app:ro`] };
   const services = {
     db: { ...both, command: ["node", "/app/server.mjs", memory, "0.0.0.0", "7001"] },

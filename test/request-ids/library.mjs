@@ -6,7 +6,10 @@ import { createInterface } from "node:readline";
 
 export async function open({ host, port }) {
   const client = randomUUID();
-  let [number, socket, lines, isClosed] = [0, null, null, false];
+  let number = 0;
+  let socket = null;
+  let lines = null;
+  let isClosed = false;
   async function dial() {
     if (isClosed) throw new Error("closed");
     socket = connect({ host, port, noDelay: true }).on("error", () => undefined);

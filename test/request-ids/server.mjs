@@ -6,7 +6,8 @@ import { createServer } from "node:net";
 import { createInterface } from "node:readline";
 
 const [memory, host, ...ports] = process.argv.slice(2);
-const [totals, ids] = [new Map(), new Map()];
+const totals = new Map();
+const ids = new Map();
 
 function answer(line) {
   const [name, key, amount, client, number] = line.split(" ");

@@ -32,7 +32,8 @@ export function runAction(inputs: Readonly<Record<string, string>>, cwd: string)
     const value = input === undefined ? null : (inputs[input] ?? action.inputs[input]?.default);
     environment[name] = value ?? "";
   }
-  const [output, summary] = [join(cwd, "output.txt"), join(cwd, "summary.md")];
+  const output = join(cwd, "output.txt");
+  const summary = join(cwd, "summary.md");
   const { CI: _ci, ...inherited } = process.env;
   const github = { GITHUB_ACTIONS: "true", GITHUB_OUTPUT: output, GITHUB_STEP_SUMMARY: summary };
   const ended = spawnSync("bash", ["--noprofile", "--norc", "-eo", "pipefail", "-c", step?.run ?? "exit 99"], {

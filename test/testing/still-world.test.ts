@@ -7,7 +7,9 @@ import { inVirtualTime } from "./clock.js";
 
 test("no clock moves and no timer fires while real time passes", async () => {
   const readClocks = () => [Date.now(), performance.now(), process.hrtime.bigint()];
-  const [before, fired, signal] = [readClocks(), vi.fn<() => void>(), AbortSignal.timeout(1)];
+  const before = readClocks();
+  const fired = vi.fn<() => void>();
+  const signal = AbortSignal.timeout(1);
   setTimeout(fired, 1);
   void delay(1).then(fired);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);

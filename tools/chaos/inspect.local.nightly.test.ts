@@ -7,7 +7,8 @@ import { brokenLists, brokenPages, historiesIn, leftovers, unjudged } from "./in
 import { killAllIn, start } from "./processes.js";
 
 test("a process, a temporary file, a record and a draft are leftovers of their own case only", async () => {
-  const [folder, other] = [temporaryFolder(), temporaryFolder()];
+  const folder = temporaryFolder();
+  const other = temporaryFolder();
   mkdirSync(join(other, "tmp/minos-0/runs"), { recursive: true });
   const files = ["tmp/build", "tmp/minos-0/runs/a.json", "store/a/owner.json", "store/a/verdict.json.7.tmp"];
   for (const file of [...files, "store/a/plan.json"]) {

@@ -23,10 +23,8 @@ export async function limitsOf(entry: CatalogueEntry, on: Backend): Promise<Sche
 }
 
 async function supportOf(entry: CatalogueEntry): Promise<FaultSupport> {
-  const [local, docker] = [
-    await limitsOf(entry, equippedBackends.local),
-    await limitsOf(entry, equippedBackends.docker),
-  ];
+  const local = await limitsOf(entry, equippedBackends.local);
+  const docker = await limitsOf(entry, equippedBackends.docker);
   const rows = [...local.kinds.keys()].map(
     (kind) => [kind, { local: whyUnable(kind, local), docker: whyUnable(kind, docker) }] as const,
   );

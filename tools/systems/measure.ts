@@ -41,7 +41,8 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
   if (installed.length === 0) console.error(`left out: ${entry.name} is not installed`);
   const { experiments, upgrades = [], durability, syncedCopies = durability } = experimentsOf(entry);
   const [strongest] = experiments;
-  const [safest, lossy] = [durability.slice(0, 1), durability.slice(1)];
+  const safest = durability.slice(0, 1);
+  const lossy = durability.slice(1);
   // The preset `all` needs three nodes, and takes all of them down.
   const { needsSurvivor = false, defaults } = await describedWithDefaults(entry);
   const takesAll = !needsSurvivor && defaults?.nodes !== 1;

@@ -25,7 +25,9 @@ const subjectCells = ({ system, version, settings, claim }: Subject): readonly s
 /** What the runs of one row found. Unknown runs prove nothing, so their time does not count. */
 export function findingCells(runs: readonly RunFigures[]): readonly string[] {
   const those = (validity: RunFigures["valid"]) => runs.filter(({ valid }) => valid === validity);
-  const [clean, broken, unknown] = [those(true), those(false), those("unknown")];
+  const clean = those(true);
+  const broken = those(false);
+  const unknown = those("unknown");
   const classes = broken.flatMap(({ found }) => found);
   const found = distinct(
     classes.map((one) => (one.source === null ? `**${one.class}**` : `[${one.class}](${one.source})`)),
@@ -79,7 +81,8 @@ export function resultsPage(): string {
   const unknown = results.flatMap((one) =>
     one.run?.valid === "unknown" ? [[commandOf(one), String(one.seed), one.run.sentence ?? ""]] : [],
   );
-  const [dates, machines] = [results.map(({ date }) => date).toSorted(), results.map(({ machine }) => machine)];
+  const dates = results.map(({ date }) => date).toSorted();
+  const machines = results.map(({ machine }) => machine);
   return filled("bench/SYSTEMS.md", {
     measured: `Measured on ${distinct(dates)} (${distinct(machines)}).`,
     runs: runsTable(of("runs")),

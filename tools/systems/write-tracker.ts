@@ -96,7 +96,8 @@ export class WriteTracker {
 
   /** Whether the node has each write. Those without an answer are absent. */
   async #read(node: NodeName, ids: readonly number[]): Promise<ReadonlyMap<number, boolean>> {
-    const [open, has] = [[...ids], new Map<number, boolean>()];
+    const open = [...ids];
+    const has = new Map<number, boolean>();
     let answeredMs = performance.now();
     const read = async (ask: Ask): Promise<void> => {
       for (let id = open.pop(); id !== undefined && this.#isPatient(answeredMs); id = open.pop()) {

@@ -12,7 +12,8 @@ const firstLine = (errors: readonly { readonly message: string }[] = []): string
   errors[0]?.message.split("\n")[0] ?? "";
 
 function tallyOf([modules, unhandled]: RunEnd): Tally {
-  const [failed, skipped]: [string[], string[]] = [unhandled.map((error) => `unhandled: ${firstLine([error])}`), []];
+  const failed: string[] = unhandled.map((error) => `unhandled: ${firstLine([error])}`);
+  const skipped: string[] = [];
   let passed = 0;
   for (const module of modules) {
     const file = module.relativeModuleId;

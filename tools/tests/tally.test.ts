@@ -20,7 +20,8 @@ in all         101 s
 });
 
 test("a run is green only if a test passed and none failed", () => {
-  const [good, bad] = [tallyOfCheck("a", true), tallyOfCheck("b", false)];
+  const good = tallyOfCheck("a", true);
+  const bad = tallyOfCheck("b", false);
   const onlySkips = { passed: 0, failed: [], skipped: ["c"] };
   expect([[good], [good, onlySkips], [good, bad], [onlySkips], []].map((some) => isGreen(sumOf(some)))).toEqual([
     true,

@@ -43,7 +43,8 @@ async function rowOf(folder: string): Promise<readonly string[]> {
   const runs = runsBelow(folder).filter((run) => existsSync(run.verdictFile) && existsSync(run.historyFile));
   const beganMs = Math.min(...runs.map(({ path }) => timeOfStamp(basename(path)) ?? Infinity));
   const minutes = (Math.max(...runs.map(({ verdictFile }) => statSync(verdictFile).mtimeMs)) - beganMs) / 60_000;
-  let [elections, catchUps] = [0, 0];
+  let elections = 0;
+  let catchUps = 0;
   for (const run of runs) {
     elections += await countIn(run, lines.elections);
     catchUps += await countIn(run, lines.catchUps);

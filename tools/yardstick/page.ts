@@ -57,7 +57,8 @@ export function readmeWithFinds(results = readResults(), hunts = readHunts()): s
       return [`${row.system} ${row.version}`, bug, first, later.join(", then ") || "–"];
     });
   const found = bugs.filter(({ row, runs }) => runs.some((one) => isFind(row, one))).length;
-  const [ever, lately] = [huntedBugs(hunts), huntedBugs(hunts.filter(({ date }) => date >= since))];
+  const ever = huntedBugs(hunts);
+  const lately = huntedBugs(hunts.filter(({ date }) => date >= since));
   const sentences = [
     "[The yardstick](docs/yardstick.md) tries published bugs in unmodified releases.",
     `We designed faults for ${bugs.length} of them. In the last measurement (${since}), \`minos run\` found ${found}, with a second run after a miss.`,

@@ -120,7 +120,8 @@ export function outcomeOf({ bug, table, goesOn }: Row, path: string): Outcome {
   const { valid, violations, unknown, counts, checkers } = verdict;
   const events = readJsonLines(directory.faultsFile) as readonly FaultEvent[];
   // The first violation of a run that goes on may be another bug's, so only its end bounds the time.
-  const [spans, endNs] = [faultSpans(events), events.at(-1)?.time ?? 0];
+  const spans = faultSpans(events);
+  const endNs = events.at(-1)?.time ?? 0;
   const foundNs = goesOn === true && valid === false ? endNs : firstViolationNs(verdict);
   const isTheBug = valid === false && (bug?.symptom.isReproduced(evidenceOf(directory, verdict)) ?? false);
   const classes = [...new Set(violations.map((one) => one.class))];

@@ -206,7 +206,8 @@ const hasDamage = (seen: Evidence): boolean =>
 function hasGap({ log }: Node, all: readonly Node[]): boolean {
   const ends = all.flatMap((one) => [...one.log.matchAll(/Getting a diff from the leader (0x\w+)/g)]);
   return [...log.matchAll(/Got zxid (0x\w+) expected (0x\w+)/g)].some(([, got = "0", expected = "0"]) => {
-    const [zxid, next] = [BigInt(got), BigInt(expected)];
+    const zxid = BigInt(got);
+    const next = BigInt(expected);
     const wentOn = ends.some(([, end = "0"]) => BigInt(end) >= next && BigInt(end) >> 32n === next >> 32n);
     return next >> 32n > 0n && zxid > next && (BigInt.asUintN(32, zxid) > 1n || wentOn);
   });

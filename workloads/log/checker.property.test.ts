@@ -125,7 +125,8 @@ test("it rejects exactly the histories that no log explains, and the named opera
 
 test("it rejects a growing history as soon as no log explains it", () => {
   for (let seed = 0; seed < cases(5_000, 150); seed++) {
-    const [whole, soFar] = [historyOf(createRandom(seed, "log")), [] as Operation[]];
+    const whole = historyOf(createRandom(seed, "log"));
+    const soFar = [] as Operation[];
     for (let nowNs = seed % 2; nowNs <= lastNs; nowNs += 2) {
       for (const one of whole)
         if (one.callNs <= nowNs) soFar[one.index] = (one.returnNs ?? Infinity) <= nowNs ? one : opened(one);

@@ -88,7 +88,8 @@ function throughEachNode(ending: Ending, run: Recorded): readonly UnknownReason[
     });
   });
   return gaps.slice(0, 1).map(({ log, node, own, record }) => {
-    const [through, error] = [node === null ? "" : ` through ${node}`, withCommonestError(own.map(({ poll }) => poll))];
+    const through = node === null ? "" : ` through ${node}`;
+    const error = withCommonestError(own.map(({ poll }) => poll));
     return unknownReason("final-reads-missing", `the final polls${through} do not reach ${named(log, record)}${error}`);
   });
 }

@@ -14,7 +14,8 @@ export interface Dependency {
 /** Returns a chain that ends where it began, or in an operation that had returned before its first was called. */
 export function cycleOf(edges: readonly Dependency[], { callsNs, returnsNs }: Logs): readonly Dependency[] | null {
   // The edges that leave an operation form a list. It begins at `first`, goes on at `next`, and ends with -1.
-  const [first, next] = [new Int32Array(callsNs.length).fill(-1), new Int32Array(edges.length)];
+  const first = new Int32Array(callsNs.length).fill(-1);
+  const next = new Int32Array(edges.length);
   const waiting = new Int32Array(callsNs.length);
   for (let place = edges.length - 1, edge; (edge = edges[place]); place--) {
     next[place] = first[edge.from] ?? -1;

@@ -124,7 +124,8 @@ export class Mistakes {
 
   /** Each transaction of the chain polled a message of the one before it. */
   uncommitted(chain: readonly Dependency[]): void {
-    const [first, last] = [chain[0], chain.at(-1)];
+    const first = chain[0];
+    const last = chain.at(-1);
     if (first === undefined || last === undefined) return;
     const named = (index: number): string => `${nodeOf(this.at(index))} (${endOf(this.at(index))})`;
     const polls = chain.map(
@@ -177,7 +178,8 @@ export class Mistakes {
   #answered(log: Log, index: number, place: number): string {
     const poll = this.at(index);
     const { from, pairs } = batchIn(log, poll);
-    const [start, end] = [Math.max(0, place - 3), place + 3];
+    const start = Math.max(0, place - 3);
+    const end = place + 3;
     const near = pairs.slice(start, end).map(([offset]) => offset);
     const listed = [start > 0 ? "…" : [], near, end < pairs.length ? "…" : []].flat().join(", ");
     return `${nodeOf(poll)} answered a poll ${from === null ? "" : `from offset ${from} `}with the ${pairs.length === 1 ? "offset" : "offsets"} ${listed} (${endOf(poll)})`;
@@ -214,7 +216,8 @@ function byOffset(log: Log, operations: readonly Operation[], marked: readonly n
     const { from, pairs } = batchIn(log, operation);
     const sent = sentTo(log, operation);
     const span = pairs.length > 0 ? pairs : sent;
-    const [first, last] = [from ?? span[0]?.[0] ?? Infinity, span.at(-1)?.[0] ?? Infinity];
+    const first = from ?? span[0]?.[0] ?? Infinity;
+    const last = span.at(-1)?.[0] ?? Infinity;
     return { operation, first, last, pairs: [...sent, ...pairs] };
   });
   const shown = answers.flatMap(({ pairs }) => pairs.map(([offset]) => offset));

@@ -19,7 +19,8 @@ const longPatienceNs = 120e9;
 /** A send without an offset lies between the sends before and after it. It is lost if polls show all between them. */
 export function judgeUnplaced(logs: Logs): void {
   for (const log of logs.all.filter(({ unplaced }) => unplaced.length > 0)) {
-    let [sinceNs, next] = [-Infinity, 0];
+    let sinceNs = -Infinity;
+    let next = 0;
     /** The longest time of which the polls show all messages, and the poll that shows the last. */
     let span = { sinceNs: 0, untilNs: 0, poll: -1 };
     for (const record of log.records) {
@@ -77,7 +78,8 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     unread += tail.filter((record) => (isPolled(record) ? hasSeek : !record.isAcknowledged)).length;
     unread += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
     // No open transaction hides a message that an earlier poll showed.
-    const [record, unplaced] = [tail.find(isPolled) ?? tail[0], log.unplaced[0]];
+    const record = tail.find(isPolled) ?? tail[0];
+    const unplaced = log.unplaced[0];
     const missing = record ?? unplaced;
     if (missing === undefined) continue;
     const mayBeOpen =
@@ -133,7 +135,8 @@ function readersOf(logs: Logs): readonly Reader[] {
   for (const poll of logs.ofKind("final")) {
     const { finalKeys: keys, isAfterSeek = false, batches } = answerOf(poll);
     if (keys !== undefined && keys.length > 0) {
-      const [reached, activeNs] = [new Map<Log, number>(), poll.callNs];
+      const reached = new Map<Log, number>();
+      const activeNs = poll.callNs;
       const reader = { keys: new Set(keys), reached, isAfterSeek, activeNs, empty: null };
       current.set(poll.process, reader);
       readers.push(reader);
@@ -141,8 +144,10 @@ function readersOf(logs: Logs): readonly Reader[] {
     const reader = current.get(poll.process);
     if (keys === undefined || reader === undefined) continue;
     for (const { key, pairs } of batches) reader.reached.set(logs.logOf(key), pairs.at(-1)?.[0] ?? -1);
-    if (batches.length > 0) [reader.activeNs, reader.empty] = [poll.callNs, null];
-    else if (poll.outcome === "ok") reader.empty = poll;
+    if (batches.length > 0) {
+      reader.activeNs = poll.callNs;
+      reader.empty = null;
+    } else if (poll.outcome === "ok") reader.empty = poll;
   }
   return readers;
 }

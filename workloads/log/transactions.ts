@@ -30,7 +30,8 @@ export function judgeTransactions(logs: Logs): Remarks {
         : [];
     }),
   );
-  const [allowed, unclear] = [moves.filter((one) => !one.isUnclear), moves.find((one) => one.isUnclear)];
+  const allowed = moves.filter((one) => !one.isUnclear);
+  const unclear = moves.find((one) => one.isUnclear);
   const moved = `not judged: ${plural(allowed.length, "poll")} skipped messages or went back, as Kafka allows in a consumer group and after an abort, such as that of ${allowed[0]?.example}`;
   const lacking = `a poll of ${unclear?.example} skips messages or goes back, and ${lacksSeeks}`;
   // Maelstrom's history.edn has `[:poll]` in place of some answers.
@@ -79,8 +80,10 @@ function judgeGroup(logs: Logs): void {
   for (const poll of logs.ofKind("polling")) {
     const { batches, isMember = false } = answerOf(poll);
     for (const { key, from, pairs } of batches) {
-      const [log, first] = [logs.logOf(key), pairs[0]?.[0] ?? Infinity];
-      const [record, since] = [log.from(first), lowest.get(log) ?? Infinity];
+      const log = logs.logOf(key);
+      const first = pairs[0]?.[0] ?? Infinity;
+      const record = log.from(first);
+      const since = lowest.get(log) ?? Infinity;
       if (isMember && poll.outcome === "ok") lowest.set(log, Math.min(since, first));
       if (record === undefined || from !== null || (isMember && starts.has(record))) continue;
       // A poll whose answer the file lacks may have taken the messages in between.

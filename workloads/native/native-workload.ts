@@ -54,7 +54,9 @@ export function nativeWorkload(specification: Specification): Workload {
   };
   return generatedWorkload({ ...about, readsOf, floorsBeyond }, table, (beginning) => {
     const { keys, options, own } = beginning;
-    const [inUse, finalKeys, pick] = [[...keys], new Set(keys), pickerOf(options)];
+    const inUse = [...keys];
+    const finalKeys = new Set(keys);
+    const pick = pickerOf(options);
     const source = (random: Random): TaskSource => {
       const writer = writerOf({ ...beginning, random, inUse, finalKeys });
       const write = (): Task => writer(pick(random, inUse));

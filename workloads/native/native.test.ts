@@ -101,7 +101,8 @@ test("the final reads cover the sets that have replaced full ones", () => {
 
 test("the client's functions choose the form, unless the option does", () => {
   const { set } = builtInWorkloads;
-  const [plain, rich] = [{ functions: ["cas", "generate"] }, { functions: ["cas", "set-add"] }];
+  const plain = { functions: ["cas", "generate"] };
+  const rich = { functions: ["cas", "set-add"] };
   const forms = [
     formOf(set, plain),
     formOf(set, rich),

@@ -103,7 +103,8 @@ export class ChangeLog {
 
   /** Throws Unjudgeable. */
   called(operation: Operation): void {
-    const [{ index, callNs }, changes] = [operation, changesOf(operation)];
+    const { index, callNs } = operation;
+    const changes = changesOf(operation);
     if (changes.length === 0) return;
     const after = this.changes.findLast(({ firstSeenNs }) => firstSeenNs < callNs)?.firstSeen ?? null;
     const write = { index, callNs, changes, after, seen: null, hasFailed: false };
@@ -181,7 +182,8 @@ export class ChangeLog {
     by: number,
     timeNs: number,
   ): Mistake | null {
-    const [opened, before] = [watcher.opened.index, watcher.progress ?? watcher.last];
+    const opened = watcher.opened.index;
+    const before = watcher.progress ?? watcher.last;
     if (watcher.isBroken || watcher.unbrokenFrom === Infinity)
       this.#resume(watcher, events[0]?.[0] ?? Number(progress) + 1);
     const from = watcher.nextRevision;
@@ -237,7 +239,8 @@ export class ChangeLog {
     const openNs = watcher.opened.returnNs ?? Infinity;
     const due = watcher.isBroken ? undefined : this.changes.find(({ write }) => (write?.callNs ?? -Infinity) > openNs);
     watcher.nextRevision = Math.max(watcher.nextRevision, Math.min(revision, due?.revision ?? Infinity));
-    [watcher.unbrokenFrom, watcher.isBroken] = [watcher.nextRevision, false];
+    watcher.unbrokenFrom = watcher.nextRevision;
+    watcher.isBroken = false;
   }
 
   #deliver(event: Observation, told: EntryBefore | undefined, timeNs: number): Mistake | null {
@@ -266,7 +269,8 @@ export class ChangeLog {
 
   /** Adds what an event or the answer to a write says. `write` is null for the event of a delete. */
   #enter(seen: Observation, timeNs: number, write: Write | null, isAnswer: boolean): Mistake | null {
-    const [{ changes }, { revision }] = [this, seen];
+    const { changes } = this;
+    const { revision } = seen;
     const at = this.#placeOf(revision);
     let change = changes[at];
     if (change?.revision !== revision) {

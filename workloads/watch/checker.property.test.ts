@@ -106,7 +106,8 @@ test("the checker finds a violation exactly if no sequence of changes explains t
 
 /** A correct system with transactions. Some writes are indeterminate, and its watchers see only a part. */
 function correctSteps(random: Random): readonly Step[] {
-  const [steps, log]: [Step[], WatchEvent[]] = [[], []];
+  const steps: Step[] = [];
+  const log: WatchEvent[] = [];
   const entries = new Map<string, readonly [number, JsonValue]>();
   for (let revision = 1, value = 0; revision <= 6; revision++) {
     const names = random.shuffle(["a", "ab", "b"]).slice(0, random.integer(1, 3));
@@ -123,7 +124,8 @@ function correctSteps(random: Random): readonly Step[] {
     steps.push(isLost ? ["change-entries", { changes }, null, "info"] : ["change-entries", { changes }, answer]);
   }
   for (const watcher of [1, 2]) {
-    const [from, prefix] = [random.integer(1, 6), random.pick(["", "a", "b"])];
+    const from = random.integer(1, 6);
+    const prefix = random.pick(["", "a", "b"]);
     steps.push(["watch", { watcher, from: random.chance(0.7) ? from : null, prefix }]);
     for (let low = from, high; low <= 6; low = high + 1) {
       const upTo = (high = random.integer(low, 6));

@@ -68,7 +68,8 @@ const generated = generatedWorkload(
     ...shapeOptions,
   ],
   (beginning) => {
-    const [directories, watchers] = [beginning.keys.map((key) => new Directory(key)), new Watchers()];
+    const directories = beginning.keys.map((key) => new Directory(key));
+    const watchers = new Watchers();
     return {
       load: new WatchLoad(beginning, directories, watchers),
       finalReads: (boundMs, without) => finalWatches(beginning.options, { directories, watchers }, boundMs, without),

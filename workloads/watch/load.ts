@@ -30,7 +30,8 @@ export class WatchLoad implements Generator {
     private readonly watchers: Watchers,
   ) {
     const { options, seed } = beginning;
-    const [random, nodes] = [createRandom(seed, "watch"), options.nodes.length];
+    const random = createRandom(seed, "watch");
+    const nodes = options.nodes.length;
     this.#random = random.fork("choices");
     this.#arrivals = arrivalsOf(random.fork("arrivals"), options, 1);
     const ofNode = Math.min(maxWatchersOfNode, Math.ceil(Math.floor(options.concurrency / nodes) / 2));
@@ -75,7 +76,8 @@ export class WatchLoad implements Generator {
   #watch(thread: number, nowMs: number): ClientRequest {
     const open = this.watchers.byThread.get(thread);
     if (open !== undefined) return eventsOf(open);
-    const [random, { own, options }] = [this.#random, this.beginning];
+    const random = this.#random;
+    const { own, options } = this.beginning;
     const nodes = options.nodes.length;
     const isSteady = thread < nodes && this.#dueMs.length > nodes;
     const answers = random.integer(1, own("watcher_answers")) * (isSteady ? steadyFactor : 1);

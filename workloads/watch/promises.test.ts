@@ -16,17 +16,13 @@ const got = (...events: JsonValue[]): Step => ["events", { watcher: 1 }, { event
 const progress = (revision: number): Step => ["events", { watcher: 1 }, { events: [], progress: revision }];
 const lost: Step = ["events", { watcher: 1 }, null, "fail"];
 
-const [x, y, z] = [
-  [2, "x", 7],
-  [3, "y", 8],
-  [4, "x", 9],
-] as const;
+const x = [2, "x", 7] as const;
+const y = [3, "y", 8] as const;
+const z = [4, "x", 9] as const;
 const puts = [put("x", 7, 2), put("y", 8, 3), put("x", 9, 4)];
-const [u, v, gone] = [
-  [2, "u", 1],
-  [2, "v", 2],
-  [2, "v", null],
-] as const;
+const u = [2, "u", 1] as const;
+const v = [2, "v", 2] as const;
+const gone = [2, "v", null] as const;
 const zAfter = (told: JsonValue): JsonValue => [4, "x", 9, told];
 
 test.each<readonly [string, string, readonly Step[]]>([

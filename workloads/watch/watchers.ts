@@ -40,7 +40,10 @@ export class Watchers {
     const { events, oldest = null }: Events =
       isOk && operation.function === "events" ? (reply.output as Events) : { events: [] };
     const [last] = events.at(-1) ?? [];
-    if (last !== undefined) [watcher.nextRevision, watcher.answersLeft] = [last + 1, watcher.answersLeft - 1];
+    if (last !== undefined) {
+      watcher.nextRevision = last + 1;
+      watcher.answersLeft = watcher.answersLeft - 1;
+    }
     if (oldest !== null) watcher.directory.compacted(oldest, nowMs);
     else if (isOk && watcher.answersLeft > 0) return null;
     this.byThread.delete(operation.thread);

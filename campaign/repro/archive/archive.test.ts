@@ -11,7 +11,8 @@ import { archiveOf } from "./archive.js";
 import { readInputs } from "./inputs.js";
 
 function enter(files: Parameters<typeof folderWith>[0], below = "."): string {
-  const [{ cwd }, before] = [folderWith(files), process.cwd()];
+  const { cwd } = folderWith(files);
+  const before = process.cwd();
   vi.stubEnv("XDG_CACHE_HOME", join(cwd, ".cache"));
   process.chdir(join(cwd, below));
   onTestFinished(() => {
@@ -101,7 +102,8 @@ test("data, binary keys, hidden files and results stay out", () => {
     "app/.netrc": "",
     "app/store/run/plan.json": "",
   });
-  const [data, app] = [join(cwd, "data"), join(cwd, "app")];
+  const data = join(cwd, "data");
+  const app = join(cwd, "app");
   const inputs = readInputs([data, app], [data], join(app, "store/run/report.html"));
   expect([...inputs].map(([path, { leftOut }]) => [path, leftOut])).toEqual([
     [data, "it holds data"],

@@ -54,7 +54,8 @@ export async function archiveOf(subject: Plan | string[], result: string, fileOf
     inputs.set(resolve(archivedPlan), { content: portable(fileOf(withRelativePaths(plan)), named), mode: 0o644 });
   const holdsAll = (folder: string) => [...inputs.keys()].every((path) => !relative(folder, path).startsWith(".."));
   const root = [...upwards(process.cwd())].find(holdsAll) ?? sep;
-  const [lines, plannedMs] = [[] as string[], (plan && changedMs(join(dirname(result), "plan.json"))) ?? Infinity];
+  const lines = [] as string[];
+  const plannedMs = (plan && changedMs(join(dirname(result), "plan.json"))) ?? Infinity;
   const entries = [...inputs].flatMap(([file, { content, mode, leftOut }]) => {
     const path = relative(root, file).replaceAll(sep, "/") || ".";
     const { text, names = [] } = typeof content === "string" ? withStandIns(content) : {};

@@ -25,7 +25,8 @@ const isText = (content: Buffer): boolean => isUtf8(content) && !content.include
 /** The files that a program or a YAML file names, and the modules and folders that a program imports. */
 function namedIn(path: string, text: string): readonly string[] {
   if (!isCode(path) && !/\.(?:ya?ml|sh)$/.test(path)) return [];
-  const [folder, type] = [dirname(path), extname(path)];
+  const folder = dirname(path);
+  const type = extname(path);
   const names = isCode(path) ? [...text.matchAll(imports)].map(([, name = ""]) => name) : [];
   const modules = names.flatMap((one) => [one, one + type, one.replace(/js$/, "ts"), one.replaceAll(".", "/") + type]);
   const words = [...(isCode(path) ? manifests : []), ...(text.replaceAll(comment, "").match(fileName) ?? [])];
@@ -39,7 +40,8 @@ function namedIn(path: string, text: string): readonly string[] {
  * folder stays out. A recorded history is needed whatever its size and its form.
  */
 export function readInputs(paths: readonly string[], writable: readonly string[], result: string, isHistory = false) {
-  const [queue, inputs] = [new Set(paths), new Map<string, Input>()];
+  const queue = new Set(paths);
+  const inputs = new Map<string, Input>();
   // A link may lead anywhere, so it is not followed.
   const filesBelow = (folder: string): readonly string[] =>
     readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
@@ -59,7 +61,8 @@ export function readInputs(paths: readonly string[], writable: readonly string[]
     }
     const isLarge = stats.size > maxFileBytes;
     if (!stats.isFile() || (isLarge && !isHistory)) return { leftOut: "it is too large, or no regular file" };
-    const [content, mode] = [readFileSync(path), (stats.mode & 0o111) === 0 ? 0o644 : 0o755];
+    const content = readFileSync(path);
+    const mode = (stats.mode & 0o111) === 0 ? 0o644 : 0o755;
     const isProgram = content.toString("latin1", 1, 4) === "ELF" || /\.(?:jar|class|wasm)$/.test(path);
     if (isProgram || (isHistory && (isLarge || !isText(content)))) return { content, mode };
     if (!isText(content)) return { leftOut: "it is not text, and may be a key" };

@@ -88,7 +88,9 @@ test("another bug that ends a third of the runs misleads no search, wherever it 
   const random = createRandom(9, "bisect");
   let wrong = 0;
   for (let turn = 0; turn < cases(200); turn += 1) {
-    const [comes, goes, culprit] = [random.integer(0, 20), random.integer(21, 40), random.integer(1, 39)];
+    const comes = random.integer(0, 20);
+    const goes = random.integer(21, 40);
+    const culprit = random.integer(1, 39);
     const otherAt = (commit: number): number => (commit >= comes && commit < goes ? 0.33 : 0);
     const { outcome } = await search(random, { commits: 40, culprit, rateAt: () => 0.3, otherAt });
     if (outcome.kind !== "found" || Number(outcome.commit.hash) !== culprit) wrong += 1;

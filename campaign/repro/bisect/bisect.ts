@@ -204,7 +204,8 @@ class Bisection {
 
   /** Null when the good commit is good and the bad one bad. */
   async #verifyEnds(): Promise<BisectOutcome | null> {
-    const [good, bad] = [this.#at(0), this.#at(this.#line.length - 1)];
+    const good = this.#at(0);
+    const bad = this.#at(this.#line.length - 1);
     await this.#measure(bad);
     const name = (suspect: Suspect): string => `${short(suspect.commit)} (${suspect.commit.subject})`;
     const not = (why: string): BisectOutcome => ({ kind: "not as said", why });
@@ -232,7 +233,8 @@ class Bisection {
         continue;
       }
       const range = rangeOf(this.#states());
-      const [before, first] = [this.#at(range.good), this.#at(range.bad)];
+      const before = this.#at(range.good);
+      const first = this.#at(range.bad);
       // The failure may be rarer here than on the user's bad commit. Clean runs then prove less.
       if (!first.measured) await this.#measure(first);
       if (before.tally.clean < this.#needed()) {

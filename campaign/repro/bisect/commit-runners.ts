@@ -68,7 +68,8 @@ const inThreads = (made: Build, { threads, signal }: RunnersInput): CommitRunner
 const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner =>
   async function* (plan, seeds) {
     const folder = scratchFolder("bisect");
-    const [planFile, results] = [join(folder, "plan.json"), join(folder, "store")];
+    const planFile = join(folder, "plan.json");
+    const results = join(folder, "store");
     const requests = function* () {
       for (const seed of seeds) {
         const args = ["--plan", planFile, "--allow-code", "--seed", String(seed ?? plan.seed), "--results", results];

@@ -59,7 +59,8 @@ test("a module is rebuilt from its commit with the working copy's packages, and 
   git("add", "staged.txt");
   const before = git("status", "--porcelain");
   const made = await Repository.at(root);
-  const [commit, system] = [await made.commit("HEAD~1", "--good"), join(root, "built.js")];
+  const commit = await made.commit("HEAD~1", "--good");
+  const system = join(root, "built.js");
   const { signal } = new AbortController();
   const build = <T>(prepare: string, use: (at: SystemAtCommit) => T): Promise<T> =>
     withSystemAt({ repository: made, commit, plan: {}, system, prepare, signal }, async (at) => use(at));
@@ -113,7 +114,8 @@ test("a commit finds no package in the temporary folder, and cleaning finds the 
   vi.stubEnv("TMPDIR", join(root, "shared")).stubEnv("XDG_CACHE_HOME", join(root, "cache"));
   onTestFinished(() => void vi.unstubAllEnvs());
   const made = await Repository.at(root);
-  const [commit, system] = [await made.commit("HEAD", "--good"), join(root, "built.js")];
+  const commit = await made.commit("HEAD", "--good");
+  const system = join(root, "built.js");
   // No process has the number of this folder, which is beside that of our process.
   const prepare = `mkdir ../../../99999999-0; "${process.execPath}" -e 'require("of-a-stranger")'`;
   const { signal } = new AbortController();

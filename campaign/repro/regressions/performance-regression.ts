@@ -52,7 +52,8 @@ async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): 
       if ("kind" in run) return build === null ? run : ofKnownBad(run, build);
       (build === null ? now : bad).push(run);
     }
-  const [costNow, costBad] = [figureOf(measure, now), figureOf(measure, bad)];
+  const costNow = figureOf(measure, now);
+  const costBad = figureOf(measure, bad);
   if (costNow === null || costBad === null)
     return { kind: "undecided", why: "no operation was answered that could be measured" };
   // On a real cluster the slow build is the unit.
@@ -137,7 +138,8 @@ export async function makePerformance(
   const { plan, knownBad, measure } = asked;
   const band = isSimulated(plan) ? bands.simulated : bands.real;
   const seeds = Array.from({ length: seedCount }, (_, place) => plan.seed + place);
-  const [cpu, beganMs] = [process.cpuUsage(), performance.now()];
+  const cpu = process.cpuUsage();
+  const beganMs = performance.now();
   const figures = await figuresOf({ ...asked, seeds }, surroundings);
   const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
   if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);

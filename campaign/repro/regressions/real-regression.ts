@@ -109,7 +109,8 @@ export async function makeCampaign(
   { planFile, knownBad }: { readonly planFile: string; readonly knownBad: string },
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
-  const [repro, seeds] = [{ plan: planFile, signature }, [...seedsFrom(plan.seed, { count: tries })]];
+  const repro = { plan: planFile, signature };
+  const seeds = [...seedsFrom(plan.seed, { count: tries })];
   const beganMs = performance.now();
   const until = (tally: Tally): boolean => allRuns(tally) > tally.clean;
   const { outcomes } = await repeatOnCluster(repro, surroundings, { knownBad: null, seeds, until });

@@ -62,7 +62,8 @@ export async function findViolation(
 ) {
   const { system, build } = hunt;
   const untilMs = performance.now() + leftMs;
-  let [ended, spentMs] = [0, 0];
+  let ended = 0;
+  let spentMs = 0;
   const requests = function* () {
     for (let at = 0; at < count && performance.now() + (2 * spentMs) / Math.max(1, ended) < untilMs; at += 1)
       yield { plan: { ...hunt.planOf(first + at), floors: noFloors }, build };
@@ -80,7 +81,8 @@ export async function findViolation(
 
 async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortSignal): Promise<Outcome> {
   if (leftMs < shortestMs) return { kind: "skipped", why: `${seconds(leftMs)} of the budget are left` };
-  const [beganMs, cpu] = [performance.now(), process.cpuUsage()];
+  const beganMs = performance.now();
+  const cpu = process.cpuUsage();
   const open: RunSummary[] = [];
   let runs = 0;
   const found = await findViolation(hunt, seeds, leftMs, signal, (run) => {

@@ -59,7 +59,8 @@ export const early =
     const injected: InjectedFault[] = [];
     const lastOfSeries = new Map(all.map(({ fault }, at) => [fault.series, at]));
     let shiftMs = Math.max(0, (all[0]?.fault.at_ms ?? 0) - warmUpMs);
-    let [endMs, tiedUntil] = [0, 0];
+    let endMs = 0;
+    let tiedUntil = 0;
     for (const [at, one] of all.entries()) {
       const { at_ms: atMs, series } = one.fault;
       const quietMs = atMs - shiftMs - endMs;

@@ -85,7 +85,8 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
   const { executable, signal, onStart } = options;
   const folder = newFolderIn(prepared.directory.path);
   // With the name plan.json, a plan still needs --allow-code.
-  const [planFile, triedFile] = [join(folder, "plan.json"), join(folder, "candidate.json")];
+  const planFile = join(folder, "plan.json");
+  const triedFile = join(folder, "candidate.json");
   const flags = {
     plan: triedFile,
     results: join(folder, "runs"),

@@ -54,7 +54,8 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
     ...signatureOf(whole.verdict.violations),
     ...(isBlackBox ? { checker: worst.checker } : {}),
   };
-  let [tried, longestMs] = [1, nowMs() - beganMs];
+  let tried = 1;
+  let longestMs = nowMs() - beganMs;
   let unjudged: string | null = null;
   /** The candidates of a program that did not fail. Each round would try many of them again. */
   const passed = new Set<string>();

@@ -20,7 +20,8 @@ export const onlyCore: Candidates = ({ plan, run, verdict }) => {
 
 /** Three of the nodes, or all but one. */
 export const fewerNodes: Candidates = (failing) => {
-  const [all, { plan }] = [nodesOf(failing), failing];
+  const all = nodesOf(failing);
+  const { plan } = failing;
   if (all.length <= 3) return [];
   const from = (first: number, count: number) => all.filter((_, at) => (at + first) % all.length < count);
   const kept = [...new Set([3, all.length - 1])].flatMap((count) => all.map((_, first) => from(first, count)));
@@ -51,7 +52,8 @@ const shortPauseMs = 700;
 
 /** Shortens one of the pauses in which no operation starts, and no fault starts or ends. */
 export const shorterPauses: Candidates = ({ plan }) => {
-  const [faults, operations] = [faultsIn.of(plan), listedIn(plan)];
+  const faults = faultsIn.of(plan);
+  const operations = listedIn(plan);
   if (operations === null) return [];
   const moments = [
     ...operations.map((one) => one.at_ms),

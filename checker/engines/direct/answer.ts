@@ -81,7 +81,8 @@ export function refuted(findings: readonly Found[]): DirectAnswer | null {
 
 /** An answer shows a value before any operation that can have put it there began. `denied` tried, and failed. */
 export function phantom(value: JsonValue, seen: Operation, denied: Operation | null, late: Operation | null): Found {
-  const [kind, seenBy] = ["phantom", seen.index];
+  const kind = "phantom";
+  const seenBy = seen.index;
   if (denied !== null && denied.callNs <= (seen.returnNs ?? Infinity)) {
     const claim: Claim = { says: "denied", value, seenBy, operation: denied.index };
     return { kind, name: "read of a failed write", operations: [denied, seen], claims: [claim] };

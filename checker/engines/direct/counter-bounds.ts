@@ -15,7 +15,8 @@ export function* outOfBounds(operations: Sequence<Operation>, start: number): Ge
   for (const one of operations) {
     if (!showsTotal(one)) continue;
     const { min, max } = bounds.around(one);
-    const [total, operation] = [Number(one.output), one.index];
+    const total = Number(one.output);
+    const operation = one.index;
     if (total >= min && total <= max) continue;
     const found = (kind: string, name: string, claim: Claim) => ({ kind, name, operations: [one], claims: [claim] });
     if (total < min) yield found("below", "lost write", { says: "too little", operation, least: min });
@@ -60,7 +61,8 @@ class Sums {
     this.#sums[this.#times.push(time) - 1] = amount;
   }
   finish(): void {
-    const [times, amounts] = [this.#times, this.#sums];
+    const times = this.#times;
+    const amounts = this.#sums;
     const order = times.map((_, at) => at).sort((left, right) => (times[left] ?? 0) - (times[right] ?? 0));
     let sum = 0;
     this.#times = order.map((at) => times[at] ?? 0);

@@ -131,7 +131,8 @@ class Moves {
 
   /** Takes in all that is called before the first remaining answer ends. */
   loaded(point: Point) {
-    const [answers, adds] = [[...point.answers], [...point.adds]];
+    const answers = [...point.answers];
+    const adds = [...point.adds];
     let { nextAnswer, nextAdd } = point;
     let untilNs = answers.reduce((min, { endNs }) => Math.min(min, endNs), Infinity);
     for (let one = this.#answers.at(nextAnswer); one !== undefined && one.callNs <= untilNs;) {
@@ -192,7 +193,8 @@ class Moves {
     for (let choice = waiting.pop(); choice !== undefined; choice = waiting.pop()) {
       if (this.work++ >= lastWork) return;
       const { missing, untilNs: limitNs, passed, taken } = choice;
-      const [add, next] = [free[choice.next], choice.next + 1];
+      const add = free[choice.next];
+      const next = choice.next + 1;
       if (add === undefined || (missing === 0 && this.sign !== 0)) {
         yield choice;
         continue;

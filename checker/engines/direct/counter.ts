@@ -80,7 +80,8 @@ function fellBehind(steps: readonly Step[], seen: readonly Step[], sign: number)
       let gain = at === 0 ? 0 : sign * amountOf(step);
       for (let floor = floors[at]; floor !== undefined && gain > 0; floor = floors[at]) {
         const used = Math.min(gain, floor.above);
-        [gain, floor.above] = [gain - used, floor.above - used];
+        gain = gain - used;
+        floor.above = floor.above - used;
         if (floor.above === 0) floors.splice(at, 1);
       }
       min += gain;

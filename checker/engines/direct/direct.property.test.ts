@@ -57,7 +57,8 @@ function isLinearizable(model: Collection, operations: readonly Operation[], ini
 }
 
 function damaged(operations: readonly Operation[], random: Random): readonly Operation[] {
-  const [one, other] = [random.pick(operations), random.pick(operations)];
+  const one = random.pick(operations);
+  const other = random.pick(operations);
   const { output, callNs, returnNs } = one;
   const instead = (change: Partial<Operation>) => operations.map((own) => (own === one ? { ...one, ...change } : own));
   if (one.outcome !== "ok") return operations.filter((own) => own !== one || operations.length < 3);
@@ -101,7 +102,9 @@ test.each<[string, Kind, isExact: boolean]>([
   for (let seed = 0; seed < count; seed++) {
     const random = createRandom(seed, name);
     const initial = random.chance(0.8) ? null : model === "counter" ? 3 : [91, 92];
-    const [size, spread, unknownShare] = [random.integer(3, 11), random.integer(0, 4), random.pick([0, 0.15, 0.3])];
+    const size = random.integer(3, 11);
+    const spread = random.integer(0, 4);
+    const unknownShare = random.pick([0, 0.15, 0.3]);
     const shape = { readShare: 0.5, ...kind, count: size, spread, unknownShare, failedShare: 0.05, initial };
     let operations = collectionHistory({ ...shape, isRich: random.chance(0.5) }, random);
     for (let times = random.integer(0, 4); times > 0; times--) operations = damaged(operations, random);

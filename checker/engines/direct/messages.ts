@@ -32,7 +32,9 @@ export function messagesOf(operations: Sequence<Operation>, initial: JsonValue):
     else if (name === "dequeue" && outcome === "ok" && output !== null) mentions.add(output, 2 * position + 1);
   }
   return made(mentions.values.length, (number) => {
-    const [initially, puts, takes]: [number[], Step[], Step[]] = [[], [], []];
+    const initially: number[] = [];
+    const puts: Step[] = [];
+    const takes: Step[] = [];
     for (const place of mentions.placesOf(number))
       if (place < 0) initially.push(~place);
       else (place % 2 === 0 ? puts : takes).push(new SmallStep(operations, place >> 1));
@@ -52,8 +54,10 @@ export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<
       ({ endNs }, count) => count >= initially.length && endNs < (puts[count - initially.length]?.callNs ?? Infinity),
     );
     if (early === -1) continue;
-    const [first, last] = [itemAt(takes, 0).operation, itemAt(takes, takes.length - 1).operation];
-    const [taken, put] = [takes.length, copiesOf(message)];
+    const first = itemAt(takes, 0).operation;
+    const last = itemAt(takes, takes.length - 1).operation;
+    const taken = takes.length;
+    const put = copiesOf(message);
     if (early === 0) yield phantom(value, first, denied.get(canonical(value)) ?? null, null);
     else if (taken <= put) yield unexplained(takes.slice(0, early + 1));
     else {

@@ -30,13 +30,15 @@ export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found
   const operation = empty.index;
   const missing = missingBefore(callNs, queue);
   const [since] = missing;
-  const [count, unknown] = [missing.length, unknownBy(endNs, queue)];
+  const count = missing.length;
+  const unknown = unknownBy(endNs, queue);
   if (since !== undefined && count > unknown) {
     const claims: readonly Claim[] = [{ says: "never delivered", operation, since: since.index, count, unknown }];
     return [{ kind: "lost", name: "lost write", operations: [...missing.slice(0, maxShown - 1), empty], claims }];
   }
   for (const stay of queue.stays) {
-    const [put, later] = [stay.put?.operation, returned(stay)];
+    const put = stay.put?.operation;
+    const later = returned(stay);
     if (put === undefined || later === null || (put.returnNs ?? Infinity) >= callNs || later.callNs <= endNs) continue;
     const claims: readonly Claim[] = [
       { says: "left in", operation, value: put.input, since: put.index },
@@ -51,15 +53,20 @@ export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found
 
 /** The value of `behind` came out while that of `ahead`, which is older, was still inside. */
 export function overtaking(ahead: Stay, behind: Stay, queue: Queue): Found {
-  const [older, newer, wrong, later] = [ahead.put, behind.put, returned(behind), returned(ahead)];
+  const older = ahead.put;
+  const newer = behind.put;
+  const wrong = returned(behind);
+  const later = returned(ahead);
   const otherwise = unexplained([older, newer, behind.take, later === null ? null : ahead.take]);
   if (older === null || newer === null || wrong === null || older.endNs >= newer.callNs) return otherwise;
   const endNs = wrong.returnNs ?? Infinity;
-  const [operation, since] = [wrong.index, older.operation.index];
+  const operation = wrong.index;
+  const since = older.operation.index;
   const overtook: Claim = { says: "overtook", operation, since, later: newer.operation.index };
   const found = { kind: "overtaken", name: "wrong answer", operations: [older.operation, newer.operation, wrong] };
   if (later === null) {
-    const [count, unknown] = [missingBefore(newer.callNs, queue).length, unknownBy(endNs, queue)];
+    const count = missingBefore(newer.callNs, queue).length;
+    const unknown = unknownBy(endNs, queue);
     const never: Claim = { says: "never out", operation, later: newer.operation.index, count, unknown };
     return count > unknown ? { ...found, claims: [overtook, never] } : otherwise;
   }

@@ -31,14 +31,17 @@ export function inOrder(
   const done = new Set<Stay>();
   const order: number[] = [];
   const inside: Stay[] = [];
-  let [nextIn, nextOut, oldest] = [0, 0, 0];
+  let nextIn = 0;
+  let nextOut = 0;
+  let oldest = 0;
   /** Lets the oldest values leave as soon as they can. */
   const leaveBy = (timeNs: number): void => {
     for (let stay = inside[oldest]; stay?.take != null && stay.outFromNs <= timeNs; stay = inside[++oldest])
       order.push(stay.take.position);
   };
   for (;;) {
-    const [ahead, behind] = [entering[nextIn], leaving[nextOut]];
+    const ahead = entering[nextIn];
+    const behind = leaving[nextOut];
     if (ahead === undefined || behind === undefined) break;
     if (done.has(ahead)) nextIn += 1;
     else if (done.has(behind)) nextOut += 1;

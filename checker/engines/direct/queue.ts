@@ -23,7 +23,8 @@ const proved =
 
 export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, isOrdered: boolean): DirectAnswer {
   const messages = messagesOf(operations, initial);
-  const [unknown, empties]: [Step[], Step[]] = [[], []];
+  const unknown: Step[] = [];
+  const empties: Step[] = [];
   for (let position = 0, one; (one = operations.at(position)) !== undefined; position++)
     if (one.function === "dequeue" && one.outcome !== "fail" && (one.returnNs === null || one.output === null))
       (one.returnNs === null ? unknown : empties).push(new SmallStep(operations, position));
@@ -66,8 +67,10 @@ const maxTried = 32;
 function staysOf(messages: Iterable<Message>, unknown: readonly Step[]): readonly Stay[] {
   const stays: Stay[] = [];
   const add = (put: Step | null, take: Step | undefined, sinceNs = 0): void => {
-    const [inFromNs, outByNs] = [put?.callNs ?? sinceNs, take?.endNs ?? Infinity];
-    const [inByNs, outFromNs] = [put?.endNs ?? sinceNs, take?.callNs ?? Infinity];
+    const inFromNs = put?.callNs ?? sinceNs;
+    const outByNs = take?.endNs ?? Infinity;
+    const inByNs = put?.endNs ?? sinceNs;
+    const outFromNs = take?.callNs ?? Infinity;
     stays.push({ put, take: take ?? null, inFromNs, inByNs, outFromNs, outByNs });
   };
   for (const { initially, puts, takes } of messages) {
@@ -172,7 +175,8 @@ function placeMoments(moments: readonly Stay[], stays: readonly Stay[]): readonl
   const inside = stays.filter(({ inByNs, outFromNs }) => inByNs < outFromNs);
   inside.sort((one, other) => one.inByNs - other.inByNs);
   const blocked: Stay[] = [];
-  let [next, freeNs] = [0, -Infinity];
+  let next = 0;
+  let freeNs = -Infinity;
   for (const moment of moments.toSorted((one, other) => one.outFromNs - other.outFromNs)) {
     freeNs = Math.max(freeNs, moment.outFromNs);
     for (let stay = inside[next]; stay !== undefined && stay.inByNs < freeNs; stay = inside[++next])

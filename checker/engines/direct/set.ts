@@ -62,7 +62,8 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
     steps: members.placesOf(number).map((position) => stepAt(operations, position)),
     isInitial: number < initials,
   });
-  const [positions, timesNs]: [number[], number[]] = [[], []];
+  const positions: number[] = [];
+  const timesNs: number[] = [];
   const put: Place = ({ position }, timeNs) => void (timesNs[positions.push(position) - 1] = timeNs);
   const layers = layersOf(chain, members, removed);
   let found = "kind" in layers ? layers : placeLayers(chain, layers, memberOf, put);
@@ -177,7 +178,8 @@ const saysNew = (add: Step | undefined): boolean => add?.operation.outcome === "
 
 /** A read shows an element, but not one that was there before. */
 function skipped({ step, read }: Wait, prover: Step): Found {
-  const [later, since] = [step.operation, prover.operation];
+  const later = step.operation;
+  const since = prover.operation;
   if (read === undefined || later.function !== "add" || later.output === true) return unexplained([step, read, prover]);
   const claim: Claim = { says: "skips", operation: read.operation.index, since: since.index, later: later.index };
   return { kind: "skipped", name: "wrong answer", operations: [since, later, read.operation], claims: [claim] };

@@ -23,7 +23,8 @@ const without = (row: Row, name: string): Row =>
 function changed(random: Random, how: string, value: JsonValue): JsonValue | undefined {
   if (Array.isArray(value) && value.length > 0 && (how === "move" || random.chance(0.8))) {
     const items: readonly JsonValue[] = value;
-    const [at, to] = [random.integer(0, items.length - 1), random.integer(0, items.length - 1)];
+    const at = random.integer(0, items.length - 1);
+    const to = random.integer(0, items.length - 1);
     const item = items[at] ?? null;
     if (how === "move" && (!Array.isArray(item) || random.chance(0.5)))
       return items.toSpliced(at, 1).toSpliced(to, 0, item);
@@ -38,7 +39,8 @@ function changed(random: Random, how: string, value: JsonValue): JsonValue | und
 }
 
 function change(random: Random, rows: readonly Row[], { hasNames }: Format): Changed {
-  const [at, other] = [random.integer(0, rows.length - 1), random.integer(0, rows.length - 1)];
+  const at = random.integer(0, rows.length - 1);
+  const other = random.integer(0, rows.length - 1);
   const [row = {}, target = {}] = [rows[at], rows[other]];
   const names = Object.keys(row);
   const name = random.pick(["", ...names, ...names, ...names.filter((one) => /value|steps/.test(one))]);

@@ -85,7 +85,9 @@ function byLines(rows: readonly Row[]): Meaning | null {
   const all: Stated[] = [];
   const open = new Map<number, Stated>();
   for (const [now, { type, process: who, value }] of rows.entries()) {
-    const [process, steps, outcome] = [numberIn(who), stepsIn(value), outcomeIn(type)];
+    const process = numberIn(who);
+    const steps = stepsIn(value);
+    const outcome = outcomeIn(type);
     const isNote = type === "info" && (steps ?? []).length === 0 && (typeof who !== "number" || !open.has(process));
     if (isNote && (hasCalls || steps !== null)) continue;
     if (Number.isNaN(process) || (outcome === undefined && type !== "invoke")) return null;
@@ -232,17 +234,21 @@ export function meaningOfCobra(logs: readonly Buffer[]): Meaning | null {
   for (const [process, log] of logs.entries()) {
     const { byte, long, left } = numbersOf(log, false);
     for (let id: string | null = null; left() > 0;) {
-      const [letter, own] = [String.fromCharCode(byte()), all.at(-1)];
+      const letter = String.fromCharCode(byte());
+      const own = all.at(-1);
       if (id === null || own === undefined) {
         if (letter !== "S") return null;
         id = long();
         all.push({ process, outcome: "info", steps: [] });
       } else if (letter === "C") {
         if (long() !== id) return null;
-        [id, own.outcome] = [null, "ok"];
+        id = null;
+        own.outcome = "ok";
       } else if (letter === "R" || letter === "W") {
         if (letter === "R") long();
-        const [write, key, hash] = [long(), long(), long()];
+        const write = long();
+        const key = long();
+        const hash = long();
         own.steps.push([letter.toLowerCase(), key, write === String(0xbebeebee) ? null : [write, hash].join()]);
       } else return null;
     }

@@ -83,7 +83,8 @@ function isComplete(sample: Sample, level: IsolationLevel, order: Order): boolea
   const failed = transactions.filter((one) => !order.includes(one));
   return (
     transactions.flatMap(readsOf).every(({ key, values }) => {
-      const [state, aborted] = [stateAfter(order, key), stateAfter(failed, key)];
+      const state = stateAfter(order, key);
+      const aborted = stateAfter(failed, key);
       const rest = values.filter((value) => !aborted.includes(value));
       return isList ? isPrefix(rest, state) : rest.every((value) => state.includes(value));
     }) && isPlausible(sample, order)

@@ -16,7 +16,8 @@ export function assertTrueOf(sample: Sample, { transactions, edges, sentence, cl
   });
   const isCycle = /^G(?!1a|1b)|lost/.test(name);
   for (const [at, edge] of edges.entries()) {
-    const [from, to] = [shown[edge.from], shown[edge.to]];
+    const from = shown[edge.from];
+    const to = shown[edge.to];
     const untrue = `untrue ${edge.kind} edge: ${edge.reason}: ${sentence}`;
     assert.ok(from !== undefined && to !== undefined && from !== to, untrue);
     if (edge.kind === "process")

@@ -124,7 +124,8 @@ export class ProofGraph extends Graph {
     const { of } = componentsOf(this);
     let shortest: number[] = [];
     for (let edge = this.edgeCount - 1, starts = 0; edge >= 0 && starts < furtherStarts; edge--) {
-      const [from, to] = [this.sourceOf(edge), this.target[edge] ?? 0];
+      const from = this.sourceOf(edge);
+      const to = this.target[edge] ?? 0;
       // Every cycle has an edge that leads to a smaller number.
       if (from < to || of[from] === -1 || of[from] !== of[to]) continue;
       const back = this.path(to, from, starts++ === 0 ? {} : { maxVisits: furtherVisits });

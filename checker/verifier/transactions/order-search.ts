@@ -26,7 +26,8 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
 
   const extended = (order: Order, [earlier, later]: Before): Order => {
     work += order.length;
-    const [from, added] = [bit(earlier), bit(later) | after(order, later)];
+    const from = bit(earlier);
+    const added = bit(later) | after(order, later);
     return order.map((following, row) =>
       events[row] === earlier || (following & from) !== 0n ? following | added : following,
     );
@@ -35,7 +36,8 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
   const search = (order: Order, open: readonly Constraint[]): boolean | null => {
     let choice: readonly Before[] | undefined;
     for (let before: Order | undefined; before !== order;) {
-      [before, choice] = [order, undefined];
+      before = order;
+      choice = undefined;
       const unmet: Constraint[] = [];
       for (const constraint of open) {
         if (++work > maxWork) return null;

@@ -8,7 +8,8 @@ import { isNightly } from "../../../test/testing/cases.js";
 import { eventually, inVirtualTime } from "../../../test/testing/clock.js";
 import { clientsOf, perform, type Script, type Scripted } from "./testing/scripted.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 const never = new AbortController().signal;
 const withKey = (processes: readonly Scripted[], key: string) =>
   processes.filter(({ seen }) => seen.some((request) => request["key"] === key));

@@ -134,7 +134,8 @@ export class Pool {
     if (reply.kind !== "ok" || conversation.isOver) relay?.close();
     if (relay) this.relayProblem = "hasNoRelay" in reply ? reply.error : reply.kind === "ok" ? null : relay.problem;
     if (reply.kind === "ok") return null;
-    [member.place, member.relay] = [undefined, undefined];
+    member.place = undefined;
+    member.relay = undefined;
     if (reply.kind === "silence") void conversation.close();
     else this.tally(member, false);
     const isAnswer = reply.kind === "fail" || reply.kind === "unknown";

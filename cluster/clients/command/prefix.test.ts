@@ -11,7 +11,8 @@ test("the client of a module gets keys with a prefix, and its answers lose it", 
   };
   const system = withKeyPrefix({ ...tinySystem(), connect: async () => echo });
   const client = await system.connect({ host: "", port: 0 }, new AbortController().signal);
-  const [hooks, input] = [{ called: () => undefined, returned: () => undefined }, [["w", "k1", 1]]];
+  const hooks = { called: () => undefined, returned: () => undefined };
+  const input = [["w", "k1", 1]];
   await client.invoke({ function: "get", key: "k1", input: null, timeoutMs: 1 }, hooks);
   const { output } = await client.invoke({ function: "transaction", key: null, input, timeoutMs: 1 }, hooks);
   expect(sent).toEqual([expect.stringMatching(/^minos-\w{12}-k1$/), [["w", sent[0], 1]]]);

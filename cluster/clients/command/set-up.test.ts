@@ -16,7 +16,8 @@ async function failureWith(servers: readonly string[], serving: string) {
     request["f"] === "open" && request["node"] !== serving;
   const { start } = scripted((request) => (refuses(request) ? { fail: "refused" } : undefined));
   const system = { ...systemOfClient("tested", described), services, servers: servers.map(nodeName) };
-  const [nodes, directory] = [Object.keys(services).map(nodeName), temporaryFolder()];
+  const nodes = Object.keys(services).map(nodeName);
+  const directory = temporaryFolder();
   const site = { system, nodes, directory, start, runId: "run", addresses: () => new Map(), emit: () => undefined };
   const clients = new CommandClients(
     described,

@@ -44,7 +44,8 @@ export class SetUp {
   async perform(signal: AbortSignal): Promise<void> {
     const { site, pool, places } = this.options;
     const { bootTimeoutMs } = site.system.timing;
-    const [leases, early] = [places.map((place) => new Lease(pool, place)), new AbortController()];
+    const leases = places.map((place) => new Lease(pool, place));
+    const early = new AbortController();
     const tell = (): void => site.emit({ type: "output", line: `the system does not serve yet: ${this.#why()}` });
     const timers = [setTimeout(tell, tellAfterMs), setTimeout(() => void this.#tryOthers(early), bootTimeoutMs / 3)];
     const wait = (limited: AbortSignal) => unlessAborted(limited, this.#untilServing(leases, limited));
@@ -68,7 +69,8 @@ export class SetUp {
 
   /** If another tier serves the client, the roles are probably wrong, and waiting does not help. */
   async #tryOthers(early: AbortController): Promise<void> {
-    const [{ system, nodes }, late] = [this.options.site, [...this.#errors.keys()]];
+    const { system, nodes } = this.options.site;
+    const late = [...this.#errors.keys()];
     const isOther = (node: NodeName) => late.every((one) => one && system.services?.[one] !== system.services?.[node]);
     const others = (await this.serving(late.length === 0 ? [] : nodes.filter(isOther))).join();
     const advice = `if ${others} should get the clients, add --serve ${others}; else raise x-minos.boot_timeout`;
@@ -106,7 +108,8 @@ export class SetUp {
   }
 
   readonly #read = (lease: Lease): Promise<string | null> => {
-    const [probe, { site, readMs }] = [this.#probe(), this.options];
+    const probe = this.#probe();
+    const { site, readMs } = this.options;
     if (probe === null) return lease.prepare(site.system.timing.bootTimeoutMs);
     return this.#ask(lease, probe.request, readMs, probe.check);
   };

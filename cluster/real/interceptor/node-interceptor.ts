@@ -147,7 +147,8 @@ export class NodeInterceptor {
 
   /** Undefined unless clocks were prepared. */
   get clock() {
-    const [clock, session] = [this.#clock, this.#session];
+    const clock = this.#clock;
+    const session = this.#session;
     const set = async (changed: Promise<string | false>) =>
       void (await (session ? this.#inForce(session, changed) : changed));
     return clock && { set: (trouble: ClockTrouble | null) => set(clock.set(trouble)), observe: () => clock.observe() };

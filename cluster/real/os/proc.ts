@@ -147,7 +147,8 @@ export function listeningSockets(pid: number | "self" = "self"): readonly TcpSoc
     .map((path) => path.replace("/net/", `/${pid}/net/`))
     .filter(existsSync)
     .flatMap((table) => {
-      const [file, buffer] = [openSync(table, "r"), Buffer.allocUnsafe(300)];
+      const file = openSync(table, "r");
+      const buffer = Buffer.allocUnsafe(300);
       const sockets: TcpSocket[] = [];
       try {
         for (let rest = "", length; (length = readSync(file, buffer)) > 0;) {

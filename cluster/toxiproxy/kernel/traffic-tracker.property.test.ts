@@ -196,7 +196,8 @@ function run(
       before = counters;
       continue;
     }
-    const [from, to] = [names[one.from] ?? "", names[one.to] ?? ""];
+    const from = names[one.from] ?? "";
+    const to = names[one.to] ?? "";
     if (from === to) continue;
     if (one.kind === "dial") model.dial(from, to);
     else if (one.kind === "send") model.send(from, to, one.bytes, one.answer);

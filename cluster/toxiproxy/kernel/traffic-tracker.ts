@@ -138,7 +138,8 @@ export class TrafficTracker {
 
   /** As many accepted as dialled sockets wait for their mate, all of them present. */
   private isBalanced(target: string): boolean {
-    const [accepted, dialled] = [this.unpaired(target), this.loose(target)];
+    const accepted = this.unpaired(target);
+    const dialled = this.loose(target);
     return accepted.length === dialled.length && [...accepted, ...dialled].every(({ present }) => present);
   }
 
@@ -167,7 +168,8 @@ export class TrafficTracker {
   private unpairMismatches(view: MeshView): void {
     for (const connection of this.connections.values()) {
       const { mate, proxy, now, before } = connection;
-      const [up, down] = [view.passes(proxy.name, "upstream"), view.passes(proxy.name, "downstream")];
+      const up = view.passes(proxy.name, "upstream");
+      const down = view.passes(proxy.name, "downstream");
       if (mate === null || !(up || down) || !connection.present || !mate.present) continue;
       const moved =
         (up && now.upstreamBytes > before.upstreamBytes) || (down && now.downstreamBytes > before.downstreamBytes);
@@ -179,7 +181,8 @@ export class TrafficTracker {
 
   /** Rule 3: born together in one sample, and nothing born, lost or out of balance in the next. */
   private pairByBirth(target: string, balancedBefore: boolean): void {
-    const [waiting, loose] = [this.unpaired(target), this.loose(target)];
+    const waiting = this.unpaired(target);
+    const loose = this.loose(target);
     const newborn = waiting.filter(({ isNew }) => isNew);
     const newbornDialled = loose.filter(({ isNew }) => isNew);
     const balanced = this.isBalanced(target);

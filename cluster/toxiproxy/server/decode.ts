@@ -63,7 +63,8 @@ export const decodeEnabled = (text: string): boolean => fieldsOf(parseBody(text)
 
 export function decodeNewToxic(text: string): Toxic {
   const field = fieldsOf(parseBody(text));
-  const [type, stream] = [field<string>("type", ""), field<string>("stream", "downstream")];
+  const type = field<string>("type", "");
+  const stream = field<string>("stream", "downstream");
   if (stream !== "upstream" && stream !== "downstream")
     throw new ApiError("stream was invalid, can be either upstream or downstream", 400);
   const names = toxicTypes.get(type)?.attributes;

@@ -45,7 +45,8 @@ export class Pipe implements StageHost {
     private readonly budget: HeldBytes,
     private readonly closeDestination: () => void,
   ) {
-    [this.source, this.destination] = [from.socket, to.socket];
+    this.source = from.socket;
+    this.destination = to.socket;
     this.last = { push: (chunk) => this.write(chunk.bytes), end: () => this.finish() };
     this.first = this.last;
   }

@@ -63,7 +63,8 @@ class SlicerStage extends DelayingStage {
   private freeAtMs = 0;
 
   protected split(chunk: Chunk): readonly Chunk[] {
-    const [averageBytes, variationBytes] = [this.value("average_size"), this.value("size_variation")];
+    const averageBytes = this.value("average_size");
+    const variationBytes = this.value("size_variation");
     // Toxiproxy recurses without end on a size of 0; here it slices nothing.
     if (averageBytes <= 0) return [chunk];
     const parts: Chunk[] = [];

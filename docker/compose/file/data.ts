@@ -31,7 +31,8 @@ export function dataMountsOf({ model, roles }: Services, node: string): readonly
 
 /** A node without a volume of its own keeps its data in the `VOLUME` paths of its image, which `pathsOf` tells. */
 export async function withVolumesOfImages(project: Services, pathsOf: (image: string) => Promise<string[]>) {
-  const [services, volumes] = [{ ...project.model.services }, { ...project.model.volumes }];
+  const services = { ...project.model.services };
+  const volumes = { ...project.model.volumes };
   const bare = project.roles.nodes.filter((node) => disksOf(project, node).length === 0);
   const declared = await Promise.all(bare.map((node) => pathsOf(services[node]?.image ?? "")));
   for (const [index, node] of bare.entries()) {

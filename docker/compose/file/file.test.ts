@@ -192,7 +192,8 @@ describe("the derived project", () => {
   });
 
   test("only a node gets a file for assertions, and its own choice of one stays", () => {
-    const [variable, target] = ["ANTITHESIS_SDK_LOCAL_OUTPUT", "/dev/minos-assertions.jsonl"];
+    const variable = "ANTITHESIS_SDK_LOCAL_OUTPUT";
+    const target = "/dev/minos-assertions.jsonl";
     const own = { environment: { [variable]: "/mine" } };
     const { services } = derived(modelOf({ db: {}, own, ui: {} }, { "x-minos": { exclude: ["ui"] } }));
     const mount = { type: "bind", source: "/run/$$/db.jsonl", target };

@@ -31,7 +31,8 @@ const commandOf = ({ entrypoint, command }: Service): string => [entrypoint ?? [
 
 /** What the file, and a boot if there was one, say about each of these services among the others. */
 function factsOf(model: Model, names: readonly string[], seen: Observations) {
-  const [of, tiers] = [(name: string): Service => model.services[name] ?? {}, servicesOf(model, names)];
+  const of = (name: string): Service => model.services[name] ?? {};
+  const tiers = servicesOf(model, names);
   const imageOf = (name: string): string => JSON.stringify([of(name).image, of(name).build]);
   // A program is what comes before the first option or address. A shell's line tells nothing in this way.
   const programs = names.map((name) => {
@@ -51,7 +52,9 @@ function factsOf(model: Model, names: readonly string[], seen: Observations) {
   const uses = (from: string, to: string): boolean => dials(from, to) || to in (of(from).depends_on ?? {});
   const peersOf = (name: string) => names.filter((_, other) => programs[other] === programs[names.indexOf(name)]);
   return names.map((name) => {
-    const [service, others, peers] = [of(name), names.filter((other) => other !== name), peersOf(name)];
+    const service = of(name);
+    const others = names.filter((other) => other !== name);
+    const peers = peersOf(name);
     const users = others.filter((other) => !peers.includes(other) && uses(other, name));
     const hasOwnImage = others.every((other) => imageOf(other) !== imageOf(name));
     const text = wordsIn(`${hasOwnImage ? (service.image ?? "").replaceAll(/.*\/|[:@].*/g, "") : ""} ${name}`);
@@ -104,12 +107,16 @@ function serversAmong(members: readonly Facts[], reasons: Map<string, string>): 
   const isGateway = (one: Facts): boolean =>
     one.isNamedLike("balancer") || (one.isNamedLike("gateway") && !one.hasOwnImage) || dispatches(one);
   const isApplication = (one: Facts): boolean => one.service.build !== undefined && !one.isBehindReplicas;
-  let [left, why] = [members, "the only program"];
+  let left = members;
+  let why = "the only program";
   const prefer = (score: (one: Facts) => boolean | number, pro: string, contra: string): void => {
     const best = Math.max(...left.map((one) => Number(score(one))));
     const dropped = left.filter((one) => Number(score(one)) < best);
     for (const { name } of dropped) reasons.set(name, contra);
-    if (dropped.length > 0) [left, why] = [left.filter((one) => !dropped.includes(one)), pro];
+    if (dropped.length > 0) {
+      left = left.filter((one) => !dropped.includes(one));
+      why = pro;
+    }
   };
   prefer((one) => one.answersClient === true, "answered the client", "did not answer the client");
   prefer((one) => !coordinates(one) || dispatches(one), "in front of the coordinators", "named like a coordinator");
@@ -134,7 +141,8 @@ function isPartWith(from: Facts, to: Facts): boolean {
 
 /** The roles of `names` in a model with single containers, and why. `stated` are the servers that the user named. */
 export function guessRoles(model: Model, names: readonly string[], seen: Observations, stated?: readonly string[]) {
-  const [reasons, namesOf] = [new Map<string, string>(), (some: readonly Facts[]) => some.map(({ name }) => name)];
+  const reasons = new Map<string, string>();
+  const namesOf = (some: readonly Facts[]) => some.map(({ name }) => name);
   const all = factsOf(model, [...new Set([...names, ...(stated ?? [])])], seen);
   for (const [one, why] of all.map((each) => [each, whyOutside(each)] as const))
     if (why !== null && !stated?.includes(one.name) && !one.answersClient) reasons.set(one.name, why);

@@ -105,7 +105,8 @@ describe("private copies", () => {
 });
 
 test("new volumes and networks stand in for external ones, unless those are allowed", () => {
-  const [volumes, networks] = [{ outer: { external: true }, nfs: { driver: "nfs" } }, { proxy: { external: true } }];
+  const volumes = { outer: { external: true }, nfs: { driver: "nfs" } };
+  const networks = { proxy: { external: true } };
   const model = { name: "shop", services: {}, volumes, networks };
   const replaced = withOwnResources(model, []);
   expect(replaced.model).toEqual({ ...model, volumes: { outer: {}, nfs: {} }, networks: { proxy: {} } });

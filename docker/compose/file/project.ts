@@ -59,14 +59,16 @@ export async function readProject(
   choice: ServiceChoice = {},
   variables: Readonly<Record<string, string>> = {},
 ): Promise<Project> {
-  const [[file = ""], files] = [[named].flat(), projectFilesOf([named].flat())];
+  const [file = ""] = [named].flat();
+  const files = projectFilesOf([named].flat());
   const lacking = files.find((one) => statSync(one, { throwIfNoEntry: false })?.isFile() !== true);
   if (lacking !== undefined)
     throw new UsageError(
       `--compose: there is no file ${lacking}`,
       "give the path of a file such as compose.yml; a comma separates files",
     );
-  const [program, folder] = [await findCompose(), dirname(resolve(files[0] ?? file))];
+  const program = await findCompose();
+  const folder = dirname(resolve(files[0] ?? file));
   const texts = files.map((one) => readFileSync(one, "utf8"));
   const config = (profiles: readonly string[], ...options: readonly string[]): Promise<Printed> => {
     const project = [...files.map((one) => `--file=${resolve(one)}`), ...profiles.map((one) => `--profile=${one}`)];

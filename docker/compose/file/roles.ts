@@ -131,7 +131,8 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const both = listed?.find((name) => name === client || (!isOverruled && excluded.includes(name)));
   if (both !== undefined) throw new UsageError(`${file}: ${both} cannot both get faults and be left alone`, hint);
   const targets = listed?.filter((name) => choice.exclude === undefined || !excluded.includes(name));
-  const [open, served] = [targets ?? all.map(nodeName).filter((name) => !alone.has(name)), listOf("serve", "serve")];
+  const open = targets ?? all.map(nodeName).filter((name) => !alone.has(name));
+  const served = listOf("serve", "serve");
   const guess = guessRoles(withSingleContainers(model), open, choice.seen ?? {}, served);
   const nodes = [...new Set(targets ?? guess.nodes)].map(nodeName);
   const servers = [...new Set(guess.servers)].map(nodeName);

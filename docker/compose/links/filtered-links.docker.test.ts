@@ -27,11 +27,10 @@ const chatter: System = {
     return { node, ready: true, groups: [], extra: (await answer.json()) as Heard };
   },
 };
-const [a, b] = [nodeName("n1"), nodeName("n2")];
-const [there, back] = [
-  { from: a, to: b },
-  { from: b, to: a },
-];
+const a = nodeName("n1");
+const b = nodeName("n2");
+const there = { from: a, to: b };
+const back = { from: b, to: a };
 const silenceMs = 300;
 
 await describeWithCompose("the links of a compose file", () => {
@@ -127,7 +126,8 @@ await describeWithCompose("the links of a compose file", () => {
 
   test("held datagrams arrive when a stall ends", async () => {
     await links().cut([there], "stall");
-    const [before, { offeredBytes }] = [await heardBy(b), await bench.observe(there)];
+    const before = await heardBy(b);
+    const { offeredBytes } = await bench.observe(there);
     await until("datagrams wait", async () => (await bench.observe(there)).offeredBytes > offeredBytes + 50);
     await bench.cluster.processes.pause(a);
     await links().heal([there]);

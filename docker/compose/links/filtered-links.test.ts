@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import { FilteredLinks } from "./filtered-links.js";
 
-const [a, b, far, client] = [nodeName("a"), nodeName("b"), nodeName("far"), nodeName("client")];
+const a = nodeName("a");
+const b = nodeName("b");
+const far = nodeName("far");
+const client = nodeName("client");
 const names = [a, b, far, client];
 
 /** Each of `talking` is a link such as `a>b` that has carried a byte. `far` has a network of its own. */

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 
-let [address, timeoutMs] = [null, 0];
+let address = null;
+let timeoutMs = 0;
 
 async function ask({ f, key, input }) {
   if (f === "put" && process.env.FORGETS === "yes" && input % 2 === 0) return { ok: null };
@@ -28,10 +29,9 @@ for await (const line of createInterface({ input: process.stdin })) {
     answer = { ok: { functions: ["get", "put"], settings: ["FORGETS"], admin_actions: { read: {} } } };
   else if (request.f === "admin") answer = { ok: await ask({ f: "get", key: "other", input: null }) };
   else if (request.f !== "open") answer = await ask(request);
-  else
-    [address, timeoutMs] = [
-      { host: request.nodes[request.node], port: request.ports[request.node] },
-      request.timeout_ms * 0.8,
-    ];
+  else {
+    address = { host: request.nodes[request.node], port: request.ports[request.node] };
+    timeoutMs = request.timeout_ms * 0.8;
+  }
   console.log(JSON.stringify({ id: request.id, ...answer }));
 }

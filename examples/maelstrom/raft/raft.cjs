@@ -51,7 +51,10 @@ function recover() {
   if (lines.pop() !== "") fs.writeFileSync(file, lines.map((line) => line + "\n").join(""));
   for (const record of lines.map((line) => JSON.parse(line))) {
     if (record.entries) log.splice(record.at, Infinity, ...record.entries);
-    else [term, votedFor] = [record.term, record.votedFor];
+    else {
+      term = record.term;
+      votedFor = record.votedFor;
+    }
   }
 }
 
@@ -65,7 +68,8 @@ function campaign() {
 
 function countVotes() {
   if (votes.size < majority) return;
-  [role, leader] = ["leader", self];
+  role = "leader";
+  leader = self;
   console.error(`leader in term ${term}`);
   for (const peer of peers) {
     next.set(peer, log.length);
@@ -170,7 +174,8 @@ const handlers = {
   append(src, body) {
     const { before, entries } = body;
     if (body.term < term) return send(src, { type: "appended", term, asked: body.term, ok: false, index: 0 });
-    [role, leader] = ["follower", src];
+    role = "follower";
+    leader = src;
     postpone();
     if (log[before]?.term !== body.beforeTerm) {
       const index = Math.max(0, Math.min(last(), before - batch));
@@ -198,7 +203,10 @@ readline.createInterface({ input: process.stdin }).on("line", (line) => {
   const { src, body } = JSON.parse(line);
   if (body.term > term) {
     if (role === "leader") postpone();
-    [term, votedFor, role, leader] = [body.term, null, "follower", null];
+    term = body.term;
+    votedFor = null;
+    role = "follower";
+    leader = null;
     storeVote();
   }
   handlers[body.type](src, body);

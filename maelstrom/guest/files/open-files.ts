@@ -171,8 +171,10 @@ export class OpenFiles {
   rename(from: string, to: string): void {
     const call = ["rename", from, to] as const;
     for (const path of [from, to]) this.#checkParent(path, call);
-    const [source, target] = [this.absolute(from), this.absolute(to)];
-    const [entry, replaced] = [this.#own(from) ?? this.#missing(from, call), this.#own(to)];
+    const source = this.absolute(from);
+    const target = this.absolute(to);
+    const entry = this.#own(from) ?? this.#missing(from, call);
+    const replaced = this.#own(to);
     if (source === target) return;
     if (source.startsWith(target + sep)) fail("ENOTEMPTY", call);
     if (target.startsWith(source + sep)) fail("EINVAL", call);

@@ -9,7 +9,8 @@ function lineOf(site: NodeJS.CallSite): string {
   const file = site.getFileName() ?? "";
   const map = guestSources.get(file);
   if (map === undefined) return "";
-  const [line, column] = [site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
+  const line = site.getLineNumber() ?? 1;
+  const column = site.getColumnNumber() ?? 1;
   const entry = map?.findEntry(line - 1, column - 1);
   const isMapped = entry !== undefined && "originalLine" in entry;
   const place = isMapped

@@ -11,7 +11,8 @@ import { Damager, namesFile, damagePiece } from "./damager.js";
 const data = Buffer.from(Array.from({ length: 96 }, (_, at) => at + 1));
 
 test.each(pieceWays)("%s changes the data of a file, and not the zeros that it has reserved", (how) => {
-  const [file, random] = [Buffer.concat([data], 20_000), createRandom(1, how)];
+  const file = Buffer.concat([data], 20_000);
+  const random = createRandom(1, how);
   for (let times = 0; times < 30; times += 1) {
     const after = damagePiece(file, { how, bytes: 16 }, random)?.after ?? expect.fail("no damage");
     const changed = data.filter((byte, at) => after[at] !== byte).length;

@@ -55,7 +55,8 @@ export class Damager {
 
   /** Takes the last damage back, unless the node has changed that file since. So the node forgets no write. */
   async undo(node: NodeName): Promise<void> {
-    const [disks, last] = [partOf(this.cluster, "disks"), this.#last.get(node)];
+    const disks = partOf(this.cluster, "disks");
+    const last = this.#last.get(node);
     if (last === undefined) return;
     this.#last.delete(node);
     if (await this.#holds(node, last)) await disks.overwrite(node, { ...last, before: last.after, after: last.before });
@@ -113,7 +114,8 @@ export function damagePiece(file: Buffer, { how, bytes: pieceBytes, bits = 1 }: 
   }
   const aligned = (): number => size * Math.floor(place() / size);
   for (let draw = 0; draw < maxDraws; draw += 1) {
-    const [at, otherAt] = [aligned(), aligned()];
+    const at = aligned();
+    const otherAt = aligned();
     const piece = file.subarray(at, at + size);
     const other = how === "zero" ? Buffer.alloc(piece.length) : file.subarray(otherAt, otherAt + size);
     if (piece.length !== other.length || piece.equals(other)) continue;

@@ -6,7 +6,8 @@ const injectionsAt = (points: readonly KnownPoint[]): number =>
   points.reduce((sum, { injections }) => sum + injections, 0);
 
 function describePoints(points: readonly KnownPoint[], what: string): string {
-  const [injections, injected] = [injectionsAt(points), points.filter((one) => one.injections > 0).length];
+  const injections = injectionsAt(points);
+  const injected = points.filter((one) => one.injections > 0).length;
   return `${injections} ${injections === 1 ? "fault was" : "faults were"} injected at ${injected} of ${points.length} observed ${what}`;
 }
 

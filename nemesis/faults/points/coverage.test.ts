@@ -106,7 +106,8 @@ test("each point gets each way before any is repeated, and errors and cuts begin
 });
 
 test("the runs of a hunt go on where the earlier ones have stopped", () => {
-  const [earlier, pairs]: [string[], string[]] = [[], []];
+  const earlier: string[] = [];
+  const pairs: string[] = [];
   while (pairs.length < pairCount) {
     const { coverage } = coverageOf({ serving }, {}, earlier);
     pairs.push(...injectAny(coverage, Math.min(4, pairCount - pairs.length)));

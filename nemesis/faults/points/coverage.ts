@@ -67,7 +67,8 @@ export class PointCoverage {
     });
     cluster.interceptors.listen(({ type, node, point }) => {
       if (type !== "seen") return;
-      const [known, occasion] = [this.#known(point), this.#occasions.get(node) ?? "serving"];
+      const known = this.#known(point);
+      const occasion = this.#occasions.get(node) ?? "serving";
       add(known.visits, occasion);
       known.tiers.add(tiers[node]);
       memory.note(point, occasion);
@@ -122,7 +123,8 @@ export class PointCoverage {
         const points = this.#comeOn(occasionOf(spec), spec.point, tier);
         const isDue = points.some((point) => this.#isDue(spec, point));
         // The first reason that holds is the rank. A node that writes only through mmap has no point, and still gets cuts.
-        const [cuts, isOpen] = [spec.power_cut, way.point === undefined];
+        const cuts = spec.power_cut;
+        const isOpen = way.point === undefined;
         const rank = [isDue && cuts, isDue, points.length > 0, isOpen && cuts, isOpen, true].indexOf(true);
         return { spec, rank, turns: (this.#tries.get(nameOfWay(spec)) ?? 0) + this.memory.runsWith(spec) };
       });

@@ -46,7 +46,8 @@ export class PointMemory {
 
   /** The untried points that are worth a wait on the fault's occasion, their entries of a miss, and the extra time. */
   awaited(spec: PointSpec, tier?: string) {
-    const [{ earlier }, prefix] = [this, `${occasionOf(spec)}: `];
+    const { earlier } = this;
+    const prefix = `${occasionOf(spec)}: `;
     // A sequence with the whole group keeps to the files that hold the data, unless it is about a catch-up.
     const isFixed = isNamed(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
     const known = new Set(earlier === undefined || isFixed ? [] : [...this.states, ...earlier.keys()]);

@@ -76,7 +76,8 @@ export class PointWait {
 
   async #reach(): Promise<Point | null> {
     const { point: pattern, skip = 0, starting: isStart = false } = this.spec;
-    const [{ points }, occasion] = [this.control, occasionOf(this.spec)];
+    const { points } = this.control;
+    const occasion = occasionOf(this.spec);
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
     if (isNamed(pattern)) return this.#waitAt(pattern, timeoutMs.named);

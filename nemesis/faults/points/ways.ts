@@ -1,9 +1,11 @@
 // The ways in which a crash point can fail. A fault with `how: any` takes the one that its points have had least.
 import type { PointSpec } from "./wait-at-point.js";
 
-const [write, sync] = [{ point: "write *" }, { point: "sync *", power_cut: true }] as const;
+const write = { point: "write *" } as const;
+const sync = { point: "sync *", power_cut: true } as const;
 /** Soon after an error, no later write has repaired the loss. Much later, the node has built a snapshot on it. */
-const [soon, late] = [{ live_ms: 20 }, { live_ms: 1_000 }] as const;
+const soon = { live_ms: 20 } as const;
+const late = { live_ms: 1_000 } as const;
 
 /** A slow system gets only through the first ones, so those differ most. */
 export const ways: readonly [PointSpec, ...PointSpec[]] = [

@@ -63,7 +63,8 @@ export const hunt = (options: HuntOptions): HuntNemesis => ({
   name: huntNemesisName,
   draw(seed, limits) {
     const { deterministic, settings, spares, groups, directed, boundMs } = options;
-    const [{ timeLimitMs }, { electionTimeoutMs }] = [limits, limits.system.timing];
+    const { timeLimitMs } = limits;
+    const { electionTimeoutMs } = limits.system.timing;
     const { scenes, needsAllMembers, isAlone, wantedSpares } = outlineOfHunt(seed, options, limits);
     const rests = isAlone ? [] : drawRests(createRandom(seed, "rests"), timeLimitMs);
     const busyMs = timeLimitMs - restMs(rests);

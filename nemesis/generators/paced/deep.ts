@@ -20,7 +20,8 @@ type CrashPoint = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 const minMeanMs = 400;
 /** Only few compactions end at the edge of a batch, so the first round has many. */
 const firstCompactions = 24;
-const [killsPerRound, cutsPerRound] = [4, 3];
+const killsPerRound = 4;
+const cutsPerRound = 3;
 const atOnce = { ...pacedFor(1), droppable: true } as const;
 
 export const deep = {
@@ -42,7 +43,8 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
     throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
   const faults: Fault[] = [];
   for (let number = 0; faults.length < count; number += 1) {
-    const [turn, lap] = [number % limits.groups.length, Math.floor(number / limits.groups.length)];
+    const turn = number % limits.groups.length;
+    const lap = Math.floor(number / limits.groups.length);
     const group = limits.groups[turn];
     if (group === undefined) break;
     const round = byTiers(limits, group, random.fork(`round ${number}`), (own, tier, ofRound) =>
@@ -96,7 +98,8 @@ export class Round {
   /** A slow system may not get through one round, so the faults that end in an election come early in it. */
   draw(): readonly Fault[] {
     const quick = [...this.random.shuffle([...this.#atPoints(), ...this.inAdminActions(), this.#ofConnections()])];
-    const [recovery, absence] = [[this.#killAll(), ...this.#inCatchUp()], this.#pastLease()];
+    const recovery = [this.#killAll(), ...this.#inCatchUp()];
+    const absence = this.#pastLease();
     // Where safety rests on a lease, that is the first thing to try.
     const slow = [
       ...(this.limits.system.timing.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
@@ -193,7 +196,8 @@ export class Round {
   /** The leader is away until another one has written. If it holds a lease, it gets both kinds of absence. */
   #pastLease(): readonly Fault[] {
     if (!this.#hasMinority) return [];
-    const [{ leaseMs }, { electionTimeoutMs }] = [this.limits.system.timing, this.limits];
+    const { leaseMs } = this.limits.system.timing;
+    const { electionTimeoutMs } = this.limits;
     const long = { ...this.#withSuccessor(), for_ms: 2 * Math.max(leaseMs ?? 0, electionTimeoutMs) };
     const mode = this.random.pick(["stall", "drop"] as const);
     const both: readonly Fault[] = [

@@ -82,7 +82,8 @@ export const explore = (...names: readonly string[]): Nemesis => ({
   drawsThresholds: true,
   floorsBeyond: floorsBeyondPace,
   draw(seed, limits) {
-    const [random, able] = [createRandom(seed, "nemesis"), exploredFamilies(limits)];
+    const random = createRandom(seed, "nemesis");
+    const able = exploredFamilies(limits);
     const unable = names.find((name) => !able.some((one) => one.name === name));
     if (unable !== undefined || able.length === 0)
       throw new Error(
@@ -93,7 +94,8 @@ export const explore = (...names: readonly string[]): Nemesis => ({
     const taken = families.filter(({ name }) => chosen.includes(name));
     const units: (readonly Fault[])[] = [];
     for (let round = 0; units.length * minMs < limits.timeLimitMs && units.flat().length < maxFaults / 2; round += 1) {
-      const [group, lap] = [limits.groups[round % limits.groups.length], Math.floor(round / limits.groups.length)];
+      const group = limits.groups[round % limits.groups.length];
+      const lap = Math.floor(round / limits.groups.length);
       if (group === undefined) break;
       // The families take turns within a round, because a slow system may not get through one.
       const placed = taken

@@ -55,7 +55,8 @@ function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random):
   const { group } = layout;
   const electedMs = Math.min(maxAmidMs, 2 * limits.electionTimeoutMs);
   const anyone = () => ({ by: random.pick(["leader", "follower"] as const), group });
-  const [kill, cut] = [{ amid: "kill" }, { amid: "partition", amid_ms: electedMs }] as const;
+  const kill = { amid: "kill" } as const;
+  const cut = { amid: "partition", amid_ms: electedMs } as const;
   const disturbed = random
     .shuffle([kill, cut, { ...kill, amid_end: true }, { ...cut, amid_end: true }])
     .map((amid): Fault => ({

@@ -84,13 +84,16 @@ export class Sequence {
     if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
     if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
     if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cutModes)));
-    const [isLate, deafAt, spread] = [random.chance(0.85), this.#between(0.02, 0.1), this.#between(0.15, 0.3)];
+    const isLate = random.chance(0.85);
+    const deafAt = this.#between(0.02, 0.1);
+    const spread = this.#between(0.15, 0.3);
     const mode = random.pick([...cutModes, "stall", null] as const);
     // It wakes up just before the moment at which it stopped, and each further peer is further in its past.
     const delay = backAt - haltsAt + this.#between(0.05, 0.25);
     const lasts = delay + haltsAt + peers.length * spread - deafAt;
     for (const [place, peer] of random.shuffle(peers).entries()) {
-      const [links, latencyMs] = [[`${peer}>${node}`], this.#ms(delay + place * spread)];
+      const links = [`${peer}>${node}`];
+      const latencyMs = this.#ms(delay + place * spread);
       if (isLate) this.#add(deafAt, lasts, { kind: "link-latency", links, latency_ms: latencyMs });
       else if (mode !== null) this.#add(deafAt, backAt + place * spread, this.#cut(links, mode));
     }
@@ -111,10 +114,11 @@ export class Sequence {
     // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
     const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles.slice(1);
     const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
-    const [pace, leaderShare] = [random.pick([0.2, 0.2, 0.35, 0.7]), isFragile ? 0 : random.pick([0.4, 0.6])];
+    const pace = random.pick([0.2, 0.2, 0.35, 0.7]);
+    const leaderShare = isFragile ? 0 : random.pick([0.4, 0.6]);
     let away: (readonly [node: string | null, until: number])[] = [];
     let hasDeposed = false;
-    for (let [at, end] = [0, 1.5 + 3 * pace]; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
+    for (let at = 0, end = 1.5 + 3 * pace; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
       const backAt = Math.min(...away.map(([, until]) => until));
       const wasFull = away.filter(([, until]) => until > at).length >= maxAway;
       if (wasFull) at = Math.min(...away.flatMap(([, until]) => (until > at ? until : [])));
@@ -122,7 +126,8 @@ export class Sequence {
       const isLeader =
         (at === 0 || backAt <= at) && !away.some(([node]) => node === null) && random.chance(leaderShare);
       const free = victims.filter((role) => !away.some(([node]) => node === role));
-      const [node, way] = [isLeader ? null : random.pick(free), random.pick(chosen)];
+      const node = isLeader ? null : random.pick(free);
+      const way = random.pick(chosen);
       // In some systems, closed connections end a leadership at once.
       const ofLeader =
         way === "reset" && at > 0 && random.chance(0.7) ? this.#between(0.2, 0.4) : this.#between(1.1, 2);
@@ -143,8 +148,9 @@ export class Sequence {
   /** Each leader is away only until it is replaced. While it catches up, another node leaves, and then its successor. */
   #relay(chosen: readonly Way[]): readonly Fault[] {
     const { random } = this;
-    const [canMissElection, canReset] = [this.#roles.length >= 5, this.#able([["reset", 1]]).length > 0];
-    for (let [at, left] = [0, random.integer(6, 10)]; left > 0; left -= 1, at += logUniform(random, 0.02, 0.2)) {
+    const canMissElection = this.#roles.length >= 5;
+    const canReset = this.#able([["reset", 1]]).length > 0;
+    for (let at = 0, left = random.integer(6, 10); left > 0; left -= 1, at += logUniform(random, 0.02, 0.2)) {
       // Any other way takes a time-out for each election.
       const way = random.chance(0.7) && canReset ? "reset" : random.pick(chosen);
       this.#add(at, 2, { ...this.#away(way, null), until: "new-leader" });
@@ -178,8 +184,10 @@ export class Sequence {
     const isAway = isWithAbsence && others.length >= 2;
     const sign = isAway && limits.system.needsSurvivor === true ? -1 : random.pick([-1, 1]);
     const nodes = !isAway ? [random.pick(this.#roles)] : sign < 0 ? [leader] : others;
-    const [target, { clockTolerance, timing }] = [{ by: "name", nodes } as const, limits.system];
-    const [lease, second] = [(timing.leaseMs ?? 0) / this.#ms(1), 1_000 / this.#ms(1)];
+    const target = { by: "name", nodes } as const;
+    const { clockTolerance, timing } = limits.system;
+    const lease = (timing.leaseMs ?? 0) / this.#ms(1);
+    const second = 1_000 / this.#ms(1);
     // A slow clock stretches the lease. Hours would only end sessions and expire data.
     const lasts = Math.max(this.#between(2.2, 3), 2.5 * lease, second);
     const offset_ms = sign * offsetWithin(this.#ms(lasts) * logUniform(random, 1, 30) + 100, clockTolerance);
@@ -210,7 +218,8 @@ export class Sequence {
 
   /** The step that takes a role away. Null stands for whoever leads then. */
   #away(way: Way, role: string | null): Move {
-    const [{ group }, { random }] = [this.layout, this];
+    const { group } = this.layout;
+    const { random } = this;
     const target = role === null ? ({ by: "leader", group } as const) : ({ by: "name", nodes: [role] } as const);
     if (way === "pause-program") return { kind: way, target, program: random.integer(0, 5) };
     if (way === "slow-call") return { kind: way, target, point: random.chance(0.8) ? "sync *" : "write *" };

@@ -35,7 +35,8 @@ function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
   const perMix = Math.max(1, Math.floor(timeLimitMs / mixes / (2 * absenceMs(limits) + 1_000)) - 1);
   const rolled = steps.flatMap((to) =>
     random.shuffle(nodes).flatMap((node, at, order): readonly Fault[] => {
-      const [old, between]: [readonly NodeName[], Fault[]] = [order.slice(at + 1), []];
+      const old: readonly NodeName[] = order.slice(at + 1);
+      const between: Fault[] = [];
       while (old.length > 0 && between.length < perMix) between.push(...disturbances(node, old, limits, random));
       return [{ kind: "upgrade-node", ...paced, target: named(node), to }, ...between.slice(0, perMix)];
     }),
@@ -60,7 +61,8 @@ function disturbances(
     .map((node): Fault => ({ kind: "kill", ...paced, target: named(node) }));
   const layout = limits.groups.find(({ members }) => members.includes(fresh));
   if (layout === undefined || layout.members.length < 3) return kills;
-  const [{ group }, long] = [layout, { ...paced, for_ms: absenceMs(limits) }];
+  const { group } = layout;
+  const long = { ...paced, for_ms: absenceMs(limits) };
   const ofLeader: readonly Fault[] = [
     { kind: "kill", ...long, target: { by: "leader", group } },
     { kind: "pause", ...long, target: { by: "leader", group } },

@@ -90,7 +90,8 @@ function slowLinks(times: Times, meanMs: number, target: Target = { by: "all" })
 /** A fault of this kind. Most target the leader. */
 export function anyFault(round: Round, kind: string, atMs: number, forMs: number): Fault {
   const { random, nodes } = round;
-  const [times, targetsLeader] = [during(round, atMs, forMs), random.chance(0.55)];
+  const times = during(round, atMs, forMs);
+  const targetsLeader = random.chance(0.55);
   if (kind === "partition")
     return targetsLeader
       ? cutOffLeader(round, times)
@@ -113,7 +114,8 @@ export function anyFault(round: Round, kind: string, atMs: number, forMs: number
 
 /** Takes the leader away for long enough that the others elect a new one. It leaves the links intact, for triggers. */
 function depose(round: Round, atMs: number): Fault {
-  const [kind, times] = [oneOf(round, "pause", "kill", "power-cut"), during(round, atMs, elections(round, 1.2))];
+  const kind = oneOf(round, "pause", "kill", "power-cut");
+  const times = during(round, atMs, elections(round, 1.2));
   return kind === undefined ? cutOffLeader(round, times) : { kind, ...times, target: leader };
 }
 
@@ -268,7 +270,8 @@ export function exile(round: Round): Drawn {
   const away = partition(round, during(round, fromMs, Math.ceil(0.7 * (toMs - fromMs))), "isolate-leader");
   const backMs = fromMs + away.for_ms;
   if (random.chance(0.35)) return { faults: [away, depose(round, backMs - 1)], triggers: [] };
-  const [kind, atMs] = [oneOf(round, "kill", "power-cut"), backMs + elections(round, 0.2, 0.5)];
+  const kind = oneOf(round, "kill", "power-cut");
+  const atMs = backMs + elections(round, 0.2, 0.5);
   if (kind === undefined || atMs >= toMs || random.chance(0.2)) return { faults: [away], triggers: [] };
   return { faults: [away, { kind, ...during(round, atMs, 1), target: { by: "all" } }], triggers: [] };
 }
@@ -278,7 +281,8 @@ const withBlackout =
   (pattern: Pattern): Pattern =>
   (round) => {
     const { random, nodes, fromMs, toMs, electionMs } = round;
-    const [drawn, kind] = [pattern(round), oneOf(round, "kill", "power-cut")];
+    const drawn = pattern(round);
+    const kind = oneOf(round, "kill", "power-cut");
     if (kind === undefined || drawn.triggers.length > 0 || random.chance(0.4)) return drawn;
     const blackout: Trigger = {
       ...onRareMessage(round, 0),

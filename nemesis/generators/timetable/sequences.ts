@@ -62,7 +62,8 @@ export function twoElections({ group, atMs, forMs }: Slot): readonly Fault[] {
 export function slowAndRestarted({ members, atMs, shortestMs = 0, random }: Slot): readonly Fault[] {
   const nodes = [random.pick(members)];
   // The second stop comes about three link delays later, while the first catch-up still arrives.
-  const [firstMs, secondMs] = [800, 1_350];
+  const firstMs = 800;
+  const secondMs = 1_350;
   const slow = { latency_ms: random.integer(170, 210), jitter_ms: random.integer(0, 20) };
   const timed = { at_ms: atMs, for_ms: Math.max(secondMs + 650, shortestMs) };
   const kills = [firstMs, secondMs].map((afterMs) => kill({ atMs }, nodes, afterMs));

@@ -161,11 +161,13 @@ describe("a drawn schedule", () => {
           const disturbed = groupsDisturbed(fault, groups);
           return disturbed === "all" || disturbed.has(group);
         });
-        let [endMs, series] = [Number.NEGATIVE_INFINITY, ""];
+        let endMs = Number.NEGATIVE_INFINITY;
+        let series = "";
         for (const fault of lane) {
           const goesOn = fault.at_ms < endMs || fault.series === series;
           if (!goesOn) expect(fault.at_ms - endMs).toBeGreaterThanOrEqual(2_300);
-          [endMs, series] = [Math.max(endMs, fault.at_ms + fault.for_ms), fault.series ?? ""];
+          endMs = Math.max(endMs, fault.at_ms + fault.for_ms);
+          series = fault.series ?? "";
         }
       }
   });

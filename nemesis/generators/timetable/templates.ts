@@ -99,7 +99,8 @@ export const again = (template: Template): Template => ({
   ...template,
   draw: (slot) => {
     const { random, atMs, forMs, series } = slot;
-    const [onMs, offMs] = [random.integer(150, 400), random.integer(150, 400)];
+    const onMs = random.integer(150, 400);
+    const offMs = random.integer(150, 400);
     const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
     const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(maxRepeats, Math.max(2, room)) };
     return template.draw(slot).flatMap((fault) => repeated(timing, () => fault, series));

@@ -47,8 +47,10 @@ export function coreShapes(
   width: number,
 ): Shape[] {
   const isNarrow = width < 620;
-  const [left, right] = [isNarrow ? 34 : 168, width - 34];
-  const [top, bottom] = [bandsOf(run, core).length * bandHeight, coreHeight(run, core) - footHeight];
+  const left = isNarrow ? 34 : 168;
+  const right = width - 34;
+  const top = bandsOf(run, core).length * bandHeight;
+  const bottom = coreHeight(run, core) - footHeight;
   const frame = { run, core, axis: shortAxis(core, left, right), isNarrow, left, right, top, bottom };
   return [
     ...drawFaults(frame),
@@ -67,11 +69,13 @@ function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
   // A fault that began before the axis, or ended after it, goes past it.
   const fromX = ({ fromNs }: Span): number => (fromNs <= whole.fromNs ? left - 6 : axis.x(fromNs));
   const stretch = (span: Span, y: number, height: number, fill: Ink): Shape => {
-    const [x, end] = [fromX(span), span.toNs >= whole.toNs ? right + 6 : axis.x(span.toNs)];
+    const x = fromX(span);
+    const end = span.toNs >= whole.toNs ? right + 6 : axis.x(span.toNs);
     return { tag: "rect", attributes: { x, y, width: Math.max(end - x, 2), height }, fill };
   };
   const named = bands.flatMap((band, place) => {
-    const [x, y] = [Math.min(fromX(band), right - 190) + 6, place * bandHeight];
+    const x = Math.min(fromX(band), right - 190) + 6;
+    const y = place * bandHeight;
     const name = `${band.record.title} · ${targetText(band.record.targets)}`;
     return [stretch(band, y, bandHeight - 3, "fault"), textShape(x, y + 11, name, "fault-text", small)];
   });
@@ -99,7 +103,9 @@ function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
 
 function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
   const { x } = frame.axis;
-  const [fromY, toY, endX] = [middleOf(frame, from), middleOf(frame, to), x(to.callNs) - 2];
+  const fromY = middleOf(frame, from);
+  const toY = middleOf(frame, to);
+  const endX = x(to.callNs) - 2;
   // The curve ends level, after its last control point at `turnX`.
   const arrow = (start: string, turnX: number, y: number, ink: Ink, dashes: string): Shape[] => {
     const d = `${start} ${turnX},${y} ${endX},${y}`;
@@ -110,13 +116,15 @@ function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
   };
   if (kind === "precedes")
     return arrow(`M${x(from.endNs)},${fromY} C${x(from.endNs) + 26},${fromY}`, endX - 24, toY, "muted", "none");
-  const [x1, y1] = [x(from.callNs) + 5, fromY + (toY > fromY ? barHeight : -barHeight) / 2];
+  const x1 = x(from.callNs) + 5;
+  const y1 = fromY + (toY > fromY ? barHeight : -barHeight) / 2;
   return arrow(`M${x1},${y1} C${x1},${(y1 + toY) / 2 + 20}`, x1 + 15, toY + 4, "accent", "4 3");
 }
 
 function drawOperation(frame: Frame, own: CoreOperation, fill: Ink): Shape[] {
   const { run, axis, isNarrow, left, right } = frame;
-  const [x, y] = [axis.x(own.callNs), middleOf(frame, own)];
+  const x = axis.x(own.callNs);
+  const y = middleOf(frame, own);
   const width = Math.max(axis.x(own.endNs) - x, 4);
   const bar = { class: "interval", x, y: y - barHeight / 2, width, height: barHeight, rx: 2 };
   const atRight = x > left + (right - left) * 0.6;

@@ -34,7 +34,8 @@ function below(text: string | null, limit: number): number | null {
 /** Parses the parameters of a link, and ignores those that do not fit this run. */
 export function viewOfLink(text: string, run: Run): Partial<Linked> {
   const params = new URLSearchParams(text);
-  const [from, to] = [Number(params.get("from") ?? Number.NaN), Number(params.get("to") ?? Number.NaN)];
+  const from = Number(params.get("from") ?? Number.NaN);
+  const to = Number(params.get("to") ?? Number.NaN);
   const lanes = laneKindsOf(run).find((kind) => kind === params.get("lanes"));
   const key = params.has("key") ? run.operations.keys.indexOf(params.get("key") ?? "") : -1;
   const violation = below(params.get("violation"), run.payload.verdict.violations.length + 1);

@@ -88,12 +88,14 @@ export function faultsAround(run: Run, violation: Violation): readonly { fault: 
 /** For how long nothing succeeded around an "unavailable". Null for other violations, and if requests did succeed. */
 export function outageOf(run: Run, violation: Violation): { fromNs: number; sentence: string } | null {
   if (violation.class !== "unavailable" || violation.operations.length === 0) return null;
-  const [{ operations, payload }, atNs] = [run, spanOf(run, violation).toNs];
+  const { operations, payload } = run;
+  const atNs = spanOf(run, violation).toNs;
   // Other groups may still serve, and some functions succeed without the system.
   const hasGroups = !isRecorded(payload.plan) && payload.plan.replication < payload.plan.nodes;
   const keys = new Set(violation.operations.flatMap((row) => keysOf(operations, row)));
   const functions = new Set(violation.operations.map((row) => operationOf(run, row).function));
-  let [fromNs, toNs] = [0, run.endNs];
+  let fromNs = 0;
+  let toNs = run.endNs;
   for (const [row, endNs] of operations.endNs.entries()) {
     if (operations.outcome[row] !== outcomeOk || !functions.has(operationOf(run, row).function)) continue;
     if (hasGroups && !keysOf(operations, row).some((key) => keys.has(key))) continue;

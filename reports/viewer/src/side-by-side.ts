@@ -29,7 +29,8 @@ function drawCell({ title, text, mark }: Cell, x: number, y: number, width: numb
     "stroke-width": mark === undefined ? 1 : 2,
     "stroke-dasharray": mark === "missing" ? "4 3" : "none",
   };
-  const [middle, centred] = [x + width / 2, { "text-anchor": "middle" }];
+  const middle = x + width / 2;
+  const centred = { "text-anchor": "middle" };
   return [
     {
       tag: "rect",

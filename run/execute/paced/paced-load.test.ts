@@ -13,7 +13,8 @@ const puts: Generator = {
 
 /** n2 has just restarted. `answers` gets operations such as "n2 get a". */
 async function afterRestart(answers: (what: string, nowMs: number) => boolean, onlyLeaderServes = false) {
-  const [sent, stalls] = [[] as string[], [] as (readonly NodeName[])[]];
+  const sent = [] as string[];
+  const stalls = [] as (readonly NodeName[])[];
   let nowMs = 0;
   async function delay(ms: number): Promise<void> {
     nowMs += ms;

@@ -41,7 +41,10 @@ export class PacedLoad implements Generator {
 
   /** Takes each event of the history. */
   see(event: HistoryEvent): void {
-    if (event.type === "phase" && event.phase === "heal") [this.#sweep, this.#isOver] = [null, true];
+    if (event.type === "phase" && event.phase === "heal") {
+      this.#sweep = null;
+      this.#isOver = true;
+    }
     if (isDamage(event, "confirmed-on")) for (const node of event.targets) this.#damaged.add(node);
     if (event.type !== "node" || event.what !== "started" || this.#isOver) return;
     this.#restarted.add(event.node as NodeName);
@@ -94,7 +97,8 @@ export class PacedLoad implements Generator {
   }
 
   #nextRead({ nowMs, freeThreads }: GeneratorContext): GeneratorStep | null {
-    const [sweep, { servers }] = [this.#sweep, this.options.serving];
+    const sweep = this.#sweep;
+    const { servers } = this.options.serving;
     if (sweep === null) return null;
     for (const thread of freeThreads) {
       const node = servers[thread % servers.length];

@@ -62,7 +62,9 @@ function puts(count: number): Generator {
 async function tooNarrow(protocol: keyof Ports, count: number, change = (hooks: ClientHooks) => hooks) {
   // The origin of the run's clock lies between these two readings. The first call only compiles the code.
   systemClock();
-  const [earliestNs, clock, latestNs] = [process.hrtime.bigint(), systemClock(), process.hrtime.bigint()];
+  const earliestNs = process.hrtime.bigint();
+  const clock = systemClock();
+  const latestNs = process.hrtime.bigint();
   const concurrency = 60;
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock, sink: null, header: { ...header, concurrency } });

@@ -38,7 +38,8 @@ export function readTimes(pids: readonly number[]): NodeTimes {
  * each other, but each of them still runs. That is their own fault, so it does not count.
  */
 export function starvedBetween(before: NodeTimes, after: NodeTimes): Times | null {
-  let [ranMs, waitedMs] = [0, 0];
+  let ranMs = 0;
+  let waitedMs = 0;
   for (const [thread, now] of after) {
     const then = before.get(thread) ?? now;
     ranMs += now.ranMs - then.ranMs;
@@ -54,7 +55,8 @@ export function recordWaits(
   record: (record: OtherRecord) => void,
 ): () => void {
   const latest = new Map<NodeName, NodeTimes>();
-  let [turn, isOver] = [0, false];
+  let turn = 0;
+  let isOver = false;
   const poll = async (node: NodeName): Promise<void> => {
     const now = readTimes(await pidsOf(node).catch(() => []));
     const starved = starvedBetween(latest.get(node) ?? now, now);

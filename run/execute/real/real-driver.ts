@@ -66,7 +66,8 @@ export function createRealDriver(
     if (held.push(() => events.done(reply)) > 1) return;
     setImmediate(() => {
       const due = held;
-      [held, inRow] = [[], 0];
+      held = [];
+      inRow = 0;
       for (const done of due) done();
     });
   }

@@ -21,7 +21,8 @@ export function throttledSince(before: Throttling | null) {
 /** Candidate `cpu.stat` files for the text of /proc/self/cgroup, version 1 first. */
 export function statFiles(groups: string): readonly string[] {
   const cgroups = parseCgroups(groups);
-  const [first, second] = [cgroups.get("cpu"), cgroups.get("")];
+  const first = cgroups.get("cpu");
+  const second = cgroups.get("");
   return [
     ...own("/sys/fs/cgroup/cpu", first),
     ...own("/sys/fs/cgroup/cpu,cpuacct", first),

@@ -4,7 +4,8 @@ import { nodeName, type GroupStatus } from "../../../cluster/index.js";
 import { History, type HistoryEvent } from "../../../history/index.js";
 import { testedIn, type Evidence } from "./list.js";
 
-const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
 const sample = (group: Partial<GroupStatus>, node = n1) => ({
   time_ns: 0,
   node,

@@ -7,7 +7,8 @@ import { keysChanged, type Functions } from "../../../workloads/index.js";
  * A search for a loss may pass the whole history and find nothing, and a long run has thousands of faults. So after
  * this many passes, each further search looks only at the operations right after its fault.
  */
-const [maxPasses, shortSearch] = [5, 10_000];
+const maxPasses = 5;
+const shortSearch = 10_000;
 
 /** Searches the operations of a history by time. */
 export class Operations {
@@ -41,7 +42,8 @@ export class Operations {
 
   /** Gives the last write of each key between these times, in one pass. A read without a key may show any. */
   #lastWrites(sinceNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
-    const [writes, last] = [this.#writesBackwards(sinceNs, untilNs), new Map<string, Operation>()];
+    const writes = this.#writesBackwards(sinceNs, untilNs);
+    const last = new Map<string, Operation>();
     return (wanted) => {
       for (let one; !last.has(canonical(wanted)) && (one = writes.next().value) !== undefined;)
         for (const key of [null, ...keysChanged(one, this.workload)].map(canonical))
@@ -62,7 +64,8 @@ export class Operations {
    */
   readThatShowsLoss(sinceNs: TimeNs, fromNs: TimeNs, backNs: TimeNs, counts: (key: JsonValue) => boolean) {
     const { history } = this;
-    const [ruledOut, lastWriteOf] = [new Set<string>(), this.#lastWrites(sinceNs, backNs)];
+    const ruledOut = new Set<string>();
+    const lastWriteOf = this.#lastWrites(sinceNs, backNs);
     const lastOfShortSearch = history.calledBy(backNs) + shortSearch;
     /** The inputs of the writes that may have replaced the value of each key. The read can show that none did. */
     const later = new Map<string, Set<string>>();
@@ -82,7 +85,8 @@ export class Operations {
       for (const key of this.#keysShown(read)) {
         if (ruledOut.has(canonical(key))) continue;
         const write = lastWriteOf(key);
-        const [others, value] = [later.get(canonical(key)), canonical(write?.input ?? null)];
+        const others = later.get(canonical(key));
+        const value = canonical(write?.input ?? null);
         const isKept = others === undefined || (canonical(read.output) === value && !others.has(value));
         if (write !== undefined && isKept && counts(key) && !this.#isDelivered(write, backNs)) return { write, read };
         ruledOut.add(canonical(key));
@@ -99,8 +103,9 @@ export class Operations {
    */
   keysThatNeedNodes(fromNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => boolean {
     const { history, workload } = this;
-    const [answered, failed] = [new Set<string>(), new Set<string>()];
-    for (let [index, end] = [history.calledBy(fromNs), history.calledBy(untilNs)]; index < end; index++) {
+    const answered = new Set<string>();
+    const failed = new Set<string>();
+    for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++) {
       const one = history.at(index);
       if (one === undefined || one.function === "cas" || workload.signatures?.get(one.function)?.buffered === true)
         continue;
@@ -113,7 +118,7 @@ export class Operations {
   /** Whether an operation that was called between these times did not succeed. */
   hasUnanswered(fromNs: TimeNs, untilNs: TimeNs, counts: (index: number) => boolean = () => true): boolean {
     const { history } = this;
-    for (let [index, end] = [history.calledBy(fromNs), history.calledBy(untilNs)]; index < end; index++)
+    for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++)
       if (history.outcome(index) !== "ok" && counts(index)) return true;
     return false;
   }
@@ -126,7 +131,7 @@ export class Operations {
 
   *#acknowledged(fromNs: TimeNs, untilNs: TimeNs): Generator<Operation> {
     const { history } = this;
-    for (let [index, end] = [history.calledBy(fromNs - 1), history.calledBy(untilNs)]; index < end; index++) {
+    for (let index = history.calledBy(fromNs - 1), end = history.calledBy(untilNs); index < end; index++) {
       const one = history.outcome(index) === "ok" ? history.at(index) : undefined;
       if (one !== undefined) yield one;
     }

@@ -183,7 +183,8 @@ test("a key that is overwritten before its next read shows no loss, but any othe
 });
 
 test("a write after the cut hides no loss if the read still returns the value from before", () => {
-  const [other, seen] = [operation("put", { input: 2 }), (input: number) => operation("get", { input })];
+  const other = operation("put", { input: 2 });
+  const seen = (input: number) => operation("get", { input });
   const indeterminate: Step = (time, place) =>
     other(time, place).map((event) => (event.type === "ok" ? { ...event, type: "info" } : event));
   expect(judged([put, cut(), indeterminate, seen(1)]).ids).toContain("missing-fsyncs");
@@ -201,7 +202,8 @@ test("replicas that keep running hide a missing fsync, and a node that recovers 
 });
 
 test("where statuses name a leader, only its pause tests paused leaders", () => {
-  const [node, nodes] = [nodeName("n1"), ["n1", "n2"]];
+  const node = nodeName("n1");
+  const nodes = ["n1", "n2"];
   const idsUnder = (leader: string) => {
     const status = { node, ready: true, groups: [{ group: 0, members: [node], leader: nodeName(leader) }] };
     return judged([put, fault("pause"), get], { nodes, samples: [{ time_ns: 0, node, status }] }).ids;

@@ -75,7 +75,8 @@ export class Channel {
     const giveUp = (): void => void socket.destroy(signal.reason as Error);
     signal.addEventListener("abort", giveUp, { once: true });
     await new Promise<void>((resolve, reject) => {
-      [channel.#onSettings, fail] = [resolve, reject];
+      channel.#onSettings = resolve;
+      fail = reject;
       channel.#greet();
     }).finally(() => signal.removeEventListener("abort", giveUp));
     return channel;

@@ -14,7 +14,7 @@ export function decodeHeaders(block: Buffer): ReadonlyMap<string, string> {
   const integer = (bits: number): number => {
     const max = 2 ** bits - 1;
     let value = block.readUInt8(at++) & max;
-    for (let [factor, goesOn] = [1, value === max]; goesOn; factor *= 0x80) {
+    for (let factor = 1, goesOn = value === max; goesOn; factor *= 0x80) {
       const byte = block.readUInt8(at++);
       value += (byte & 0x7f) * factor;
       goesOn = byte >= 0x80;
@@ -60,13 +60,17 @@ const longestCode = 19;
 function decodeHuffman(bytes: Buffer): string {
   let text = "";
   // `rank` is the code so far, minus the first code of its length.
-  let [rank, length] = [0, 0];
+  let rank = 0;
+  let length = 0;
   for (const byte of bytes)
     for (let bit = 7; bit >= 0; bit--) {
       rank = 2 * rank + ((byte >> bit) & 1);
       const symbols = symbolsOfLength[++length] ?? "";
-      if (rank < symbols.length) [text, rank, length] = [text + symbols.charAt(rank), 0, 0];
-      else if (length < longestCode) rank -= symbols.length;
+      if (rank < symbols.length) {
+        text = text + symbols.charAt(rank);
+        rank = 0;
+        length = 0;
+      } else if (length < longestCode) rank -= symbols.length;
       else throw new Error("a header holds a character that gRPC does not allow");
     }
   return text;

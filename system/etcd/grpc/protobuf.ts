@@ -96,7 +96,7 @@ export class Message {
   }
 
   #varint(): number {
-    for (let [value, factor] = [0, 1]; this.#at < this.end; factor *= 0x80) {
+    for (let value = 0, factor = 1; this.#at < this.end; factor *= 0x80) {
       const byte = this.bytes[this.#at++] ?? 0;
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;

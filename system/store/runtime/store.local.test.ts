@@ -217,7 +217,8 @@ describe("a node", () => {
 
   it("started on another cluster's or another node's directory says so and ends with code 1", async () => {
     const cluster = await create(3);
-    const [one, two] = [nodeAt(cluster, 0), nodeAt(cluster, 1)];
+    const one = nodeAt(cluster, 0);
+    const two = nodeAt(cluster, 1);
     cluster.start(one);
     await eventually("the node listens", async () => (cluster.output(one).includes("listening") ? true : null));
     await cluster.end(one, "SIGKILL");
@@ -265,7 +266,9 @@ describe("a data directory", () => {
   }
 
   it("stays locked while its owner runs or is paused, but not in a copy or after kill -9", async () => {
-    const [owner, rival, copy] = [await create(3), await create(3), await create(3)];
+    const owner = await create(3);
+    const rival = await create(3);
+    const copy = await create(3);
     const node = first(owner);
     const { pid } = JSON.parse(await startFirst(owner)) as { readonly pid: number };
     // The rival has other ports, and another path to the same directory.

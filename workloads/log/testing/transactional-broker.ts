@@ -133,7 +133,8 @@ class Cluster {
     const called = steps.map((step) => (step === null ? "[:poll]" : `[:send ${step.key} ${step.value}]`));
     const answers = [...called];
     const transaction: Transaction = { state: "open", keys: new Set() };
-    const [before, rebalanced] = [new Map(client.positions), new Set<number>()];
+    const before = new Map(client.positions);
+    const rebalanced = new Set<number>();
     let type = random.pick(["ok", "ok", "ok", "ok", "ok", "fail", "fail", "info"]);
     this.#write(client, "invoke", "txn", called.join(" "));
     const count = type === "ok" ? steps.length : random.integer(0, steps.length);

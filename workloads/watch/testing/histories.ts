@@ -47,7 +47,8 @@ export function play(disturb: (server: Server) => unknown, more: Partial<Workloa
     own: { watcher_answers: 3 },
     ...more,
   };
-  const [run, server] = [watch.create(options, 1), new Server()];
+  const run = watch.create(options, 1);
+  const server = new Server();
   let isDisturbed = false;
   const perform = (operation: PlannedOperation, nowMs: number): JsonValue => {
     if (nowMs > 200 && !isDisturbed) disturb(server);

@@ -33,7 +33,9 @@ export type Script = (request: ReceivedRequest, process: Scripted) => object | s
 export function scripted(script: Script) {
   const processes: Scripted[] = [];
   const start: StartClient = async () => {
-    const [input, output, errors] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const input = new PassThrough();
+    const output = new PassThrough();
+    const errors = new PassThrough();
     let end = (_how: number | string): void => undefined;
     const ended = new Promise<number | string>((resolve) => (end = resolve));
     const stop = (how: number | string, lastLogLines = ""): void => {

@@ -38,7 +38,8 @@ export function logEntries(run: Run): readonly LogEntry[] {
   const cause = verdict.violations.find(({ timeNs }) => timeNs !== null);
   const causeNs = cause?.timeNs ?? null;
   const times = [...lines.map(({ timeNs }) => timeNs), ...(causeNs === null ? [] : [causeNs])];
-  const [from, to] = [Math.min(...times), Math.max(...times) + afterNs];
+  const from = Math.min(...times);
+  const to = Math.max(...times) + afterNs;
   const own = [
     ...faults.flatMap(faultEntries),
     ...marks.filter(({ what }) => what !== "lag").map(markEntry),

@@ -100,7 +100,8 @@ function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, wid
 }
 
 function dataOf({ run, viewModel: { view }, lines }: Properties): uPlot.AlignedData {
-  const [fromNs, toNs] = [Math.max(0, view.fromNs), Math.min(run.endNs, view.toNs)];
+  const fromNs = Math.max(0, view.fromNs);
+  const toNs = Math.min(run.endNs, view.toNs);
   const buckets = bucketsOf(run.operations, fromNs, toNs, bucketsWanted, view.key);
   return [[...buckets.seconds], ...lines.map((line) => [...line.values(buckets)])];
 }

@@ -40,7 +40,8 @@ export function recoveries(operations: Operations, faults: readonly FaultSpan[],
       answers.set(operations.node[row] ?? -1, Math.min(known, operations.endNs[row] ?? Infinity));
     }
     const ends = [...answers.values()];
-    const [first, last] = [Math.min(...ends), Math.max(...ends)];
+    const first = Math.min(...ends);
+    const last = Math.max(...ends);
     const others = faultsDuring(faults, healNs, Number.isFinite(last) ? last : endNs);
     found.set(fault, {
       fault,

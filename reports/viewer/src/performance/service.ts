@@ -87,6 +87,7 @@ export function serviceOf(operations: Operations, nodes: ReadonlySet<number>): S
     while (next < answered && (ends[next] ?? 0) < callNs) next++;
     longest = Math.max(longest ?? 0, (ends[next] ?? Number.POSITIVE_INFINITY) - callNs);
   }
-  const [medianNs, p99Ns] = [quantile(latencies, 0.5), quantile(latencies, 0.99)];
+  const medianNs = quantile(latencies, 0.5);
+  const p99Ns = quantile(latencies, 0.99);
   return { asked, answered, longestWaitNs: longest, medianNs, p99Ns };
 }

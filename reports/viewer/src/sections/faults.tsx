@@ -13,7 +13,8 @@ type StageTime = "requestedNs" | "confirmedOnNs" | "healRequestedNs" | "confirme
 /** When a stage was reached, and how long after the one before. */
 function stage(name: string, time: StageTime, before?: StageTime): Column<FaultRecord> {
   const of = (fault: FaultRecord) => {
-    const [ns, after] = [fault[time], before === undefined ? null : fault[before]];
+    const ns = fault[time];
+    const after = before === undefined ? null : fault[before];
     if (ns === null) return <span class="muted">never</span>;
     return (
       <>

@@ -111,6 +111,7 @@ export function InView({ run, viewModel }: Viewed) {
   useEffect(() => viewModel.listenToSpan(debounced(() => setRows(called()), 200)), [run, viewModel]);
   if (rows.length === 0) return <p class="muted">No operation was called in this span.</p>;
   const many = rows.length === tableRows ? `The first ${tableRows} operations` : plural(rows.length, "operation");
-  const [caption, marked] = [`${many} called in view`, coreIn(run, { violation })];
+  const caption = `${many} called in view`;
+  const marked = coreIn(run, { violation });
   return <OperationsTable run={run} viewModel={viewModel} rows={rows} caption={caption} marked={marked} showKey />;
 }

@@ -33,7 +33,8 @@ function titleOf({ run, view, layout }: Pictured): string {
 /** Throws if the browser cannot make a picture of that size. */
 export async function pngOf(picture: Pictured): Promise<Blob> {
   const { run, view, layout, matches, width } = picture;
-  const [head, lanes] = [headHeight(run), Math.min(layout.height, maxLanesHeight)];
+  const head = headHeight(run);
+  const lanes = Math.min(layout.height, maxLanesHeight);
   const height = titleHeight + head + lanes;
   const canvas = document.createElement("canvas");
   canvas.width = width * pixelsPerUnit;

@@ -101,7 +101,8 @@ function markOf({ transactions, edges }: Counterexample, position: number, step:
   const [action, key, answer] = transactions[position]?.steps[step] ?? [];
   const elements = action === "r" && Array.isArray(answer) ? answer.map(valueText) : [];
   for (const edge of edges.filter((one) => one.kind === "ww" && one.key === key)) {
-    const [first, second] = [written(edge.from, edge.fromStep), written(edge.to, edge.toStep)];
+    const first = written(edge.from, edge.fromStep);
+    const second = written(edge.to, edge.toStep);
     if (elements.find((element) => element === first || element === second) === first)
       return { note: `${first} ${elements.includes(second) ? "before" : "without"} ${second}`, edge };
   }

@@ -37,7 +37,9 @@ export const clientFaults: readonly (readonly [name: string, fault: Fault])[] = 
 /** Alternates unique puts and gets on fresh keys until it is stopped. */
 function puttingAndGetting(): Generator & { stop(): void } {
   const keys = randomUUID().slice(0, 8);
-  let [asked, stopped, nextMs] = [0, false, 0];
+  let asked = 0;
+  let stopped = false;
+  let nextMs = 0;
   return {
     next({ nowMs, freeThreads }) {
       // Not always the first: where answers come quickly, the clients of some node would never be

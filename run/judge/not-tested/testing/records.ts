@@ -16,7 +16,8 @@ export const operation =
     { type: "invoke", time, process, thread: 0, node, function: name, key, input },
     { type: isOk ? "ok" : "fail", time: time + ms, process, function: name, key, output: input },
   ];
-export const [put, get] = [operation("put", { input: 1 }), operation("get")];
+export const put = operation("put", { input: 1 });
+export const get = operation("get");
 
 const stopping = ["kill", "power-cut", "crash-point", "damage-file"];
 export const fault =
