@@ -30,7 +30,7 @@ export interface StoredReport extends ReportInput {
   readonly judgedAgain: boolean;
 }
 
-const environmentSchema = v.object({ knobs: v.object({}), clock_zero_unix_ms: v.nullish(v.number()) });
+const environmentSchema = v.object({ options: v.object({}), clock_zero_unix_ms: v.nullish(v.number()) });
 const sampleSchema = v.object({
   time_ns: v.number(),
   node: v.string(),
@@ -55,7 +55,7 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
   const judgedAgain = stored instanceof DamagedFile;
   const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, maxCheckerMs) : stored;
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
-  const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
+  const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.options, directory.planFile);
   const samples = readStatuses(directory);
   const input = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
   return { ...input, events: document.packed.events, document, plan, subject: reportSubjectOf(plan), judgedAgain };
@@ -64,11 +64,11 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
 /** Never valid: the checks of availability, replicas and the workload need the living run. */
 function judgeAgain(document: HistoryDocument, plan: Plan, why: string, maxMs: number): Verdict {
   const budget = { timeMs: Math.min(plan.checker.time_ms, maxMs), memoryMb: plan.checker.memory_mb };
-  const sentence = "a history alone cannot show that a run is valid";
+  const message = "a history alone cannot show that a run is valid";
   const alone = judgeDocument(document, { asked: {}, budget }).verdict;
-  const unknown = [...alone.unknown, { code: "not-applicable" as const, sentence }];
+  const unknown = [...alone.unknown, { code: "not-applicable" as const, message }];
   const verdict = { ...alone, valid: composeValidity([alone.valid, "unknown"]), unknown };
-  const summary = alone.valid === true ? `Unknown: no violation was found, but ${sentence}.` : alone.summary;
+  const summary = alone.valid === true ? `Unknown: no violation was found, but ${message}.` : alone.summary;
   const note = `${why}, so Minos judged the history again`;
   return { ...verdict, summary: `${summary} ${note}.`, warnings: [note, ...verdict.warnings] };
 }

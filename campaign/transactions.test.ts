@@ -20,7 +20,7 @@ test("the level is the flag's, else the system's, else strict-serializable", asy
   expect([await levelOf({ consistency: "read-atomic" }), await levelOf({})]).toEqual(["read-atomic", "causal"]);
   expect(await planOf({ workload: "rw-register" })).toMatchObject({
     consistency: "strict-serializable",
-    floors: { contended_transactions: 30 },
+    requirements: { contended_transactions: 30 },
   });
 });
 

@@ -12,7 +12,7 @@ const names = [...workloads.keys()].filter((name) => !["queue", "log", "watch", 
 describe.each(names.slice(0, cases(names.length, 3)))("%s", (name) => {
   test("is valid under the standard faults, and its own judge had something to judge", async () => {
     const { verdict, own, run, plan } = await runWorkload(name, { seed: 3, time_limit_ms: 8_000 });
-    expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);
+    expect(verdict.violations.map(({ message }) => message)).toEqual([]);
     expect(verdict).toMatchObject({ valid: true, unknown: [] });
     expect(plan.on).toBe("simulation");
 

@@ -83,7 +83,7 @@ test.each([
 });
 
 test("too few contended transactions make a run weak", () => {
-  expect(judge({ ...correct, floors: { contended_transactions: 2 } }).summary).toContain(
+  expect(judge({ ...correct, requirements: { contended_transactions: 2 } }).summary).toContain(
     "weak: contended transactions: 1 ",
   );
 });

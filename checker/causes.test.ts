@@ -15,7 +15,7 @@ import {
   starving,
   waitedOut,
   withEvent,
-  withFloors,
+  withRequirements,
   type Change,
 } from "./testing/changed-runs.js";
 import { wholeRun } from "./testing/run-events.js";
@@ -60,11 +60,11 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "checker-failed": [{ checker: saying({ valid: false }) }, /own checker returned/, /correct the checker/],
   "answers-malformed": [{ checker: linearizable("set") }, /put|cas/, /forms of the model/],
   "model-does-not-fit": [
-    { checker: saying({ valid: "unknown", unknown: [{ code: "not-applicable", sentence: "a value came twice" }] }) },
+    { checker: saying({ valid: "unknown", unknown: [{ code: "not-applicable", message: "a value came twice" }] }) },
     /twice/,
     /model fits/,
   ],
-  "runner-starved": [withFloors({ max_runner_lag_ms: 2 }), /runner lag/, /give Minos a free processor/],
+  "runner-starved": [withRequirements({ max_runner_lag_ms: 2 }), /runner lag/, /give Minos a free processor/],
   "nodes-starved": [
     starving(servingNothing),
     /n2 starved.*The system served no request/,
@@ -177,14 +177,14 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /final reads/,
   ],
   "clients-busy": [
-    { ...withEvent(noting("dropped-arrivals", { count: 5000 })), ...withFloors({ completed_operations: 1000 }) },
+    { ...withEvent(noting("dropped-arrivals", { count: 5000 })), ...withRequirements({ completed_operations: 1000 }) },
     /5000 of \d+ operations were never sent/,
     /lower --rate/,
   ],
   "runner-busy": [
     {
       ...withEvent(noting("dropped-arrivals", { count: 5000 }), noting("lag", { busy_share: 0.97 })),
-      ...withFloors({ completed_operations: 1000 }),
+      ...withRequirements({ completed_operations: 1000 }),
     },
     /Minos itself was the limit: it was busy for 97 % of the load, and it sent \d+ of 5\d+ operations/,
     /--rate max/,
@@ -195,28 +195,32 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /nothing to judge/,
     /read what it writes/,
   ],
-  "leader-kept": [withFloors({ leaders_deposed: 1 }), /deposed a leader: 0/, /longer than an election/],
-  "faults-met-no-load": [withFloors({ called_during_fault: 500 }), /invoked during a fault/, /more load on each fault/],
-  "no-contention": [withFloors({ mean_concurrency: 50 }), /concurrency/, /meet on a key/],
+  "leader-kept": [withRequirements({ leaders_deposed: 1 }), /deposed a leader: 0/, /longer than an election/],
+  "faults-met-no-load": [
+    withRequirements({ called_during_fault: 500 }),
+    /invoked during a fault/,
+    /more load on each fault/,
+  ],
+  "no-contention": [withRequirements({ mean_concurrency: 50 }), /concurrency/, /meet on a key/],
   "reads-show-little": [
-    { ...withFloors({ exposing_read_share: 1.1 }), corruptions: { count: 10 } },
+    { ...withRequirements({ exposing_read_share: 1.1 }), corruptions: { count: 10 } },
     /detect a stale value/,
     /reads follow a write/,
   ],
-  "too-short": [withFloors({ completed_operations: 1000 }), /completed operations/, /raise --time-limit/],
+  "too-short": [withRequirements({ completed_operations: 1000 }), /completed operations/, /raise --time-limit/],
   "checker-limit": [{ budget: { configurations: 1 }, engine: "wing-gong" }, /budget ran out/, /--checker-time/],
   "old-version": [
     {
       ...faultsEnding("confirmed-off", "unconfirmed", null),
       others: [
-        saying({ valid: "unknown", unknown: [{ code: "vacuous", cause: "old-version", sentence: "n1 runs 1.0" }] }),
+        saying({ valid: "unknown", unknown: [{ code: "vacuous", cause: "old-version", message: "n1 runs 1.0" }] }),
       ],
     },
     /n1 runs 1.0/,
     /runningVersion/,
   ],
   "checker-unsatisfied": [
-    { checker: saying({ valid: "unknown", unknown: [{ code: "vacuous", sentence: "no transfer crossed groups" }] }) },
+    { checker: saying({ valid: "unknown", unknown: [{ code: "vacuous", message: "no transfer crossed groups" }] }) },
     /no transfer/,
     /checker sees what it asks for/,
   ],
@@ -239,7 +243,7 @@ test("errors alone leave a run valid that has shown enough", () => {
     (_, at) => inLoad(at) && at % 3 > 0,
     () => "the client threw `aborted`",
   );
-  expect(judged({ ...change, floors: {} }).valid).toBe(true);
+  expect(judged({ ...change, requirements: {} }).valid).toBe(true);
 });
 
 test("a run whose every cas fails is not valid", () => {
@@ -248,7 +252,7 @@ test("a run whose every cas fails is not valid", () => {
     () => "no such command",
   );
   expect(judged(change).unknown).toContainEqual(
-    expect.objectContaining({ cause: "function-fails", sentence: expect.stringContaining("no cas succeeded") }),
+    expect.objectContaining({ cause: "function-fails", message: expect.stringContaining("no cas succeeded") }),
   );
 });
 
@@ -300,8 +304,8 @@ test.each<[string, (at: number) => string, string]>([
       ),
     ),
   );
-  expect(violations[0]?.sentence).toMatch(/^The system served no request.*\(12 operations tried; 1[12] ended with/);
-  expect(violations[0]?.sentence).toContain(`ended with "${shown}"`);
+  expect(violations[0]?.message).toMatch(/^The system served no request.*\(12 operations tried; 1[12] ended with/);
+  expect(violations[0]?.message).toContain(`ended with "${shown}"`);
 });
 
 test("starved nodes are the cause of a run that did not settle, and leave a good run valid", () => {
@@ -328,7 +332,7 @@ test("a cause does not make a run weak that has no test-strength requirements", 
       (_, at) => at > 20,
       () => "timed out",
     ),
-    floors: {},
+    requirements: {},
   });
   expect(unknown[0]?.cause).toBe("operations-time-out");
   expect(unknown.map(({ code }) => code)).not.toContain("weak");

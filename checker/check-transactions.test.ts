@@ -104,7 +104,7 @@ test.each([
     ...forms.map((form) => checkTransactions(form as never)),
     checkTransactions(written("w x 1 | r x 1"), { initial: value as never }),
   ]);
-  const unknown = valid === true ? [] : [{ sentence: expect.stringContaining("only JSON values") as string }];
+  const unknown = valid === true ? [] : [{ message: expect.stringContaining("only JSON values") as string }];
   for (const result of results) expect(result).toMatchObject({ valid, unknown });
 });
 

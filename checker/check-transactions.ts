@@ -101,7 +101,7 @@ export async function checkTransactions(
     history = columnsOf(given, options);
   } catch (error) {
     if (!(error instanceof MalformedHistory)) throw error;
-    return unusableResult(options, { code: "malformed", sentence: error.message });
+    return unusableResult(options, { code: "malformed", message: error.message });
   }
   let configurations = 0;
   const onVisited = (more: number): void => void (configurations += more);
@@ -121,8 +121,8 @@ export async function checkTransactions(
 function withUnjudged(result: TransactionResult, given: GivenTransactions, asked: TransactionOptions) {
   const records = isRecorded(given) ? given.map((one) => ({ ...one, function: "txn", steps: undefined })) : given;
   const { warnings, ambiguity } = unjudgedIn(Array.isArray(records) ? records : []);
-  const sentence = ("ambiguity" in given ? given.ambiguity : ambiguity)?.problem;
-  if (result.valid === false && sentence !== undefined) return unusableResult(asked, { code: "malformed", sentence });
+  const message = ("ambiguity" in given ? given.ambiguity : ambiguity)?.problem;
+  if (result.valid === false && message !== undefined) return unusableResult(asked, { code: "malformed", message });
   return withWarnings(result, warnings);
 }
 

@@ -57,12 +57,12 @@ describe("check", () => {
     const busy = await check([deposit, { ...deposit, callNs: 0 }], account);
     expect(busy).toMatchObject({
       valid: "unknown",
-      unknown: [{ sentence: "operation 1 (deposit, event 1): process 0 is busy with operation 0" }],
+      unknown: [{ message: "operation 1 (deposit, event 1): process 0 is busy with operation 0" }],
     });
     const back = await check([{ ...deposit, callNs: 9 }], account);
     expect(back).toMatchObject({
       valid: "unknown",
-      unknown: [{ code: "malformed", sentence: expect.stringContaining("operation 0") as string }],
+      unknown: [{ code: "malformed", message: expect.stringContaining("operation 0") as string }],
     });
   });
 
@@ -70,13 +70,13 @@ describe("check", () => {
     const misspelt = [{ process: 0, function: "deposit", value: 10, output: null, call: 0, returnNs: 1 }];
     expect(await check(misspelt as unknown as readonly RecordedOperation[], "register")).toMatchObject({
       valid: "unknown",
-      unknown: [{ sentence: "operation 0: `callNs`, `input` are missing; found `value`, `call`" }],
+      unknown: [{ message: "operation 0: `callNs`, `input` are missing; found `value`, `call`" }],
     });
     expect(await check([{ ...deposit, callNs: 9 }], account)).toEqual({
       checker: "linearizability",
       valid: "unknown",
       violations: [],
-      unknown: [{ code: "malformed", sentence: "operation 0 (deposit, event 0): it returns before it is called" }],
+      unknown: [{ code: "malformed", message: "operation 0 (deposit, event 0): it returns before it is called" }],
       keys: [],
     });
   });
@@ -215,6 +215,6 @@ describe("check", () => {
       budget: { configurations: 50 },
     });
     expect(result).toMatchObject({ valid: "unknown", unknown: [{ code: "budget" }] });
-    expect(result.unknown[0]?.sentence).toMatch(/configurations/);
+    expect(result.unknown[0]?.message).toMatch(/configurations/);
   });
 });

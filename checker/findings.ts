@@ -13,8 +13,8 @@ type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted"
 
 /** The findings of a run about these operations. They hold no measured duration, so a seed repeats them. */
 export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, run: Circumstances): JsonValue {
-  const said = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ sentence }) => sentence)));
-  const deeper = verdict.unknown.filter(({ sentence }) => !said.has(sentence));
+  const said = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ message }) => message)));
+  const deeper = verdict.unknown.filter(({ message }) => !said.has(message));
   const results = [...verdict.checkers, ...(deeper.length === 0 ? [] : [resultOf("diagnosis", [], undefined, deeper)])];
   const findings = {
     operationsSha256: digestOf(operations),
@@ -36,8 +36,8 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
 /** The first violation of each kind, without its proof. */
 function briefly(violations: readonly Violation[]) {
   const firsts = firstOfEach(violations, ({ fingerprint }) => fingerprint);
-  return firsts.slice(0, maxKept).map(({ class: name, checker, sentence, key, operations, timeNs, fingerprint }) => {
-    return { class: name, by: checker, sentence, key, operations, timeNs, fingerprint };
+  return firsts.slice(0, maxKept).map(({ class: name, checker, message, key, operations, timeNs, fingerprint }) => {
+    return { class: name, by: checker, message, key, operations, timeNs, fingerprint };
   });
 }
 
@@ -58,7 +58,7 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
 /** What the run has tested, and what not. Empty for an older run. A file may hold anything. */
 export function testedInFindings(findings: JsonValue): Pick<Verdict, "notTested" | "tested"> {
   const entries = (name: string): readonly unknown[] =>
-    listOf(fieldOf(findings, name)).filter((one) => stringIn(one, "id") !== null && stringIn(one, "sentence") !== null);
+    listOf(fieldOf(findings, name)).filter((one) => stringIn(one, "id") !== null && stringIn(one, "message") !== null);
   const lists = { notTested: entries("notTested"), tested: entries("tested") };
   return lists.notTested.length === 0 ? {} : (lists as Pick<Verdict, "notTested" | "tested">);
 }

@@ -14,7 +14,7 @@ const done = (at: number, name: string, input: unknown, output: unknown, more: o
 });
 const answer = async (history: readonly object[], model = "cas-register") => {
   const { valid, unknown } = await check(history as never, model);
-  return unknown[0]?.sentence ?? valid;
+  return unknown[0]?.message ?? valid;
 };
 class Point {
   constructor(readonly x: number) {}
@@ -33,11 +33,11 @@ test.each([
   [cycle, "a cycle"],
   [{ [Symbol("a")]: 1 }, "a field that is named by a symbol"],
 ])("a value that is not JSON is named, wherever it is: %#", async (value, found) => {
-  const sentence = expect.stringContaining(`must hold only JSON values, and holds ${found}`) as string;
-  expect(await answer([done(0, "put", value, null), done(1, "get", null, 1)])).toEqual(sentence);
-  expect(await answer([done(0, "put", 1, null), done(1, "get", null, value)])).toEqual(sentence);
-  expect(await answer([done(0, "put", 1, null, { key: value })])).toEqual(sentence);
-  expect((await check([], "register", { initial: value as never })).unknown).toMatchObject([{ sentence }]);
+  const message = expect.stringContaining(`must hold only JSON values, and holds ${found}`) as string;
+  expect(await answer([done(0, "put", value, null), done(1, "get", null, 1)])).toEqual(message);
+  expect(await answer([done(0, "put", 1, null), done(1, "get", null, value)])).toEqual(message);
+  expect(await answer([done(0, "put", 1, null, { key: value })])).toEqual(message);
+  expect((await check([], "register", { initial: value as never })).unknown).toMatchObject([{ message }]);
 });
 
 test.each([
@@ -49,8 +49,8 @@ test.each([
   [{ type: "fail" }, /its field `type` says otherwise/],
   [{ output: { previous: null, success: false } }, /no model judges the field "success"/],
   [{ key: "x" }, /`key` is missing, while others have one/],
-])("a put with %j is not taken for a plain success", async (more, sentence) => {
-  expect(await answer([done(0, "put", 1, null, more), done(1, "get", null, 1)])).toMatch(sentence);
+])("a put with %j is not taken for a plain success", async (more, message) => {
+  expect(await answer([done(0, "put", 1, null, more), done(1, "get", null, 1)])).toMatch(message);
 });
 
 test("an event of a misspelt type is not passed over", async () => {

@@ -22,7 +22,7 @@ export { formatExplanation } from "./explain/format.js";
 export { formatErrors, type ErrorCount } from "./common/errors.js";
 export { answersOfDownNodes, downTimes, showsWhomClientsReach } from "./strength/down-nodes.js";
 export { anyAnswer, type Effect, type JudgedSignature } from "./strength/effects.js";
-export * from "./strength/floors.js";
+export * from "./strength/requirements.js";
 export * from "./common/judge-input.js";
 export * from "./strength/measure.js";
 export { runnerStrain } from "./strength/test-strength.js";

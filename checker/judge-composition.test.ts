@@ -225,9 +225,9 @@ describe("violations", () => {
       "stale read of s2",
       "stale read of s1",
     ]);
-    expect(verdict.summary).toBe(`Violation (and 4 more): lost write. ${verdict.violations[0]?.sentence}`);
+    expect(verdict.summary).toBe(`Violation (and 4 more): lost write. ${verdict.violations[0]?.message}`);
     const single = judged(smallRun(stale("s", 0)));
-    expect(single.summary).toBe(`Violation: stale read. ${single.violations[0]?.sentence}`);
+    expect(single.summary).toBe(`Violation: stale read. ${single.violations[0]?.message}`);
   });
 
   test("of data come before a group that did not serve, however many groups did not", () => {

@@ -53,7 +53,7 @@ describe("the reason for an incomplete run", () => {
   });
 
   test("replaces all missed requirements and missing faults", () => {
-    const weak = { mode: "run", floors: { completed_operations: 100 }, expectedFaults: 2 } as const;
+    const weak = { mode: "run", requirements: { completed_operations: 100 }, expectedFaults: 2 } as const;
     const run = [...simple, end];
     expect(reasons(judged(run, { ...weak, interrupted: "Ctrl-C" }))).toEqual([
       "interrupted: the run was cut short: Ctrl-C",
@@ -110,7 +110,7 @@ describe("warnings and blind spots", () => {
       valid: "unknown",
       summary: expect.stringMatching(/^Unknown: malformed: .*\.$/) as string,
       violations: [],
-      unknown: [{ code: "malformed", sentence: expect.stringContaining("event") as string }],
+      unknown: [{ code: "malformed", message: expect.stringContaining("event") as string }],
       warnings: ["a torn last line"],
       checkers: [],
       strength: [],

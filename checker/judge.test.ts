@@ -89,13 +89,13 @@ describe("a violation", () => {
   test("only an unexpected exit is a crash", () => {
     const verdict = judged({ events: [...run.events, node("exited", false)] });
     expect(verdict.violations.map((violation) => violation.class)).toEqual(["crash"]);
-    expect(verdict.violations[0]?.sentence).toMatch(/^Node n2 exited at .* s with code 1, which was not requested\.$/);
+    expect(verdict.violations[0]?.message).toMatch(/^Node n2 exited at .* s with code 1, which was not requested\.$/);
     expect(judged({ events: [...run.events, node("exited", true)] }).valid).toBe(true);
   });
 
   test("a panic in a log is a crash", () => {
     const verdict = judged({ events: [...run.events, node("panic", false)] });
-    expect(verdict.violations[0]?.sentence).toMatch(/panicked at .*: panic: index out of range\.$/);
+    expect(verdict.violations[0]?.message).toMatch(/panicked at .*: panic: index out of range\.$/);
   });
 
   test("a group that serves nothing in the quiet phase is unavailable", () => {
@@ -109,11 +109,11 @@ describe("a violation", () => {
     const end: HistoryEvent = { type: "phase", time: last + 6e9, phase: "end" };
     const verdict = judged({ events: [...events, end] });
     expect(verdict.violations.map((violation) => violation.class)).toEqual(["unavailable"]);
-    expect(verdict.violations[0]?.sentence).toMatch(/The system served no request, although all faults were healed/);
+    expect(verdict.violations[0]?.message).toMatch(/The system served no request, although all faults were healed/);
     // Unless the machine had no time for its own runner either.
-    const starved = judged({ events: [...events, end], floors: { max_runner_lag_ms: 2 } });
+    const starved = judged({ events: [...events, end], requirements: { max_runner_lag_ms: 2 } });
     expect([starved.valid, starved.violations]).toEqual(["unknown", []]);
-    expect(starved.unknown.map(({ sentence }) => sentence).join()).toMatch(
+    expect(starved.unknown.map(({ message }) => message).join()).toMatch(
       /to blame a group .*: The system served no request/,
     );
     // Without waiting for the bound nothing can be said.
@@ -129,7 +129,7 @@ describe("a violation", () => {
       // Its clients were ready to ask all the time.
       return late.type === "invoke" ? { ...late, intended: event.time } : late;
     });
-    expect(judged({ events }).violations[0]?.sentence).toMatch(/served no request until/);
+    expect(judged({ events }).violations[0]?.message).toMatch(/served no request until/);
   });
 
   test("different hashes for equally many decisions are a divergence", () => {
@@ -141,7 +141,7 @@ describe("a violation", () => {
     expect(judged({ decisions: [log("n1", ["a", "b"]), log("n2", ["a", "b", "c"])] }).valid).toBe(true);
     const verdict = judged({ decisions: [log("n1", ["a", "b", "c"]), log("n2", ["a", "x", "y"])] });
     expect(verdict.violations.map((violation) => violation.class)).toEqual(["replica divergence"]);
-    expect(verdict.violations[0]?.sentence).toBe(
+    expect(verdict.violations[0]?.message).toBe(
       "In group 0, nodes n1 and n2 have different logs of the first 2 decisions: b and x.",
     );
   });
@@ -154,7 +154,7 @@ describe("a violation", () => {
     });
     expect(judged({ statuses: [sample(1e9, "n1", 0, "a"), sample(2e9, "n2", 1, "b")] }).valid).toBe(true);
     const verdict = judged({ statuses: [sample(1e9, "n1", 0, "a"), sample(2e9, "n2", 0, "b")] });
-    expect(verdict.violations[0]?.sentence).toMatch(/\(seen at 2\.000 s\)/);
+    expect(verdict.violations[0]?.message).toMatch(/\(seen at 2\.000 s\)/);
   });
 });
 
@@ -199,7 +199,7 @@ describe("a vacuous run", () => {
     const verdict = judged(change);
     expect(verdict.valid).toBe("unknown");
     expect(codes(verdict)).toContain("vacuous");
-    expect(verdict.unknown.map(({ sentence }) => sentence).join("\n")).toMatch(message);
+    expect(verdict.unknown.map(({ message }) => message).join("\n")).toMatch(message);
   });
 
   test("no operation overlapped a fault: unknown", () => {
@@ -223,7 +223,7 @@ describe("a vacuous run", () => {
       { type: "phase", time: 11, phase: "end" },
     ];
     const unknownReasons = (list: readonly HistoryEvent[]) =>
-      judged({ events: list, expectedFaults: 1, floors: {} }).unknown.map(({ sentence }) => sentence);
+      judged({ events: list, expectedFaults: 1, requirements: {} }).unknown.map(({ message }) => message);
     expect(unknownReasons(events)).toContain("no operation overlapped a fault");
     const overlapping = events.map((event) => (event === call ? { ...event, time: 1 } : event));
     overlapping.sort((left, right) => ("time" in left ? left.time : -1) - ("time" in right ? right.time : -1));
@@ -238,10 +238,10 @@ describe("a weak run", () => {
     ["fewest completed operations on a node", { operations_per_node: 10_000 }, "weak"],
     ["share of indeterminate operations", { max_info_share: 0 }, "weak"],
     ["runner lag", { max_runner_lag_ms: 2 }, "starved"],
-  ] as const)("%s below the minimum: unknown, saying so", (name, floors, code) => {
-    const verdict = judged({ floors });
+  ] as const)("%s below the minimum: unknown, saying so", (name, requirements, code) => {
+    const verdict = judged({ requirements });
     expect([verdict.valid, codes(verdict)]).toEqual(["unknown", [code]]);
-    expect(verdict.unknown[0]?.sentence.startsWith(name)).toBe(true);
+    expect(verdict.unknown[0]?.message.startsWith(name)).toBe(true);
   });
 });
 
@@ -250,7 +250,7 @@ describe("a run that was cut short", () => {
     const verdict = judged({ interrupted: "Ctrl-C" });
     expect([verdict.valid, verdict.unknown]).toEqual([
       "unknown",
-      [expect.objectContaining({ code: "interrupted", sentence: "the run was cut short: Ctrl-C" })],
+      [expect.objectContaining({ code: "interrupted", message: "the run was cut short: Ctrl-C" })],
     ]);
   });
 
@@ -264,7 +264,7 @@ describe("a run that was cut short", () => {
     for (const share of [0, 0.1, 0.5, 0.9, 0.999]) {
       const events = run.events.slice(0, Math.max(1, Math.floor(run.events.length * share)));
       expect(judged({ events }).valid).toBe("unknown");
-      const history = judged({ events, mode: "history", floors: {} });
+      const history = judged({ events, mode: "history", requirements: {} });
       expect(history.valid).toBe(share === 0 ? "unknown" : true);
     }
   });
@@ -296,7 +296,7 @@ describe("what cannot be judged", () => {
     const verdict = judged({ checker: linearizable(explodes) });
     expect(verdict.valid).toBe("unknown");
     expect(verdict.unknown).toMatchObject([
-      { code: "checker-threw", sentence: "the linearizability checker threw: boom" },
+      { code: "checker-threw", message: "the linearizability checker threw: boom" },
     ]);
   });
 

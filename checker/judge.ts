@@ -82,7 +82,7 @@ export function judge({
     history = told instanceof History ? told : History.of(told);
   } catch (error) {
     const code = error instanceof MalformedHistory ? "malformed" : "checker-threw";
-    return notJudged({ code, sentence: messageOf(error) }, given);
+    return notJudged({ code, message: messageOf(error) }, given);
   }
   const consistency = given.consistency ?? promiseIn(history.others);
   const input = withoutRefused({ ...given, consistency, history, faults: faultSpans(history.others) });
@@ -189,19 +189,19 @@ export const notTestedInHistories: readonly string[] = [
 
 /** Several checkers may lack the same thing. */
 const distinct = (reasons: readonly UnknownReason[]): UnknownReason[] => [
-  ...new Map(reasons.map((reason) => [reason.sentence, reason])).values(),
+  ...new Map(reasons.map((reason) => [reason.message, reason])).values(),
 ];
 
 /** A checker that rejects a prefix and not the whole history is wrong in one of them. */
 function withoutContradiction(found: readonly CheckerResult[], seen: Violation | null): readonly CheckerResult[] {
   if (seen === null || found.some(({ checker, valid }) => checker === seen.checker && valid !== true)) return found;
-  const sentence = `the ${seen.checker} checker saw a violation during the run, but none in the whole history: ${seen.sentence}`;
-  return [...found, resultOf("prefix", [], undefined, [{ code: "checker-threw", sentence }])];
+  const message = `the ${seen.checker} checker saw a violation during the run, but none in the whole history: ${seen.message}`;
+  return [...found, resultOf("prefix", [], undefined, [{ code: "checker-threw", message }])];
 }
 
 /** Turns the violations of a result into unknown reasons. */
 function downgraded(result: CheckerResult, cause: Cause, explanation: string): CheckerResult {
-  const unknownReasons = result.violations.map(({ sentence }) => unknownReason(cause, `${explanation}: ${sentence}`));
+  const unknownReasons = result.violations.map(({ message }) => unknownReason(cause, `${explanation}: ${message}`));
   return unknownReasons.length === 0
     ? result
     : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...unknownReasons] };
@@ -212,7 +212,7 @@ function namingNodes(result: CheckerResult, run: PackedRun): CheckerResult {
   const [first, ...others] = result.violations;
   const notBack = first === undefined ? null : nodesNotBack(run);
   if (first === undefined || notBack === null) return result;
-  return { ...result, violations: [{ ...first, sentence: `${first.sentence} Node ${notBack}.` }, ...others] };
+  return { ...result, violations: [{ ...first, message: `${first.message} Node ${notBack}.` }, ...others] };
 }
 
 const ofWrongValues: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
@@ -272,10 +272,10 @@ const onlyUnknown = (unknown: readonly UnknownReason[]): Result => ({
 
 function unknownReasonsOf(run: PackedRun): readonly UnknownReason[] {
   const trouble = troubleOf(run);
-  if (!hasAnswer(run.history)) return [...trouble, { code: "nothing-to-judge", sentence: nothingAnswered }];
+  if (!hasAnswer(run.history)) return [...trouble, { code: "nothing-to-judge", message: nothingAnswered }];
   if (run.mode === "history" || trouble.length > 0) return trouble;
   if (run.endedByViolation === true)
-    return [{ code: "interrupted", sentence: "the load was ended when a violation was seen" }];
+    return [{ code: "interrupted", message: "the load was ended when a violation was seen" }];
   return vacuities(run);
 }
 
@@ -293,7 +293,7 @@ function troubleOf(input: PackedRun): readonly UnknownReason[] {
       reasons.push(reasonWith("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
   if (input.mode === "run" && !endsProperly(input) && reasons.length === 0)
-    reasons.push({ code: "interrupted", sentence: "the history ends in mid-run" });
+    reasons.push({ code: "interrupted", message: "the history ends in mid-run" });
   return reasons;
 }
 
@@ -341,7 +341,7 @@ function summarise(
   const [reason] = unknown;
   if (valid === "unknown" && reason !== undefined) {
     const more = unknown.length > 1 ? ` (and ${plural(unknown.length - 1, "more reason")})` : "";
-    return `Unknown${more}: ${reason.code}: ${reason.sentence}.`;
+    return `Unknown${more}: ${reason.code}: ${reason.message}.`;
   }
   const keys = touchedKeys(history).length;
   const confirmed = faults.filter(({ confirmedOn }) => confirmedOn !== null).length;
@@ -351,5 +351,5 @@ function summarise(
   const holds = isWhole ? "are consistent" : "pass a check that is weaker than linearizability";
   const [what, claim] = level === undefined ? ["operations", holds] : ["transactions", `satisfy ${level}`];
   const whole = `Valid: ${history.length} ${what} on ${plural(keys, "key")}${under} ${claim}.`;
-  return [whole, ...results.flatMap(({ sentence }) => sentence ?? [])].join(" ");
+  return [whole, ...results.flatMap(({ message }) => message ?? [])].join(" ");
 }

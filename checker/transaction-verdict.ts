@@ -26,7 +26,7 @@ export function transactionVerdict(
   const count = (outcome: Outcome): number => byCode[outcomeCodes[outcome]] ?? 0;
   const claim = history.count === 1 ? "transaction satisfies" : "transactions satisfy";
   const summary =
-    valid === true ? `Valid: ${history.count} ${claim} ${level}.` : `Unknown: ${unknown[0]?.sentence ?? ""}.`;
+    valid === true ? `Valid: ${history.count} ${claim} ${level}.` : `Unknown: ${unknown[0]?.message ?? ""}.`;
   return {
     version: verdictVersion,
     valid,

@@ -40,7 +40,7 @@ async function checked(text: string, ...options: readonly string[]): Promise<Ver
 const essence = ({ valid, violations, unknown }: Verdict) => ({
   valid,
   detectedBy: [...new Set(violations.map(({ checker }) => checker))].sort(),
-  reasons: valid === false ? [] : unknown.map(({ sentence }) => sentence).sort(),
+  reasons: valid === false ? [] : unknown.map(({ message }) => message).sort(),
 });
 
 async function expectSameVerdict(verdict: Verdict, historyFile: string): Promise<string> {
@@ -71,14 +71,14 @@ test("a valid run is valid, but not if Minos was killed before its verdict", asy
 });
 
 test("a weak run is unknown, unless the user asks another question", async () => {
-  const { verdict, text } = await ran({ floors: { completed_operations: 10_000 } });
+  const { verdict, text } = await ran({ requirements: { completed_operations: 10_000 } });
   expect([verdict.valid, (await checked(text, "--model", "kv")).valid]).toEqual(["unknown", true]);
 });
 
 test.for([builtIn.register, builtIn.listAppend])(
   "the history.edn of an unknown run of $name is not valid",
   async (workload) => {
-    const weak = { ...baseTest, workload, floors: { completed_operations: 10_000 } };
+    const weak = { ...baseTest, workload, requirements: { completed_operations: 10_000 } };
     const { cwd, minos } = folderWith({});
     const { directory } = await run(weak, { results: cwd });
     expect((await minos("check", directory.ednFile)).out).toContain("the run that wrote this file was not valid");
@@ -109,7 +109,7 @@ test("a run that a failure of the cluster cuts short is unknown, whatever the qu
 });
 
 test("the result of a user's checker counts, also under a built-in name and with values that JSON lacks", async () => {
-  const violations = [{ class: "odd", sentence: "It is odd.", key: 7n, timeNs: 8n }];
+  const violations = [{ class: "odd", message: "It is odd.", key: 7n, timeNs: 8n }];
   const checker = saying({ valid: false, violations, details: { total: 9n } } as unknown as Result);
   const { verdict } = await ran({ system: { ...system, checker } });
   expect(verdict.violations).toMatchObject([{ key: "7", timeNs: 8 }]);

@@ -54,7 +54,7 @@ export async function writeIssue(
   const markdown = page.replace(/(?:\.html)?$/, ".md");
   const archive = page.replace(/(?:\.html)?$/, ".tar.gz");
   const environment = input.environment as Environment | null;
-  const hasOptions = "seed" in (environment?.knobs ?? {});
+  const hasOptions = "seed" in (environment?.options ?? {});
   const zeroMs = environment?.clock_zero_unix_ms ?? null;
   // Only a replay can run the case of a simulated hunt.
   const isCase = input.plan.on === "simulation" && !hasOptions;

@@ -46,7 +46,7 @@ const titleOf = ({ tally }: BatchRecord, run: number): string => cellTitle(tally
 /** Formats the result of one run. The report and the summary page list all its reasons. */
 function line(title: string, run: RunSummary): string {
   // Reasons for "unknown" are noise next to a violation.
-  const reasons = (run.valid === false ? [] : (run.unknown ?? [])).map(({ code, sentence }) => `${code}: ${sentence}`);
+  const reasons = (run.valid === false ? [] : (run.unknown ?? [])).map(({ code, message }) => `${code}: ${message}`);
   const more = reasons.splice(maxReasons).length;
   const why = [...reasons, ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
   const what = [classesOf(run).join(", "), run.error?.message ?? why].filter(Boolean).join(" | ");

@@ -139,8 +139,8 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
   let operations: Sequence<Operation> | null = null;
   printExplanation(verdict, () => (operations ??= storedOperations(directory, terminal)), terminal);
   printStrength(verdict, terminal);
-  for (const { sentence } of verdict.tested ?? []) terminal.out(`  tested: ${sentence}`);
-  for (const sentence of verdict.cannotSee) terminal.out(`  not tested: ${sentence}`);
+  for (const { message } of verdict.tested ?? []) terminal.out(`  tested: ${message}`);
+  for (const message of verdict.cannotSee) terminal.out(`  not tested: ${message}`);
   terminal.out("");
 }
 

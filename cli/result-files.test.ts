@@ -8,7 +8,7 @@ import { folderWith } from "./testing/perform.js";
 const green = '<testsuites><testsuite failures="0" errors="0"/></testsuites>';
 
 async function resultsOf(command: string, args: string) {
-  const { cwd, minos } = folderWith({ "j.xml": green, "plan.yaml": "floors: { completed_operations: 9999 }" });
+  const { cwd, minos } = folderWith({ "j.xml": green, "plan.yaml": "requirements: { completed_operations: 9999 }" });
   vi.stubEnv("GITHUB_STEP_SUMMARY", join(cwd, "summary.md"));
   onTestFinished(() => void vi.unstubAllEnvs());
   const { code } = await minos(command, "--junit", "j.xml", "--sarif", "new/s.sarif", ...args.split(" "));
@@ -38,9 +38,9 @@ test.each([
   ["run", "--plan plan.yaml --require-system", "nothing names a system"],
   ["campaign", "--seeds 1..2 --require-system", "nothing names a system"],
   ["ci", "--only a", "there are no regressions"],
-])("minos %s %s replaces green files with its error", async (command, args, sentence) => {
+])("minos %s %s replaces green files with its error", async (command, args, message) => {
   const { code, junit, sarif, summary } = await resultsOf(command, args);
   expect([code, junit]).toEqual([254, expect.stringContaining('failures="0" errors="1"')]);
   expect(sarif).toMatch(/"executionSuccessful": false[^]*"level": "error"/);
-  for (const text of [junit, sarif, summary]) expect(text).toContain(sentence);
+  for (const text of [junit, sarif, summary]) expect(text).toContain(message);
 });

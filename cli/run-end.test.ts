@@ -20,7 +20,7 @@ const valid: Verdict = {
       valid: true,
       violations: [],
       unknown: [],
-      sentence: "Each element is where it belongs.",
+      message: "Each element is where it belongs.",
     },
   ],
   strength: [],
@@ -28,9 +28,9 @@ const valid: Verdict = {
   counts: { operations: 1_234_567, ok: 1_200_000, fail: 34_000, info: 567 },
 };
 
-const entry = (topic: string) => ({ id: topic, topic, sentence: "" });
+const entry = (topic: string) => ({ id: topic, topic, message: "" });
 const topics = ["missing fsyncs", "paused leaders", "clock skew", "damaged disks", "membership changes", "timing bugs"];
-const notTested = [...topics.map(entry), { id: "full-disks", sentence: "" }];
+const notTested = [...topics.map(entry), { id: "full-disks", message: "" }];
 
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
   const paths = { directory: "store/latest", report: "store/latest/report.html", again: "minos run --seed 3" };
@@ -86,7 +86,7 @@ test("an unknown run says what that means, why, and what to do next", () => {
 });
 
 test("a violation says what is wrong first, and where to look", () => {
-  const violation = { class: "stale read", key: "k3", sentence: "The read is older than the write." } as Violation;
+  const violation = { class: "stale read", key: "k3", message: "The read is older than the write." } as Violation;
   const broken = { valid: false, violations: [violation, violation] } as const;
   expect(said(broken)[0]).toBe('✗ VIOLATION  stale read (key "k3"): The read is older than the write. And 1');
   expect(said(broken)).toContain("inspect      minos logs store/latest --around violation");
@@ -106,8 +106,8 @@ test("only a real run with a violation and faults points to minos shrink", () =>
 });
 
 test("a documented violation names its source, and the violations that the source does not explain", () => {
-  const documented = { sentence: "Replicas may lag.", source: "https://example.org/reads" };
-  const stale = { class: "stale read", sentence: "It was old.", key: null, documented };
+  const documented = { message: "Replicas may lag.", source: "https://example.org/reads" };
+  const stale = { class: "stale read", message: "It was old.", key: null, documented };
   const violations = [stale, { class: "crash" }] as unknown as Violation[];
   expect(said({ valid: false, violations }).slice(1, 4)).toEqual([
     "documented   Replicas may lag.",

@@ -49,7 +49,7 @@ function checkerLines(verdict: Verdict): readonly string[] {
     [`${name}:`, value, unit ?? [], detail === undefined ? [] : `(${detail})`].flat().join(" "),
   );
   return [
-    ...verdict.checkers.flatMap(({ warnings = [] }) => warnings).flatMap((sentence) => folded("warning", sentence)),
+    ...verdict.checkers.flatMap(({ warnings = [] }) => warnings).flatMap((message) => folded("warning", message)),
     ...(figures.length === 0 ? [] : folded("metrics", figures.join("; "))),
   ];
 }
@@ -71,7 +71,7 @@ function violationLines(
   const isolation = isolationOf(verdict);
   const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
   const more =
-    others.length === 0 ? "" : `${first?.sentence.endsWith(".") === true ? "" : "."} And ${others.length} more.`;
+    others.length === 0 ? "" : `${first?.message.endsWith(".") === true ? "" : "."} And ${others.length} more.`;
   const folder = quoted(directory);
   // The messages of a node explain its mistakes, and its log explains a crash.
   const isTraced = isSimulated || (source?.tracesMessages && first?.class !== "crash");
@@ -79,15 +79,12 @@ function violationLines(
   const inspectCommand = isTraced ? `minos trace ${folder}` : inLogs;
   const hadFaults = faults.some(({ requested }) => requested !== null);
   return [
-    ...folded(
-      label,
-      withModel(verdict, first ? `${violationTitle(first)}: ${first.sentence}${more}` : verdict.summary),
-    ),
+    ...folded(label, withModel(verdict, first ? `${violationTitle(first)}: ${first.message}${more}` : verdict.summary)),
     ...proof.map((line) => labelled("", line)),
     ...(isolation?.valid === false ? [labelled("required", isolation.level ?? ""), ...levelLines(isolation)] : []),
-    ...stillHolding(verdict).flatMap((sentence) => folded("", sentence)),
+    ...stillHolding(verdict).flatMap((message) => folded("", message)),
     ...documentedLines(verdict),
-    ...describeKnown(verdict.violations).flatMap((sentence) => folded("known", sentence)),
+    ...describeKnown(verdict.violations).flatMap((message) => folded("known", message)),
     ...folded("stats", statsText(verdict, faults)),
     labelled("inspect", inspectCommand),
     ...(shrink === undefined || isSimulated || !hadFaults ? [] : [labelled("shrink", shrink)]),
@@ -101,7 +98,7 @@ function documentedLines({ violations }: Verdict): readonly string[] {
   if (documented === undefined) return [];
   const others = new Set(violations.filter((one) => one.documented === undefined).map((one) => one.class));
   return [
-    ...folded("documented", documented.sentence),
+    ...folded("documented", documented.message),
     labelled("", documented.source),
     ...(others.size === 0 ? [] : folded("", `Minos knows no such source for: ${[...others].join(", ")}.`)),
   ];
@@ -112,7 +109,7 @@ function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly st
   const [first, ...others] = [...grouped(withoutSymptoms(verdict.unknown), causeOf).values()].flatMap(
     ([reason, ...alike]) => {
       const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
-      return reason === undefined ? [] : { why: `${reason.brief ?? reason.sentence}${more}`, next: adviceOf(reason) };
+      return reason === undefined ? [] : { why: `${reason.brief ?? reason.message}${more}`, next: adviceOf(reason) };
     },
   );
   return [

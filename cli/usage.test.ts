@@ -24,10 +24,10 @@ describe("wrong arguments", () => {
     [["check"], "file"],
     [["check", "x", "--format", "xml"], "option '--format <format>' argument 'xml' is invalid"],
     [["conquer"], "conquer"],
-  ])("minos %j → 254, naming it", async (args, sentence) => {
+  ])("minos %j → 254, naming it", async (args, message) => {
     const { cwd, minos } = folderWith({});
     const ended = await minos(...args);
-    expect(ended.err).toContain(sentence);
+    expect(ended.err).toContain(message);
     expect(ended.code).toBe(254);
     expect(ended.out).toBe("");
     expect(existsSync(join(cwd, "store"))).toBe(false);

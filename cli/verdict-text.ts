@@ -26,7 +26,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   if (isolation?.valid === false) lines.push(`The transactions do not satisfy ${isolation.level ?? ""}.`);
   for (const violation of verdict.violations.slice(0, 5)) {
     const { counterexample } = violation;
-    lines.push(`${violationTitle(violation, colors.red)}: ${violation.sentence}`);
+    lines.push(`${violationTitle(violation, colors.red)}: ${violation.message}`);
     if (counterexample !== undefined) lines.push(...counterexampleLines(counterexample).map((line) => `  ${line}`));
   }
   const more = verdict.violations.length - 5;
@@ -34,14 +34,14 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   lines.push(...stillHolding(verdict));
   // Reasons for "unknown" are noise next to a violation. The verdict file keeps them.
   if (verdict.valid !== false) {
-    for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.sentence}`);
+    for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.message}`);
     if (advice !== undefined) lines.push(`advice: ${advice}`);
   }
   const [headline = verdict.summary, ...others] = lines;
   terminal.out(`\n${verdictLabel(verdict, colors)}  ${withModel(verdict, headline)}`);
   for (const line of others) terminal.out(`  ${line}`);
   for (const other of isolation?.allowed ?? [])
-    terminal.out(`  breaks other levels: ${violationTitle(other)}: ${other.sentence}`);
+    terminal.out(`  breaks other levels: ${violationTitle(other)}: ${other.message}`);
   for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
   if (isolation !== undefined) for (const line of ["", ...levelLines(isolation)]) terminal.out(line);
 }

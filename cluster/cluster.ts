@@ -118,7 +118,7 @@ export type ClusterEvent =
       readonly type: "protocol-error";
       readonly node: NodeName;
       readonly mistake: string;
-      readonly sentence: string;
+      readonly message: string;
       /** The client's thread, if the mistake concerns a request. */
       readonly thread: number | null;
       readonly endsRun?: true;

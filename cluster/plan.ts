@@ -1,7 +1,7 @@
 // The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
 // Its type is this low because simulations, executors and reports read it.
 // Most of its fields are rows of run/prepare/options/table.ts.
-import type { Floors } from "../checker/index.js";
+import type { Requirements } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
 import type { PlanOptions } from "../run/index.js";
@@ -17,9 +17,9 @@ export interface Plan extends PlanOptions {
     /** The schedule that the seed drew, so that a plan file replays without the generator. */
     readonly faults: readonly Fault[];
   };
-  readonly floors: Floors;
+  readonly requirements: Requirements;
   /** Test-strength requirements of the preset that do not apply, each with the reason for the verdict. */
-  readonly floors_not_asked?: { readonly [floor: string]: string };
+  readonly requirements_not_asked?: { readonly [requirement: string]: string };
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }
 

@@ -42,5 +42,5 @@ export interface Inside {
   counts(): Readonly<Record<"events" | "messages" | "writes", number>>;
   /** The listener is called as soon as a node takes a snapshot. A crash may then trim its log. */
   onSnapshot?(listener: (node: NodeName, group: number) => void): void;
-  onViolation?(listener: (violation: { readonly invariant: string; readonly sentence: string }) => void): void;
+  onViolation?(listener: (violation: { readonly invariant: string; readonly message: string }) => void): void;
 }

@@ -232,7 +232,7 @@ export interface DocumentedWeakness {
   /** It explains nothing later than this after the end of such a fault. Default: no limit. */
   readonly withinMs?: number;
   /** What the documentation says, in one sentence. */
-  readonly sentence: string;
+  readonly message: string;
   /** The address of the page. */
   readonly source: string;
 }
@@ -287,7 +287,7 @@ export interface System extends Upgradable {
    */
   readonly dataFiles?: readonly string[] | undefined;
   /** What its documentation says about damaged files. The verdict of a run with such faults quotes it. */
-  readonly damagePromise?: Pick<DocumentedWeakness, "sentence" | "source">;
+  readonly damagePromise?: Pick<DocumentedWeakness, "message" | "source">;
   /** With its settings, it promises that a power cut loses no acknowledged write. Default: false (`deep` cuts no power). */
   readonly claimsDurability?: boolean;
   /** `put` stores any text of this many bytes. Paced runs then write values of many sizes. Default: only integers. */

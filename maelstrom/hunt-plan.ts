@@ -2,7 +2,7 @@
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../common/index.js";
 import { generators, huntNemesisName, electionsPerRound, defaultElectionMs } from "../nemesis/index.js";
-import { consistencyOf, noFloors, orRefusal, planOfHunt, type HuntPlanOptions, type Plan } from "../run/index.js";
+import { consistencyOf, noRequirements, orRefusal, planOfHunt, type HuntPlanOptions, type Plan } from "../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
 import { freezeAfter } from "./workloads/lin-kv.js";
@@ -98,7 +98,7 @@ export function huntPlan(seed: number, options: HuntPlanOptions, { program, syst
       recoveryBoundMs: limits.recovery_bound_ms,
       options: workload.ownOptions.includes(freezeAfter) && options.keys === undefined ? frozen : {},
     },
-    floors: { ...noFloors, completed_operations: minCompleted({ ratePerS, timeLimitMs }) },
+    requirements: { ...noRequirements, completed_operations: minCompleted({ ratePerS, timeLimitMs }) },
     labels: { program, settings: text },
   });
   // The replay files of programs have these fields in this order.

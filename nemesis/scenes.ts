@@ -36,7 +36,7 @@ const connectivity = fields.object({
 });
 
 const step = fields.object({
-  strikes: fields.oneOf(stepTargets),
+  target: fields.oneOf(stepTargets),
   do: fields.oneOf(stepActions),
   mode: fields.oneOf(cutModes),
   /** The next step starts after this many new decisions. */

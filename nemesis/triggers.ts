@@ -22,7 +22,7 @@ const trigger = fields.object({
   /** The kind of message, as the system names it, or a rare message. */
   on: v.union([v.string(), rareMessage], "expected a kind of message, or place and quiet_ms"),
   what: fields.oneOf(["sent", "received"]),
-  strikes: fields.oneOf(["sender", "receiver"]),
+  target: fields.oneOf(["sender", "receiver"]),
   /** Earliest time, in ms since the load began. */
   from_ms: fields.number(0),
   /** Latest time. Default: the end of the load. */
@@ -99,7 +99,7 @@ export function watchTriggers(
       if (state.skipped <= one.skips) continue;
       state.skipped = 0;
       state.injected += 1;
-      inject(one, one.strikes === "sender" ? from : to, message);
+      inject(one, one.target === "sender" ? from : to, message);
     }
   };
 }

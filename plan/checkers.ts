@@ -19,7 +19,7 @@ export const extensions: readonly Extension[] = Object.values(listed);
 
 const withoutCode = {
   code: "not-applicable",
-  sentence: "a checker of your own judged this run, and a history does not hold its code",
+  message: "a checker of your own judged this run, and a history does not hold its code",
   advice: "see the run's verdict.json, or repeat the run",
 } as const;
 

@@ -24,5 +24,5 @@ test("deep takes a native form without reads, and asks for none", async () => {
   const plain = await prepareRun({ flags: { workload: "unique-ids" }, file: null });
   const system = { ...plain.system, functions: ["generate"] };
   const { plan } = await prepare({ system, on: plain.on, workload: plain.workload, nemesis: faults("deep") });
-  expect(plan.floors).not.toHaveProperty("reads_after_fault");
+  expect(plan.requirements).not.toHaveProperty("reads_after_fault");
 });

@@ -5,13 +5,13 @@ import { parsePlanFile } from "./plan-file.js";
 
 test("YAML with any subset of the options", () => {
   const file = parsePlanFile(
-    "time_limit_ms: 20s\nnodes: 3\nworkload: register\nfloors:\n  confirmed_faults: 4\n",
+    "time_limit_ms: 20s\nnodes: 3\nworkload: register\nrequirements:\n  confirmed_faults: 4\n",
     "p.yaml",
   );
   expect(file).toEqual({
     options: { time_limit_ms: 20_000, nodes: 3, workload: "register" },
     faults: null,
-    floors: { confirmed_faults: 4 },
+    requirements: { confirmed_faults: 4 },
     workloadOptions: {},
   });
 });
@@ -48,7 +48,7 @@ test.each([
   ["nodes: [3]", "p.yaml: nodes: [3] is not a whole number"],
   ["nodes: 99", "p.yaml: nodes: 99 is outside 1 … 30"],
   ["on_violation: run", 'p.yaml: on_violation: unknown value "run"; use end, continue, or freeze'],
-  ["floors:\n  speed: 3", "p.yaml: floors.speed: no such test-strength requirement"],
+  ["requirements:\n  speed: 3", "p.yaml: requirements.speed: no such test-strength requirement"],
   ["- 1", "p.yaml: expected fields, got [1]"],
   ["a: [", "p.yaml is neither YAML nor JSON"],
 ])("%j is refused, naming the field", (text, message) => {

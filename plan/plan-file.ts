@@ -12,10 +12,10 @@ import {
   runOptions,
   schemaOf,
   withCurrentKeys,
-  type Floors,
+  type Requirements,
   type OptionName,
 } from "../run/index.js";
-import { floorNames } from "../checker/index.js";
+import { requirementNames } from "../checker/index.js";
 import type { PlanFile } from "./request.js";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -38,17 +38,20 @@ const named = <E extends v.ObjectEntries>(name: OptionName, entries: E) =>
     ),
   );
 
-const floor = v.optional(v.pipe(v.number("expected a number"), v.minValue(0, "expected a number")));
+const requirement = v.optional(v.pipe(v.number("expected a number"), v.minValue(0, "expected a number")));
 
 const planFile = only({
   ...Object.fromEntries(runOptions.map(({ name }) => [name, option(name)])),
   workload: named("workload", {}),
   nemesis: named("nemesis", { faults: v.optional(v.unknown()) }),
   faults: v.optional(v.unknown()),
-  floors: v.optional(only(v.entriesFromList(floorNames, floor), "no such test-strength requirement"), {}),
+  requirements: v.optional(
+    only(v.entriesFromList(requirementNames, requirement), "no such test-strength requirement"),
+    {},
+  ),
   checker: v.optional(only({ time_ms: option("checker_time_ms"), memory_mb: option("checker_memory_mb") }), {}),
   // A stored plan has these for its readers. A rerun ignores them.
-  ...v.entriesFromList(["version", "build", "floors_not_asked"], v.optional(v.unknown())),
+  ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
 });
 
 /** Reads the fields of a plan file, and checks them. Throws UsageError naming the file and the field. */
@@ -75,7 +78,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
     const hint = issue.expected === "never" ? hintForField(field ?? "") : null;
     throw new UsageError([path, field ?? [], issue.message].flat().join(": "), hint);
   }
-  const { workload, nemesis, faults = nemesis?.faults, floors, checker } = read.output;
+  const { workload, nemesis, faults = nemesis?.faults, requirements, checker } = read.output;
   const inside = { checker_time_ms: checker.time_ms, checker_memory_mb: checker.memory_mb };
   const sources: readonly Fields[] = [inside, { ...read.output, workload: workload?.name, nemesis: nemesis?.name }];
   const given = sources.flatMap((source) => runOptions.map(({ name }) => [name, source[name]] as const));
@@ -83,7 +86,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
     options: Object.fromEntries(given.filter(([, one]) => one != null)),
     faults: faults === undefined ? null : faultsFrom(faults, `${path}: faults`),
     ...(nemesis?.options == null ? {} : { nemesisOptions: nemesis.options as Readonly<Record<string, JsonValue>> }),
-    floors: floors as Partial<Floors>,
+    requirements: requirements as Partial<Requirements>,
     workloadOptions: (workload?.options ?? {}) as Readonly<Record<string, JsonValue>>,
   };
 }

@@ -41,7 +41,7 @@ test("options from a plan file become flags", async () => {
 const fault = '{"kind":"kill","target":{"by":"leader","group":0},"at_ms":1000,"for_ms":1500}';
 test.each([
   ["a schedule of one's own", `nemesis: {faults: [${fault}]}`],
-  ["floors", "floors: {completed_operations: 5}"],
+  ["requirements", "requirements: {completed_operations: 5}"],
 ])("flags cannot express %s, so the command names the stored plan", async (_, file) => {
   expect(await lineFor({}, file)).toBe(`minos run --plan ${join("store", "x", "plan.json")}`);
 });
@@ -53,7 +53,7 @@ test.each([
 ])("a program's run of %i ms is starved if the runner stands still for over %i ms", async (timeMs, lagMs) => {
   const flags = { program: "examples/maelstrom/node.js", workload: "echo", time_limit_ms: timeMs };
   const { plan } = await prepareRun({ flags, file: null }, settings);
-  expect(plan.floors.max_runner_lag_ms).toBe(lagMs);
+  expect(plan.requirements.max_runner_lag_ms).toBe(lagMs);
 });
 
 test("the command repeats the highest rate", async () => {

@@ -97,7 +97,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     },
     consistency: isIdleLevel ? request.flags.consistency : given.consistency,
     convergence: given.convergence,
-    floors: request.file?.floors,
+    requirements: request.file?.requirements,
     onViolation: canary === undefined ? onViolation : onViolationOf(canary, onViolation),
     budget: { timeMs: given.checker_time_ms, memoryMb: given.checker_memory_mb },
     knownBugs: given.known_bugs,

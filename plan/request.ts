@@ -1,7 +1,7 @@
 // What a user asks for: flags, and perhaps a plan file.
 import type { JsonValue } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
-import type { Floors, OptionValues, Plan } from "../run/index.js";
+import type { Requirements, OptionValues, Plan } from "../run/index.js";
 import { backendNamed, workloadNamed, nemesisNamed } from "./names.js";
 import { faultsFrom } from "./plan-file.js";
 import { patchFileOf, assertKnownMutant, settingOfMutant } from "./mutants.js";
@@ -19,7 +19,7 @@ export interface PlanFile {
   readonly faults: readonly JsonValue[] | null;
   /** The triggers that go with these faults, and the like. */
   readonly nemesisOptions?: Plan["nemesis"]["options"];
-  readonly floors: Partial<Floors>;
+  readonly requirements: Partial<Requirements>;
   readonly workloadOptions: Plan["workload"]["options"];
 }
 

@@ -26,7 +26,7 @@ const optionValuesOf = (plan: Plan): Partial<Record<OptionName, OptionValue>> =>
 });
 
 export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTest): Provenance {
-  const { faults = null, floors = {}, workloadOptions = {}, options: ofFile = {} } = request.file ?? {};
+  const { faults = null, requirements = {}, workloadOptions = {}, options: ofFile = {} } = request.file ?? {};
   const values = optionValuesOf(plan);
   const given = givenOptions(request);
   const ofSystem: Partial<Record<OptionName, OptionValue>> = { ...system.defaults };
@@ -40,14 +40,14 @@ export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTes
   return {
     ...Object.fromEntries(ofOptions),
     "nemesis.faults": { value: plan.nemesis.faults.length, from: faults === null ? "seed" : "plan" },
-    ...(Object.keys(floors).length === 0 ? {} : { floors: { value: floors, from: "plan" } }),
+    ...(Object.keys(requirements).length === 0 ? {} : { requirements: { value: requirements, from: "plan" } }),
     ...(Object.keys(workloadOptions).length === 0
       ? {}
       : { "workload.options": { value: workloadOptions, from: "plan" } }),
   };
 }
 
-const beyondFlags = ["nemesis.faults", "floors", "workload.options"];
+const beyondFlags = ["nemesis.faults", "requirements", "workload.options"];
 
 /** The command that repeats this plan: with flags if possible, else with the file. */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {

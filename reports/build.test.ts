@@ -40,7 +40,7 @@ function hostileRun(): ReturnType<typeof sampleRun> {
     verdict: {
       ...run.verdict,
       summary: hostile,
-      violations: [{ ...violation, sentence: hostile, key: hostile }],
+      violations: [{ ...violation, message: hostile, key: hostile }],
       cannotSee: [hostile],
       warnings: [hostile],
     },
@@ -58,7 +58,7 @@ test("no text of a run is markup in the report: only escaped text and letters", 
   );
   const { payload } = payloadOf(html);
   expect(payload.rerun).toBe(hostile);
-  expect(payload.verdict.violations[0]?.sentence).toBe(hostile);
+  expect(payload.verdict.violations[0]?.message).toBe(hostile);
 });
 
 test("the data comes before the end of the body, and the viewer's text is unchanged", () => {

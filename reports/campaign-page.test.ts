@@ -111,7 +111,7 @@ test("no text of a run is markup, and the page loads nothing", () => {
         title: evil,
         detail: evil,
         settings: evil,
-        violations: [{ fingerprint: evil, class: evil, sentence: evil }],
+        violations: [{ fingerprint: evil, class: evil, message: evil }],
         link: `"><script>`,
       }),
     ],
@@ -122,8 +122,8 @@ test("no text of a run is markup, and the page loads nothing", () => {
   expect(html).toContain("default-src 'none'");
 });
 
-const stale = { fingerprint: "stale read/linearizability/get", class: "stale read", sentence: "a get returned 1" };
-const lost = { fingerprint: "lost write/linearizability/write", class: "lost write", sentence: "a put is gone" };
+const stale = { fingerprint: "stale read/linearizability/get", class: "stale read", message: "a get returned 1" };
+const lost = { fingerprint: "lost write/linearizability/write", class: "lost write", message: "a put is gone" };
 
 const sectionOf = (html: string, title: string): string =>
   html.split("<section>").find((part) => part.startsWith(`<h2>${title}`)) ?? "";

@@ -19,7 +19,7 @@ export interface CampaignPageRun {
   readonly seed: number | null;
   /** The mutant; null: none. */
   readonly settings: string | null;
-  readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "sentence" | "known">[];
+  readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "message" | "known">[];
   /** The share of operations that were not answered; null without operations. */
   readonly unknownShare: number | null;
   /** Why, in a sentence; empty for a valid run. */

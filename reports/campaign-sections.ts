@@ -40,7 +40,7 @@ export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.le
   const groups = [...grouped(seen, (one) => one.known?.title ?? one.fingerprint)].map(([fingerprint, all]) => ({
     fingerprint,
     name: all[0]?.class ?? "",
-    sentence: all[0]?.sentence ?? "",
+    message: all[0]?.message ?? "",
     runs: [...new Set(all.map(({ run }) => run))],
   }));
   if (groups.length === 0) return null;
@@ -51,7 +51,7 @@ export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.le
       markup`<strong>${group.name}</strong><br><span class="muted">${group.fingerprint}</span>`,
       `${group.runs.length} of ${allRuns}`,
       marks(group.runs),
-      group.sentence,
+      group.message,
     ]);
   return section(`Violations of ${plural(all.length, "kind")}`, [
     table(["kind", "runs", "where", "first of them"], rows),

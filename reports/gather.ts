@@ -1,6 +1,6 @@
 // Turns events and samples into the records that the page draws: faults, phases, leaders and marks
 // on the time axis. Pure.
-import { those, type FaultEvent, type HistoryEvent, type TimeNs } from "../history/index.js";
+import { filter, type FaultEvent, type HistoryEvent, type TimeNs } from "../history/index.js";
 import { getOrCreate, grouped } from "../checker/index.js";
 import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
@@ -24,7 +24,7 @@ function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
 }
 
 export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultRecord[] {
-  const ofFaults = those(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
+  const ofFaults = filter(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
   const records = [...grouped(ofFaults, ({ fault }) => fault)].map(([fault, own]): FaultRecord => {
     const time = (stage: FaultEvent["stage"]): TimeNs | null =>
       own.find((event) => event.stage === stage)?.time ?? null;

@@ -50,9 +50,9 @@ export function issueParagraphs(input: ReportInput, kinds: Kinds, logAt?: LogAt)
   return [
     `# Violation: ${plain(nameOf(violation))}${faults && ` (faults: ${plain(faults)})`}`,
     plain(`Minos, a fault-injection tester, found: ${kindsOf(verdict).join(", ")}. ${promiseOf(run, violation)}`),
-    plain(violation.sentence),
-    plain([outage, ...around].flatMap((one) => one?.sentence ?? []).join(" ")),
-    plain(documented && `The system documents this: ${documented.sentence} ${documented.source}`),
+    plain(violation.message),
+    plain([outage, ...around].flatMap((one) => one?.message ?? []).join(" ")),
+    plain(documented && `The system documents this: ${documented.message} ${documented.source}`),
     plain(known && `Known bug: ${known.title} ${known.link}`),
     ...section("Set-up", [markdownList([...planPhrases(run.payload), ...versionsOf(run)])]),
     ...section("Faults", faultsOf(run, [toNs, outage?.fromNs ?? [], callsNs].flat(), kinds)),

@@ -21,7 +21,7 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
             ? { ...event, key: hostile }
             : event,
       ),
-      verdict: { ...sample.verdict, violations: [{ ...violation, sentence: hostile }] },
+      verdict: { ...sample.verdict, violations: [{ ...violation, message: hostile }] },
       logs: [{ node: hostile, title: hostile, lines: [hostile] }],
     });
     expect(await page.locator(".sentence").innerText()).toBe(hostile);

@@ -12,7 +12,7 @@ export const payloadVersion = 4;
 export const payloadElement = "minos-data";
 
 /** The part of a plan that the report needs. */
-export type ReportPlan = Omit<Plan, "version" | "floors" | "checker">;
+export type ReportPlan = Omit<Plan, "version" | "requirements" | "checker">;
 
 /** What the source of the system says about it. */
 export interface ReportSubject {

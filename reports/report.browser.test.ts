@@ -11,7 +11,7 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     const [violation] = run.verdict.violations;
     expect(await page.title()).toBe("violation: stale read · register-default · Minos");
     expect(await page.locator("h1").innerText()).toBe("Violation: stale read");
-    expect(await page.locator(".sentence").innerText()).toBe(violation?.sentence);
+    expect(await page.locator(".sentence").innerText()).toBe(violation?.message);
     const shown = await page.locator("body").innerText();
     expect(shown).toContain(run.rerun);
     expect(shown).toContain("6 nodes in 2 groups of 3");
@@ -28,9 +28,9 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     page = await open(run);
     expect(await page.locator("h1").innerText()).toBe("Unknown: vacuous, weak, budget");
     const shown = await page.locator(".verdict").first().innerText();
-    for (const { code, sentence } of run.verdict.unknown) {
+    for (const { code, message } of run.verdict.unknown) {
       expect(shown).toContain(code);
-      expect(shown).toContain(sentence);
+      expect(shown).toContain(message);
     }
     for (const warning of run.verdict.warnings) expect(shown).toContain(warning);
     expect(await page.locator("#faults").innerText()).toContain("unconfirmed");

@@ -107,13 +107,13 @@ test("no value of a run becomes markup", () => {
     runPage({
       ...page({}),
       run: hostile,
-      violations: [{ class: evil, sentence: evil }],
-      unknown: [{ sentence: evil }],
+      violations: [{ class: evil, message: evil }],
+      unknown: [{ message: evil }],
       warnings: [evil],
       files: [{ path: evil, bytes: 1 }],
     }),
     campaignsPage([{ id: evil, name: evil, startedMs: null, valid: null, runs: 1, hasPage: true }]),
-    violationsPage([{ ...violation, sentence: evil, cheapest: evil }]),
+    violationsPage([{ ...violation, message: evil, cheapest: evil }]),
   ];
   for (const text of pages) {
     expect(text).not.toContain("<script");

@@ -116,8 +116,8 @@ export interface RunPage {
   readonly run: ListedRun;
   /** The command that repeats the run, in the folder in which the server was started. */
   readonly again: string;
-  readonly violations: readonly { readonly class: string; readonly sentence: string }[];
-  readonly unknown: readonly { readonly sentence: string }[];
+  readonly violations: readonly { readonly class: string; readonly message: string }[];
+  readonly unknown: readonly { readonly message: string }[];
   readonly warnings: readonly string[];
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
   /** Whether `files` leaves some out. */
@@ -129,8 +129,8 @@ export function runPage({ run, again, violations, unknown, warnings, files, hasM
   const list = (title: string, items: readonly string[]): Content =>
     items.length > 0 && section(title, markup`<ul>${items.map((item) => markup`<li>${item}</li>`)}</ul>`);
   const rows = files.map(({ path, bytes }) => [markup`<a href="${fileLink(run.id, path)}">${path}</a>`, bytes]);
-  const broken = violations.map((one) => `${one.class}: ${one.sentence}`);
-  const reasons = unknown.map(({ sentence }) => sentence);
+  const broken = violations.map((one) => `${one.class}: ${one.message}`);
+  const reasons = unknown.map(({ message }) => message);
   const main = [
     section("", [
       markup`<p class="links">`,
@@ -160,7 +160,7 @@ export interface ListedCampaign {
   readonly runs: number;
   readonly hasPage: boolean;
   /** The results so far, in a sentence. */
-  readonly sentence?: string;
+  readonly message?: string;
   /** Runs or seeds with a result, and all that are asked for. */
   readonly progress?: { readonly done: number; readonly of: number };
   /** Which file is damaged. */
@@ -168,7 +168,7 @@ export interface ListedCampaign {
 }
 
 export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
-  const rows = campaigns.map(({ id, name, startedMs, valid, runs, hasPage, damage, sentence, progress }) => {
+  const rows = campaigns.map(({ id, name, startedMs, valid, runs, hasPage, damage, message, progress }) => {
     const { label, sign, kind } = styleOf(valid);
     return [
       markup`<span class="mark ${kind}" role="img" aria-label="${label}">${sign}</span>`,
@@ -176,7 +176,7 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
       name,
       progress !== undefined &&
         markup`<progress aria-label="progress" value="${progress.done}" max="${progress.of}"></progress> ${progress.done} of ${progress.of}`,
-      sentence ?? null,
+      message ?? null,
       runs > 0 && markup`<a href="${campaignLink(id)}">${runs} runs</a>`,
       damage !== undefined
         ? `Damaged: ${damage}.`
@@ -198,19 +198,19 @@ export interface ListedViolation {
   readonly count: number;
   readonly first: string;
   readonly last: string;
-  readonly sentence: string;
+  readonly message: string;
   /** The run with the fewest operations that shows it, by its path in the results folder. */
   readonly cheapest: string;
 }
 
 /** `leftOut` counts the runs that are damaged or have no verdict. */
 export function violationsPage(groups: readonly ListedViolation[], leftOut = 0): string {
-  const rows = groups.map(({ fingerprint, subject, state, count, first, last, sentence, cheapest }) => [
+  const rows = groups.map(({ fingerprint, subject, state, count, first, last, message, cheapest }) => [
     markup`<strong>${state}</strong>`,
     markup`${fingerprint}<br><span class="muted">${subject}</span>`,
     count,
     markup`${first}<br>${last}`,
-    markup`<div class="summary"><a href="/runs/${pathOf(cheapest)}">${sentence}</a></div>`,
+    markup`<div class="summary"><a href="/runs/${pathOf(cheapest)}">${message}</a></div>`,
   ]);
   const none = markup`<p class="muted">No judged run in this results folder shows one.</p>`;
   const all = table(["", "fingerprint", "times", "first, last", "the cheapest run that shows it"], rows);

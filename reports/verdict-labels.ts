@@ -38,7 +38,7 @@ export function meaningOf({ valid, unknown, counts, checkers, summary, strength 
   const on = keys === 0 ? "" : ` on ${keys} ${keys === 1 ? "key" : "keys"}`;
   const faults = strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0;
   const under = faults === 0 ? "" : ` under ${faults} ${faults === 1 ? "fault" : "faults"}`;
-  const own = checkers.flatMap(({ sentence }) => sentence ?? []);
+  const own = checkers.flatMap(({ message }) => message ?? []);
   const level = isolationOf({ checkers })?.level;
   const isWhole = checkers.every(({ proved }) => proved === undefined);
   const holds = isWhole ? "are consistent" : "pass a check that is weaker than linearizability";

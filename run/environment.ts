@@ -24,6 +24,6 @@ export function describeEnvironment({ system, on }: PreparedTest, boot: BootRepo
     /** Unix time of the run clock's zero (steady clock); null before the load and in simulation. */
     clock_zero_unix_ms: null as number | null,
     // Stored runs have the options under this key.
-    knobs: provenance,
+    options: provenance,
   };
 }

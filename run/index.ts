@@ -19,10 +19,10 @@ export * from "./module-errors.js";
 export { currentKeys, withCurrentKeys } from "./prepare/options/former-keys.js";
 export * from "./prepare/options/options.js";
 export { optionGroups, optionTable } from "./prepare/options/table.js";
-export type { Floors } from "../checker/index.js";
+export type { Requirements } from "../checker/index.js";
 export type { Plan } from "../cluster/index.js";
 export { consistencyOf } from "./prepare/consistency.js";
-export { noFloors } from "./prepare/floors.js";
+export { noRequirements } from "./prepare/requirements.js";
 export {
   assertFunctionsSupported,
   assertFaultsSupported,

@@ -22,7 +22,7 @@ import { describeAtNight } from "../docker/testing/require-docker.js";
 import { createLocalCluster } from "../cluster/local/index.js";
 import { agreedLeader } from "../nemesis/index.js";
 import { isNightly } from "../test/testing/cases.js";
-import { minos, lenientFloors, temporaryFolder } from "../test/testing/minos.js";
+import { minos, lenientRequirements, temporaryFolder } from "../test/testing/minos.js";
 import { expectValid } from "../test/testing/verdicts.js";
 import { catalogue } from "./catalogue.js";
 import { entry as etcd } from "./etcd/index.js";
@@ -154,7 +154,7 @@ async function runsValid(name: string, on: string, more: object = {}): Promise<v
     keys: 1,
     faults: killOf({ by: "follower", group: 0 }),
     // Some followers serve no client.
-    floors: { ...lenientFloors, operations_per_node: 0 },
+    requirements: { ...lenientRequirements, operations_per_node: 0 },
     ...ownFields[name],
     ...more,
   };

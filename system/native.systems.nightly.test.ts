@@ -1,7 +1,7 @@
 // The native objects of each real system, without faults.
 import { expect, test } from "vitest";
 import { systemNamed } from "../plan/index.js";
-import { documentOf, minos, lenientFloors, lenientPlan, temporaryFolder } from "../test/testing/minos.js";
+import { documentOf, minos, lenientRequirements, lenientPlan, temporaryFolder } from "../test/testing/minos.js";
 import { builtInWorkloads, workloads } from "../workloads/index.js";
 import { catalogue } from "./catalogue.js";
 import { describeInstalled } from "./testing/installed.js";
@@ -25,7 +25,7 @@ for (const entry of await catalogue())
           rate_per_s: 50,
           keys: 1,
           // Some followers serve no client.
-          floors: { ...lenientFloors, operations_per_node: 0 },
+          requirements: { ...lenientRequirements, operations_per_node: 0 },
           ...ownFields[entry.name],
         });
         const run = await minos(["run", "--system", entry.name, ...plan, "--json"], { cwd: temporaryFolder() });

@@ -5,7 +5,14 @@ import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { documentOf, isolateCleaning, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import {
+  documentOf,
+  isolateCleaning,
+  minos,
+  lenientRequirements,
+  startMinos,
+  temporaryFolder,
+} from "./testing/minos.js";
 import { summaryFields } from "./testing/summary-fields.js";
 
 /** Applies to every campaign, interrupted or not. */
@@ -19,7 +26,7 @@ interface Row {
 }
 
 function campaignIn(cwd: string, on: string, seeds: string): void {
-  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, operation_timeout_ms: 5s, floors: ${JSON.stringify(lenientFloors)} }`;
+  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, operation_timeout_ms: 5s, requirements: ${JSON.stringify(lenientRequirements)} }`;
   writeFileSync(
     join(cwd, "c.yaml"),
     `name: small\n${plan}\nmatrix: { workloads: [register], nemeses: [none], seeds: ${seeds} }\n`,

@@ -3,7 +3,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientRequirements, startMinos, temporaryFolder } from "./testing/minos.js";
 import { turnsRed } from "./testing/turns-red.js";
 
 const own = resolve("system/store/regressions");
@@ -76,7 +76,7 @@ test("a regression can run on real processes: the store passes, and fails with t
   const cwd = temporaryFolder();
   const folder = join(cwd, "regressions", "follower-reads");
   mkdirSync(folder, { recursive: true });
-  const plan = { on: "local", nodes: 3, time_limit_ms: 5_000, nemesis: "none", floors: lenientFloors };
+  const plan = { on: "local", nodes: 3, time_limit_ms: 5_000, nemesis: "none", requirements: lenientRequirements };
   writeFileSync(join(folder, "plan.json"), JSON.stringify(plan));
   const regression = {
     format: "minos-regression",

@@ -6,21 +6,21 @@ import { until } from "../cluster/testing/until.js";
 import {
   isolateCleaning,
   minos,
-  lenientFloors,
+  lenientRequirements,
   lenientPlan,
   processesWith,
   startMinos,
   temporaryFolder,
 } from "./testing/minos.js";
 
-const { operations_per_node: _, ...floors } = lenientFloors;
+const { operations_per_node: _, ...requirements } = lenientRequirements;
 
 function project() {
   const cwd = temporaryFolder();
   const data = temporaryFolder();
   const client = `${process.execPath} ${resolve("cluster/clients/command/testing/client.mjs")} ${data}`;
   const size = ["--concurrency", "2", "--keys", "1", "--operation-timeout", "10s", "--nemesis", "none"];
-  return { cwd, data, client, args: ["run", ...size, ...lenientPlan({ floors })] };
+  return { cwd, data, client, args: ["run", ...size, ...lenientPlan({ requirements })] };
 }
 
 test("a system that already runs is judged on keys of the run's own, also when its plan runs again", async () => {

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { describeWithCompose } from "../docker/compose/testing/tiny-project.js";
-import { minos, lenientFloors, lenientPlan } from "./testing/minos.js";
+import { minos, lenientRequirements, lenientPlan } from "./testing/minos.js";
 import { usePackedProject } from "./testing/packed-project.js";
 import { runAction, type Workflow } from "./testing/run-action.js";
 
@@ -30,7 +30,7 @@ async function prepared(example: string) {
   await execute("bash", ["-ec", lines.slice(0, -2).join("\n")], { cwd });
   const [correct, wrong] = lines.slice(-2);
   // Valkey's client chooses its nodes, so no minimum can count by node.
-  const plan = lenientPlan({ seed, floors: { ...lenientFloors, operations_per_node: 0 } });
+  const plan = lenientPlan({ seed, requirements: { ...lenientRequirements, operations_per_node: 0 } });
   const run = (line?: string) => minos([...argsOf(line), ...plan], { cwd, environment, program });
   return { correct: () => run(correct), wrong: () => run(wrong) };
 }

@@ -5,7 +5,7 @@ import { closeSync, constants, openSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { isNightly } from "./testing/cases.js";
-import { documentOf, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientRequirements, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const program = `${process.execPath} ${resolve("dist/cli/main.js")}`;
 
@@ -122,7 +122,7 @@ if (isNightly)
       operation_timeout_ms: "5s",
       nemesis: "none",
       concurrency: 9,
-      floors: lenientFloors,
+      requirements: lenientRequirements,
     };
     const matrix = [broken, failing, leaving, chatty].map((system) => ({ plan: { ...plan, system }, seeds: 1 }));
     writeFileSync(join(cwd, "four.json"), JSON.stringify({ matrix }));

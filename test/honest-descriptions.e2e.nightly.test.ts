@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, minos, lenientFloors, processesWith, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientRequirements, processesWith, temporaryFolder } from "./testing/minos.js";
 
 /** Creates the scaffold, replaces strings in its description, and returns its folder. */
 async function scaffoldWith(changes: Readonly<Record<string, string>>): Promise<string> {
@@ -42,7 +42,7 @@ test("a leader that moves and a server behind a start script: faults reach the s
       { kind: "kill", target: { by: "name", nodes: ["n2"] }, at_ms: 1_000, for_ms: 1_500 },
       { kind: "pause", target: { by: "name", nodes: ["n3"] }, at_ms: 5_000, for_ms: 1_500 },
     ],
-    floors: lenientFloors,
+    requirements: lenientRequirements,
   };
   writeFileSync(join(cwd, "plan.json"), JSON.stringify(plan));
   const ended = await minos(["run", "--plan", "plan.json", "--allow-code", "--json"], { cwd });

@@ -5,7 +5,7 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { documentOf, minos, lenientFloors, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, lenientRequirements, temporaryFolder } from "./testing/minos.js";
 import { npmEnvironment } from "./testing/environment.js";
 
 // Few operations and long timeouts, so that the test does not depend on the machine's speed.
@@ -13,7 +13,7 @@ const run =
   "run --plan plan.yaml --nemesis none --keys 1 --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
 
 function makeLenient(folder: string): void {
-  appendFileSync(join(folder, "plan.yaml"), `floors: ${JSON.stringify(lenientFloors)}\n`);
+  appendFileSync(join(folder, "plan.yaml"), `requirements: ${JSON.stringify(lenientRequirements)}\n`);
 }
 
 test("the scaffold in an empty folder is valid when run by the printed steps, and type-checks", async () => {

@@ -11,7 +11,7 @@ import { describeUnless, describeWithDocker } from "../docker/testing/require-do
 import { outputOf, startSwarm, whatSwarmLacks, type Engine } from "../docker/testing/swarm.js";
 import { buildMinosImage } from "../tools/minos-image.js";
 import { campaignOf, filesIn, pageIn, pageOfOneMachine } from "./testing/job-page.js";
-import { lenientFloors, temporaryFolder } from "./testing/minos.js";
+import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
 
 const image = `minos.local/jobs:${process.pid}`;
 
@@ -68,7 +68,9 @@ await describeWithDocker("the image of Minos", () => {
     ];
     const plan = { on: "local", nodes: 3, keys: 1, time_limit_ms: "8s", rate_per_s: 20, operation_timeout_ms: "3s" };
     const file = join(temporaryFolder(), "plan.json");
-    writeFileSync(file, JSON.stringify({ ...plan, faults, seed: 1, floors: lenientFloors }), { mode: 0o644 });
+    writeFileSync(file, JSON.stringify({ ...plan, faults, seed: 1, requirements: lenientRequirements }), {
+      mode: 0o644,
+    });
     const args = ["-v", `${file}:/plan.json`, image, "campaign", "--plan", "/plan.json", "--results", "/tmp/store"];
     const { status, stdout, stderr } = spawnSync("docker", ["run", ...confined, ...args], { encoding: "utf8" });
     expect(status, stdout + stderr).toBe(0);

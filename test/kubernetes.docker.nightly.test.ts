@@ -12,7 +12,7 @@ import { describeUnless, describeWithDocker } from "../docker/testing/require-do
 import { outputOf } from "../docker/testing/swarm.js";
 import { buildMinosImage } from "../tools/minos-image.js";
 import { campaignOf, pageIn, pageOfOneMachine } from "./testing/job-page.js";
-import { lenientFloors, temporaryFolder } from "./testing/minos.js";
+import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
 
 /** It has no tag, and no registry has it. */
 const image = `minos-with-etcd-${process.pid}`;
@@ -143,7 +143,7 @@ await describeWithDocker("minos jobs kubernetes", () => {
 
     test("after a worker is evicted in the middle of a run, the result has every run exactly once", async () => {
       const load = { time_limit_ms: "5s", rate_per_s: 20, operation_timeout_ms: "3s" };
-      const plan = { on: "local", nodes: 3, keys: 1, nemesis: "none", floors: lenientFloors, ...load };
+      const plan = { on: "local", nodes: 3, keys: 1, nemesis: "none", requirements: lenientRequirements, ...load };
       const job = await submit("evicted", JSON.stringify({ name: "evicted", plan, matrix: { seeds: "1..3" } }));
       // The first worker has the runs 0 and 2. It must keep the first, and make the second again.
       await expect.poll(() => startsIn(job.folder), { timeout: 90_000 }).toContain(2);

@@ -2,7 +2,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, isolateCleaning, minos, lenientFloors, lenientPlan, temporaryFolder } from "./testing/minos.js";
+import {
+  documentOf,
+  isolateCleaning,
+  minos,
+  lenientRequirements,
+  lenientPlan,
+  temporaryFolder,
+} from "./testing/minos.js";
 
 function likeMacos() {
   // Its start times have another unit, so the runs of other tests would look dead.
@@ -23,7 +30,7 @@ test("a campaign with faults needs no /proc and no program of Linux, and never b
     { kind: "kill", target: { by: "name", nodes: ["n2"] }, at_ms: 500, for_ms: 1_500, glitch: true },
     { kind: "pause", target: { by: "name", nodes: ["n3"] }, at_ms: 5_000, for_ms: 1_500, glitch: true },
   ];
-  writeFileSync(join(options.cwd, "plan.json"), JSON.stringify({ faults, floors: lenientFloors }));
+  writeFileSync(join(options.cwd, "plan.json"), JSON.stringify({ faults, requirements: lenientRequirements }));
   const command =
     "campaign --nodes 3 --plan plan.json --keys 1 --rate 20 --time-limit 9s --operation-timeout 5s --seed 1 --json";
   const ended = await minos(command.split(" "), options);

@@ -13,7 +13,7 @@ async function planOf(args: string): Promise<Plan> {
   const host: CommandHost = {
     numberOption: (flags, help, _, defaultValue) => new Option(flags, help).argParser(Number).default(defaultValue),
     async run(flags, workloadOptions) {
-      const file = { options: {}, faults: null, floors: {}, workloadOptions };
+      const file = { options: {}, faults: null, requirements: {}, workloadOptions };
       plans.push((await prepareRun({ flags: optionsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
       return exitCodes.unknown;
     },

@@ -29,9 +29,9 @@ test.each([
   ["odd-total", "-w g-counter --node-count 1", /in full or not at all/],
   ["add-twice", "-w g-set --node-count 1", /stricter than Maelstrom here: Maelstrom adds each element only once/],
   ["counter-ids", "-w unique-ids --node-count 1 --nemesis kill", /must never repeat an id/],
-])("%s with %s is a violation, also in its stored history", async (name, args, sentence) => {
+])("%s with %s is a violation, also in its stored history", async (name, args, message) => {
   const { code, summary, check } = await run(node(name), args);
-  expect([code, summary, (await check()).code]).toEqual([1, expect.stringMatching(sentence), 1]);
+  expect([code, summary, (await check()).code]).toEqual([1, expect.stringMatching(message), 1]);
 });
 
 test.each([

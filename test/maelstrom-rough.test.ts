@@ -63,7 +63,7 @@ test("a hand-over targets the leader and then each successor, whose cut ends tha
   const rareMessage = {
     on: { place: 3, quiet_ms: 120 },
     what: "sent",
-    strikes: "sender",
+    target: "sender",
     from_ms: 600,
     skips: 0,
     delay_ms: 1,

@@ -16,7 +16,7 @@ async function maelstrom(program: string, args: string, cwd = temporaryFolder())
   return withDocument(await minos(["maelstrom", "--program", program, ...options], { cwd }));
 }
 
-/** For a run that must be valid, because `minos maelstrom` takes no `floors`. */
+/** For a run that must be valid, because `minos maelstrom` takes no `requirements`. */
 async function lenientRun(program: string, args: string, cwd = temporaryFolder()) {
   const options = `--nodes 3 --time-limit 2s --seed 1 --json ${args}`.split(" ");
   return withDocument(await minos(["run", "--program", program, ...lenientPlan(), ...options], { cwd }));

@@ -7,7 +7,7 @@ import { beforeAll, expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { isNightly } from "./testing/cases.js";
 import { npmEnvironment } from "./testing/environment.js";
-import { lenientFloors } from "./testing/minos.js";
+import { lenientRequirements } from "./testing/minos.js";
 import { usePackedProject } from "./testing/packed-project.js";
 
 const inProject = usePackedProject("vitest", "typescript", "@types/node");
@@ -16,7 +16,7 @@ beforeAll(() => {
   const load = { keys: 1, rate_per_s: 40, time_limit_ms: "1s", operation_timeout_ms: "10s" };
   writeFileSync(
     inProject("small.json"),
-    JSON.stringify({ nodes: 3, nemesis: "none", seed: 1, ...load, floors: lenientFloors }),
+    JSON.stringify({ nodes: 3, nemesis: "none", seed: 1, ...load, requirements: lenientRequirements }),
   );
 });
 

@@ -6,14 +6,21 @@ import { loopFiles } from "../cluster/testing/power-cut-cases.js";
 import { until } from "../cluster/testing/until.js";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { describeWithPowerCuts } from "../cluster/local/testing/require-power-cuts.js";
-import { documentOf, isolateCleaning, minos, lenientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import {
+  documentOf,
+  isolateCleaning,
+  minos,
+  lenientRequirements,
+  startMinos,
+  temporaryFolder,
+} from "./testing/minos.js";
 
 const run = ["run", "--plan", "plan.yaml", "--seed", "1"];
 
 function folderWithPlan(): { readonly cwd: string } {
   const cwd = temporaryFolder();
   copyFileSync("examples/power-cut.yaml", join(cwd, "plan.yaml"));
-  appendFileSync(join(cwd, "plan.yaml"), `floors: ${JSON.stringify(lenientFloors)}\n`);
+  appendFileSync(join(cwd, "plan.yaml"), `requirements: ${JSON.stringify(lenientRequirements)}\n`);
   return { cwd };
 }
 

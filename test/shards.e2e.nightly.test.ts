@@ -51,7 +51,7 @@ const starving = {
   nodes: 3,
   time_limit_ms: "1s",
   nemesis: "none",
-  floors: { max_runner_lag_ms: 0.000_001 },
+  requirements: { max_runner_lag_ms: 0.000_001 },
 };
 
 test.each([

@@ -8,7 +8,7 @@ import {
   documentOf,
   isolateCleaning,
   minos,
-  lenientFloors,
+  lenientRequirements,
   processesWith,
   runDirectoryOf,
   startMinos,
@@ -159,7 +159,7 @@ if (isNightly)
           nemesis: "none",
           time_limit_ms: "5s",
           seed,
-          floors: lenientFloors,
+          requirements: lenientRequirements,
         };
         writeFileSync(join(cwd, "plan.json"), JSON.stringify(plan));
         return minos(["run", "--plan", "plan.json", "--json"], { cwd });

@@ -5,10 +5,15 @@ import { nodeNames } from "../cluster/index.js";
 import { describeWithCompose, nodeImage, writeProject } from "../docker/compose/testing/tiny-project.js";
 import { connectEngine } from "../docker/index.js";
 import { compose, docker, run, store, workloads, type System, type Test } from "../library/index.js";
-import { lenientFloors, temporaryFolder } from "./testing/minos.js";
+import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
 
 async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeTo">) {
-  const rest = { workload: workloads.register, seed: 1, load: { timeLimitMs: 5_000, keys: 2 }, floors: lenientFloors };
+  const rest = {
+    workload: workloads.register,
+    seed: 1,
+    load: { timeLimitMs: 5_000, keys: 2 },
+    requirements: lenientRequirements,
+  };
   return (await run({ ...parts, ...rest }, { results: temporaryFolder() })).verdict;
 }
 

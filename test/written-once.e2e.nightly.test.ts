@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Verdict } from "../checker/index.js";
 import { local, run, schedule, store, workloads, type System, type Workload } from "../library/index.js";
-import { lenientFloors, minos, temporaryFolder } from "./testing/minos.js";
+import { lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
 
 const pause = {
   kind: "pause",
@@ -14,7 +14,7 @@ const pause = {
 };
 
 function runOf(system: System, workload: Workload) {
-  const size = { nodes: 3, seed: 1, load: { keys: 2 }, floors: lenientFloors };
+  const size = { nodes: 3, seed: 1, load: { keys: 2 }, requirements: lenientRequirements };
   return run({ system, on: local(), workload, nemesis: schedule([pause]), ...size }, { results: temporaryFolder() });
 }
 

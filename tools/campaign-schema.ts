@@ -2,7 +2,7 @@
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
 import { toJsonSchema } from "@valibot/to-json-schema";
 import { optionNamed, planSchema, runOptions, type OptionName, type RunOption } from "../run/index.js";
-import { floorNames } from "../checker/index.js";
+import { requirementNames } from "../checker/index.js";
 import { backendNames } from "../plan/index.js";
 import { builtInKinds, familyNames, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
@@ -55,11 +55,11 @@ function planFields(): Schema {
       workload: orFields(workload, { name: workload, options: { type: "object" } }, { required: ["name"] }),
       nemesis: orFields(nemesis, { name: nemesis, options: { type: "object" }, faults }),
       faults,
-      floors: fields(Object.fromEntries(floorNames.map((name) => [name, { type: "number", minimum: 0 }]))),
+      requirements: fields(Object.fromEntries(requirementNames.map((name) => [name, { type: "number", minimum: 0 }]))),
       checker: fields(checker),
       version: { description: "Written into stored plans; ignored." },
       build: { description: "Written into stored plans; ignored." },
-      floors_not_asked: { description: "Written into stored plans; ignored." },
+      requirements_not_asked: { description: "Written into stored plans; ignored." },
     },
     { description: "Fields of a plan that every run starts from: docs/plans.md." },
   );

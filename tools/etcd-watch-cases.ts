@@ -76,9 +76,7 @@ for (const one of list(parse(tokens.reverse()))) {
   const isFaulty = Array.isArray(at(one, "expectError"));
   const result = `${isFaulty ? "faulty" : "correct"}: ${valid === "unknown" ? valid : valid ? "valid" : "violation"}`;
   counts[result] = (counts[result] ?? 0) + 1;
-  console.log(
-    [result, JSON.stringify(at(one, "name")), violations[0]?.class ?? unknown[0]?.sentence ?? ""].join(" | "),
-  );
+  console.log([result, JSON.stringify(at(one, "name")), violations[0]?.class ?? unknown[0]?.message ?? ""].join(" | "));
   if (isFaulty !== (valid === false) || unknown[0]?.code === "malformed") process.exitCode = 1;
 }
 console.log(counts);

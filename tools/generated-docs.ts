@@ -2,7 +2,7 @@
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { causes, floorNames, floorTable, measureIds } from "../checker/index.js";
+import { causes, requirementNames, requirementTable, measureIds } from "../checker/index.js";
 import { runOptions } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { catalogue } from "../system/index.js";
@@ -35,12 +35,12 @@ function verdictDocument(): string {
 }
 
 function strengthDocument(): string {
-  const rows = floorNames.map((key) => {
-    const { description, default: given, isOfPresets = false } = floorTable[key];
+  const rows = requirementNames.map((key) => {
+    const { description, default: given, isOfPresets = false } = requirementTable[key];
     const value = typeof given === "number" ? String(given) : "depends on the test";
     return [`\`${key}\``, `${description[1]}: ${description[2]}`, `${value}${isOfPresets ? " (presets)" : ""}`];
   });
-  return filled("docs/test-strength.md", { floors: table(["requirement", "measure", "default"], rows) });
+  return filled("docs/test-strength.md", { requirements: table(["requirement", "measure", "default"], rows) });
 }
 
 /** The rest of this schema is written by hand. */

@@ -23,9 +23,9 @@ function check(run: Recorded): CheckerResult {
   const derived = counterHistory(sequencesOf(run).operations);
   const { ok, info } = countsOf(derived.filter((operation) => operation.function === "add"));
   const counter = checkCounter(derived, 0);
-  const sentence = `${ok} additions to counters were acknowledged and ${info} are indeterminate; ${derived.length - ok - info} times a total was seen.`;
+  const message = `${ok} additions to counters were acknowledged and ${info} are indeterminate; ${derived.length - ok - info} times a total was seen.`;
   const details = { adds_ok: ok, adds_unknown: info, counter: counter.details ?? null };
-  return judgeDerived("counter", [counter], { done: ok, what: "addition to a counter", sentence, details });
+  return judgeDerived("counter", [counter], { done: ok, what: "addition to a counter", message, details });
 }
 
 export const counter: Workload = objectWorkload({

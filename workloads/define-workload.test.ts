@@ -92,8 +92,8 @@ test.each([
   [{ checker: "counter" }, 'the "checker" of the workload mine is not a checker'],
   [{ functions: ["get", "transfer"] }, 'calls "transfer", but its checker judges only get, put, cas'],
   [{ checker: allOf(linearizable("kv"), linearizable("counter")) }, 'calls "put", but its checker judges only get;'],
-])("%j is refused", (change, sentence) => {
-  expect(() => defineWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(sentence);
+])("%j is refused", (change, message) => {
+  expect(() => defineWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(message);
 });
 
 test("a choice with a misspelt input is refused, because every write would be null", () => {
@@ -103,6 +103,6 @@ test("a choice with a misspelt input is refused, because every write would be nu
 
 test("a second checker does not cost a register its requirements", () => {
   const checker = allOf(linearizable("cas-register"), { name: "mine", check: () => ({ valid: true }) });
-  expect(defineWorkload({ ...definition, checker }).floorsBeyond).toEqual({});
-  expect(defineWorkload({ ...definition, checker: linearizable("kv") }).floorsBeyond).not.toEqual({});
+  expect(defineWorkload({ ...definition, checker }).requirementsBeyond).toEqual({});
+  expect(defineWorkload({ ...definition, checker: linearizable("kv") }).requirementsBeyond).not.toEqual({});
 });

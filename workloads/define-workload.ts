@@ -94,8 +94,8 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
       );
     return chosen.map((one: Chosen) => requestOf(definition, one, keys, keys[0] ?? ""));
   };
-  const floorsBeyond = judgesRegisters(checker) ? {} : withoutStaleReads();
-  const about = { name, description, functions, reads, checker, readsOf, floorsBeyond };
+  const requirementsBeyond = judgesRegisters(checker) ? {} : withoutStaleReads();
+  const about = { name, description, functions, reads, checker, readsOf, requirementsBeyond };
   const evidence = {
     signatures: new Map(functions.map((one) => [one, signatureOf(one, definition)])),
     notTested: definition.notTested ?? missedBy(checker),

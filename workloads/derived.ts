@@ -52,7 +52,7 @@ export interface DerivedCounts {
   readonly done: number;
   readonly what: string;
   /** What was judged, in a sentence for the report. */
-  readonly sentence: string;
+  readonly message: string;
   readonly details: { readonly [name: string]: JsonValue };
 }
 
@@ -60,12 +60,12 @@ export interface DerivedCounts {
 export function judgeDerived(
   workload: string,
   results: readonly Pick<CheckerResult, "violations">[],
-  { done, what, sentence, details }: DerivedCounts,
+  { done, what, message, details }: DerivedCounts,
 ): CheckerResult {
   const violations = results
     .flatMap((result) => result.violations)
     .map((violation) => ({ ...violation, key: keyOf(violation.key) }));
   const unknown =
     done > 0 ? [] : [unknownReason("function-fails", `${workload}: no ${what} was acknowledged`, "nothing-to-judge")];
-  return { ...resultOf(workload, violations, details, unknown), sentence };
+  return { ...resultOf(workload, violations, details, unknown), message };
 }

@@ -34,8 +34,8 @@ function said(name: string, steps: readonly Step[], workload: Pick<Workload, "si
   const history = History.of(smallRun(operations, [], 1e6));
   const signatures = Object.fromEntries(signaturesOf(workload ?? {}));
   const { unknown, warnings } = functionsWithoutEffect({ history, signatures });
-  const isAbout = (sentence: string): boolean => sentence.includes(`no ${name} `);
-  return unknown.some(({ sentence }) => isAbout(sentence)) ? "unknown" : warnings.some(isAbout) ? "warning" : "nothing";
+  const isAbout = (message: string): boolean => message.includes(`no ${name} `);
+  return unknown.some(({ message }) => isAbout(message)) ? "unknown" : warnings.some(isAbout) ? "warning" : "nothing";
 }
 
 const kafka = programWorkloads.get("kafka");

@@ -35,9 +35,9 @@ function judgeChains(chains: readonly (readonly string[])[], run: Recorded): Che
   });
   const raised = swapsThat(observations, "done").length;
   const rising = checkRising("monotonic", "stale read", "at version", observations);
-  const sentence = `Keys were raised ${raised} times, and ${rising.compared} answers were compared with earlier answers of their chain.`;
+  const message = `Keys were raised ${raised} times, and ${rising.compared} answers were compared with earlier answers of their chain.`;
   const details = { raised, observations: observations.length, compared: rising.compared };
-  return judgeDerived("monotonic", [rising], { done: raised, what: "rise of a version", sentence, details });
+  return judgeDerived("monotonic", [rising], { done: raised, what: "rise of a version", message, details });
 }
 
 export const monotonic: Workload = objectWorkload({

@@ -95,8 +95,8 @@ function checkLock(steps: readonly LockStep[]): readonly Violation[] {
   const violations: Violation[] = [];
   const found = (kind: keyof typeof shapes, operation: Operation, but: string, by: Operation): void => {
     if (violations.length >= maxShown) return;
-    const sentence = `${describeAnswers(operation, by).join(", though ")} ${but}.`;
-    violations.push(violationAt(kind, ["mutex", shapes[kind]], [by, operation], sentence));
+    const message = `${describeAnswers(operation, by).join(", though ")} ${but}.`;
+    violations.push(violationAt(kind, ["mutex", shapes[kind]], [by, operation], message));
   };
   const acquires = steps.filter((step) => isAcquire(step) && step.effect === "done");
   const holdings = holdingsOf(acquires, steps.filter(isRelease));
@@ -134,7 +134,7 @@ function check(run: Recorded) {
     checkRising("mutex", "resurrected write", "with token", fences),
     checkCounter(guarded, 0),
   ];
-  const sentence = `Locks were taken ${acquired} times and released ${count(isRelease, "done")} times; ${written} writes were made under their tokens.`;
+  const message = `Locks were taken ${acquired} times and released ${count(isRelease, "done")} times; ${written} writes were made under their tokens.`;
   const details = {
     acquired,
     acquires_unknown: count(isAcquire, "unknown"),
@@ -142,7 +142,7 @@ function check(run: Recorded) {
     releases_unknown: count(isRelease, "unknown"),
     guarded_writes: written,
   };
-  return judgeDerived("mutex", results, { done: acquired, what: "lock", sentence, details });
+  return judgeDerived("mutex", results, { done: acquired, what: "lock", message, details });
 }
 
 /** What clients remember of a lock: who holds it, and since when that was seen. */

@@ -55,7 +55,7 @@ export function objectWorkload(specification: Specification): Workload {
       : { checker: sayingForm(overRegisters(checker), byCas), native }),
     functions: ["get", "put", "cas"],
     ...(prefers === undefined ? {} : { prefers }),
-    ...(specification.isContended === true ? {} : { floorsBeyond: { mean_concurrency: oneAfterTheOther } }),
+    ...(specification.isContended === true ? {} : { requirementsBeyond: { mean_concurrency: oneAfterTheOther } }),
   };
   return generatedWorkload(about, table, (beginning) => {
     const source = (random: Random): TaskSource => new Objects(specification, beginning, random);

@@ -57,13 +57,13 @@ test("a message that is held beyond the bound makes the verdict unknown", () => 
 });
 
 test("a broker that loses one message is detected", () => {
-  const sentence = expect.stringContaining("enqueue 100 ");
-  expect(play({ loses: (message) => message === 100 }).violations).toMatchObject([{ class: "lost write", sentence }]);
+  const message = expect.stringContaining("enqueue 100 ");
+  expect(play({ loses: (message) => message === 100 }).violations).toMatchObject([{ class: "lost write", message }]);
 });
 
 test("a lossy broker is detected although some dequeues are indeterminate", () => {
   const { violations } = play({ loses: (message) => message % 5 === 0, lostReplies: 0.05 });
-  expect(violations[0]?.sentence).toContain("indeterminate dequeues can have taken at most");
+  expect(violations[0]?.message).toContain("indeterminate dequeues can have taken at most");
 });
 
 test("the drain asks for each queue through each node that serves", () => {

@@ -33,7 +33,7 @@ export const queue: Workload = generatedWorkload(
     signatures,
     notTested: { "message-order": "A queue may deliver a message twice and in any order, so neither was judged." },
     prefers: { keys: 1 },
-    floorsBeyond: {
+    requirementsBeyond: {
       mean_concurrency: "a lost message shows without concurrent operations",
       ...withoutStaleReads("a queue has no reads, and the drain exposes every lost message"),
     },

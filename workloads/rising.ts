@@ -22,8 +22,8 @@ export function checkRising(checker: string, kind: ViolationClass, what: string,
     .flatMap((pairs) => pairs.filter(([{ from }, known]) => from < known.to).slice(0, maxShown))
     .map(([{ operation, from }, known]) => {
       const [answer = "", before = ""] = describeAnswers(operation, known.operation);
-      const sentence = `${answer}, ${what} ${from}, though ${before}: it was ${known.to} by then.`;
-      return violationAt(kind, [checker, "less"], [known.operation, operation], sentence);
+      const message = `${answer}, ${what} ${from}, though ${before}: it was ${known.to} by then.`;
+      return violationAt(kind, [checker, "less"], [known.operation, operation], message);
     });
   return { violations, compared: objects.reduce((sum, pairs) => sum + pairs.length, 0) };
 }

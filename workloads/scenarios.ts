@@ -14,7 +14,7 @@ import {
   type Recorded,
 } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
-import { listed, type Operation } from "../history/index.js";
+import { toArray, type Operation } from "../history/index.js";
 import { finalReads, getsOf, retryAfterMs } from "./final-reads.js";
 import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 import { casOf } from "./objects.js";
@@ -29,7 +29,7 @@ const get = (key: number): ClientRequest => getOf(`${key}`);
 /** The steps without an answer that `counts`, each with its tries. */
 function unanswered(chains: Script["chains"], run: Recorded, counts = (_answered: Operation) => true) {
   return chains.flat().flatMap(({ function: name, key, input }) => {
-    const tries = listed(sequencesOf(run).operations).filter(
+    const tries = toArray(sequencesOf(run).operations).filter(
       (one) => one.function === name && one.key === key && canonical(one.input) === canonical(input),
     );
     const isAnswered = tries.some((one) => one.outcome === "ok" && counts(one));
@@ -75,7 +75,7 @@ function scenarioWorkload(scenario: Scenario): Workload {
     // Without a schedule of its own a scenario runs undisturbed.
     ownFaults: scenario.ownFaults ?? (() => []),
     // Every step, and the final reads through each node.
-    floors: () => ({ completedOperations: chains.flat().length, operationsPerNode: keys.length }),
+    requirements: () => ({ completedOperations: chains.flat().length, operationsPerNode: keys.length }),
     problems,
     create(options) {
       return {
@@ -114,8 +114,8 @@ const earlyChains = range(41, 46).map((key) => [put(key, key)]);
 
 /** Also proves the kill from two sources, because the original scenario silently killed no node. */
 function judgeScenario3(history: Recorded): CheckerResult {
-  const unknown = (sentence: string) =>
-    resultOf("scenario-3", [], undefined, [unknownReason("fault-unconfirmed", sentence)]);
+  const unknown = (message: string) =>
+    resultOf("scenario-3", [], undefined, [unknownReason("fault-unconfirmed", message)]);
   const { others } = sequencesOf(history);
   const kill = faultSpans(others).find(({ kind, confirmedOn }) => kind === "kill" && confirmedOn !== null);
   if (kill === undefined) return unknown("scenario-3: no node was seen to die, so nothing was shown.");
@@ -126,8 +126,8 @@ function judgeScenario3(history: Recorded): CheckerResult {
   const whileDead = ({ callNs, returnNs }: Operation): boolean =>
     callNs >= (kill.confirmedOn ?? 0) && (returnNs ?? 0) <= (kill.healRequested ?? Infinity);
   const violations = unanswered(scenario3Chains, history, whileDead).map(({ name, key, asked, tries }) => {
-    const sentence = `${asked} was not answered while the node was dead, although a quorum lived${withCommonestError(tries)}.`;
-    return { ...violationAt("unavailable", ["scenario-3", name], [], sentence), key };
+    const message = `${asked} was not answered while the node was dead, although a quorum lived${withCommonestError(tries)}.`;
+    return { ...violationAt("unavailable", ["scenario-3", name], [], message), key };
   });
   return resultOf("scenario-3", violations);
 }

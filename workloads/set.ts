@@ -37,9 +37,9 @@ function check(run: Recorded) {
   const { ok, info, fail } = countsOf(derived.filter((operation) => operation.function === "add"));
   const set = checkSet(derived, null);
   const sets = new Set(derived.map(({ key }) => JSON.stringify(key))).size;
-  const sentence = `${ok} additions to ${sets} sets were acknowledged, ${info} are indeterminate and ${fail} were refused; ${derived.length - ok - info - fail} times a set was seen.`;
+  const message = `${ok} additions to ${sets} sets were acknowledged, ${info} are indeterminate and ${fail} were refused; ${derived.length - ok - info - fail} times a set was seen.`;
   const details = { adds_ok: ok, adds_unknown: info, adds_refused: fail, sets, set: set.details ?? null };
-  const counts = { done: ok, what: "addition to a set", sentence, details };
+  const counts = { done: ok, what: "addition to a set", message, details };
   return judgeDerived("set", [set, checkMonotonic(derived)], counts);
 }
 

@@ -172,7 +172,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
       ...limitsOfTransactions(name),
       createsKeys: true,
       readsOf,
-      floorsBeyond: { mean_concurrency: replaced, ...withoutStaleReads(replaced) },
+      requirementsBeyond: { mean_concurrency: replaced, ...withoutStaleReads(replaced) },
     },
     table,
     (beginning) => {

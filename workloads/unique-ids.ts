@@ -19,9 +19,9 @@ function check(run: Recorded) {
   const unknown = swapsThat(ids, "unknown").length;
   const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...ids.filter(({ isRead }) => isRead)]);
   const twice = grantedTwice(granted);
-  const sentence = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are indeterminate.`;
+  const message = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are indeterminate.`;
   const details = { ids: granted.length, unknown, compared: rising.compared };
-  return judgeDerived("unique-ids", [twice, rising], { done: granted.length, what: "id", sentence, details });
+  return judgeDerived("unique-ids", [twice, rising], { done: granted.length, what: "id", message, details });
 }
 
 const nameOf = ({ object, to }: Id): string => JSON.stringify([object, to]);
@@ -32,8 +32,8 @@ function grantedTwice(granted: readonly Id[]): { readonly violations: readonly V
   for (const id of granted) {
     const first = getOrCreate(owners, nameOf(id), () => id);
     if (first === id || violations.length >= maxShown) continue;
-    const sentence = `Id ${id.to} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
-    violations.push(violationAt("forked CAS", ["unique-ids", "twice"], [first.operation, id.operation], sentence));
+    const message = `Id ${id.to} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
+    violations.push(violationAt("forked CAS", ["unique-ids", "twice"], [first.operation, id.operation], message));
   }
   return { violations };
 }

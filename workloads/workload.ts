@@ -1,5 +1,5 @@
 // A workload: what clients do, and what makes its answers right or wrong.
-import type { Checker, FloorsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
+import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import { transactionFunction, type JsonValue, type Operation } from "../history/index.js";
 import type { Generator } from "./generator.js";
@@ -38,7 +38,7 @@ export interface WorkloadRun {
   readonly setup?: WorkloadSetup | undefined;
 }
 
-export interface WorkloadFloors {
+export interface WorkloadRequirements {
   readonly completedOperations: number;
   readonly operationsPerNode: number;
 }
@@ -89,9 +89,9 @@ export interface Workload {
   /** A fixed schedule (faults as JSON) that replaces the drawn one; null: the plan decides. */
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */
-  readonly floors?: (options: WorkloadOptions) => WorkloadFloors;
+  readonly requirements?: (options: WorkloadOptions) => WorkloadRequirements;
   /** The test-strength requirements that this load cannot guarantee, with the reason. */
-  readonly floorsBeyond?: FloorsBeyond;
+  readonly requirementsBeyond?: RequirementsBeyond;
   /** Returns one sentence for each problem with the options. */
   problems(options: WorkloadOptions): readonly string[];
   create(options: WorkloadOptions, seed: number): WorkloadRun;

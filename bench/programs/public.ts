@@ -23,7 +23,7 @@ interface Hunted {
 }
 
 interface Refused {
-  readonly unknown: readonly { readonly sentence: string }[];
+  readonly unknown: readonly { readonly message: string }[];
 }
 
 /** The seeds are random and are not reported, because some make a program crash. */
@@ -32,7 +32,7 @@ function hunt(args: readonly string[]): string[] {
   const { stdout, stderr } = minos("hunt", ...args, ...limits, "--keep-going", "--json");
   const hunted = JSON.parse(stdout || "{}") as Partial<Hunted & Refused>;
   if (hunted.counts === undefined && hunted.unknown?.[0] !== undefined)
-    return [`unknown: ${hunted.unknown[0].sentence}`, ""];
+    return [`unknown: ${hunted.unknown[0].message}`, ""];
   if (hunted.counts === undefined) throw new Error(`minos hunt ${args.join(" ")} has no result:\n${stderr}${stdout}`);
   const classes = hunted.results?.flatMap(({ violations = [] }) => violations.map((one) => one.class));
   const counts = Object.entries(hunted.counts).map(([outcome, count]) => `${count} ${outcome}`);

@@ -46,7 +46,7 @@ async function runnerOf({ build, plan: { on } }: ThreadRequest) {
     const judged = await simulateAndJudge(plan, system, deterministic);
     // Other unknown runs are common in a hunt. This one says that the hunt cannot see all of the program.
     const lack = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
-    if (lack !== undefined && judged.verdict.valid !== false) throw new SystemFailed(lack.sentence, inRealTime(plan));
+    if (lack !== undefined && judged.verdict.valid !== false) throw new SystemFailed(lack.message, inRealTime(plan));
     const bugs = judged.verdict.valid === false ? knownBugsOf({ system, plan }, knownBugs) : [];
     const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history.others);
     return { ...figuresOf({ ...judged, verdict }), ...(isHashed ? detailsOf(judged) : {}) };
@@ -114,7 +114,7 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     if (left !== null) throw left;
     const { valid, summary, counts } = verdict;
     const violations = verdict.violations.map(seenOf);
-    const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
+    const unknown = verdict.unknown.map(({ code, message }) => ({ code, message }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };
     return { ...about(), exit_code: exitCodeOf(verdict), ...judged, not_tested: verdict.notTested ?? [], ...more };

@@ -84,15 +84,15 @@ test("a fixed number stays, whatever runs say", () => {
 const starvedAnd = (code: "malformed" | "checker-threw" | "weak", more = {}) => ({
   ...lagging(2001, "unknown"),
   unknown: [
-    { code: "starved" as const, sentence: "s" },
-    { code, sentence: "s", ...more },
+    { code: "starved" as const, message: "s" },
+    { code, message: "s", ...more },
   ],
 });
 
 test.each([
   ["over the limit of its lag", lagging(2001, "unknown"), true],
-  ["by its own verdict", { valid: "unknown", unknown: [{ code: "starved", sentence: "s" }] }, true],
-  ["weak for another reason", { valid: "unknown", unknown: [{ code: "weak", sentence: "s" }] }, false],
+  ["by its own verdict", { valid: "unknown", unknown: [{ code: "starved", message: "s" }] }, true],
+  ["weak for another reason", { valid: "unknown", unknown: [{ code: "weak", message: "s" }] }, false],
   ["with a garbled answer, which stands", starvedAnd("malformed"), false],
   ["with a checker that failed, which stands", starvedAnd("checker-threw"), false],
   ["and therefore weak", starvedAnd("weak"), true],

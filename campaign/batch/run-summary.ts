@@ -22,7 +22,7 @@ export interface RunSummary {
   readonly seed?: number;
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly violations?: readonly SeenViolation[];
-  readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly sentence: string }[];
+  readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly message: string }[];
   readonly not_tested?: readonly Untested[];
   /** Only a run in a process has these. */
   readonly report?: string;
@@ -44,16 +44,16 @@ export interface RunSummary {
   readonly [more: string]: unknown;
 }
 
-export type Untested = Omit<NotTested, "sentence">;
+export type Untested = Omit<NotTested, "message">;
 
 export type SeenViolation = Pick<
   Violation,
-  "class" | "checker" | "fingerprint" | "sentence" | "documented" | "known" | "logLine"
+  "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine"
 >;
 
 /** A violation without its proof. */
-export function seenOf({ class: name, checker, fingerprint, sentence, documented, known }: SeenViolation) {
-  return { class: name, checker, fingerprint, sentence, ...(documented && { documented }), ...(known && { known }) };
+export function seenOf({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {
+  return { class: name, checker, fingerprint, message, ...(documented && { documented }), ...(known && { known }) };
 }
 
 /** The label for each exit code of a run. */

@@ -11,7 +11,7 @@ import { summaryPage } from "../record/summary-page.js";
 import { describeSummary } from "../record/summary-text.js";
 import { summarise } from "../record/summary.js";
 
-interface Progress extends Pick<ListedCampaign, "valid" | "sentence" | "progress" | "damage"> {
+interface Progress extends Pick<ListedCampaign, "valid" | "message" | "progress" | "damage"> {
   /** Null if the stored page is up to date. */
   readonly livePage: (() => string) | null;
 }
@@ -65,7 +65,7 @@ function progressOf(folder: BatchFolder, hasChanged: boolean): Progress {
   return {
     valid: isLive && valid === "unknown" ? (damaged.length > 0 ? "damaged" : null) : valid,
     progress: { done: runs, of: runs + notRun },
-    sentence: describeSummary(summary),
+    message: describeSummary(summary),
     livePage: isLive ? () => summaryPage({ ...summary, valid }, directory, true) : null,
   };
 }

@@ -33,7 +33,7 @@ function plan(more: object = {}): string {
     keys: 1,
     operation_timeout_ms: 500,
     recovery_bound_ms: 500,
-    floors: {},
+    requirements: {},
     checker: { time_ms: 1000, memory_mb: 100 },
     ...more,
   });
@@ -43,7 +43,7 @@ const verdict = (valid: boolean, summary: string): string =>
     version: 2,
     valid,
     summary,
-    violations: valid ? [] : [{ class: "stale read", fingerprint: "stale read/x", sentence: summary, operations: [] }],
+    violations: valid ? [] : [{ class: "stale read", fingerprint: "stale read/x", message: summary, operations: [] }],
     unknown: [],
     warnings: [],
     cannotSee: [],

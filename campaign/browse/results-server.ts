@@ -122,8 +122,8 @@ async function violationsOf({ resultsFolder, index }: Context): Promise<string> 
   const root = resolve(resultsFolder);
   const { runs, leftOut } = await index.forTriage();
   const groups = triage(runs).map((group) => {
-    const { sentence, path } = group.cheapest;
-    return { ...group, sentence, cheapest: relative(root, path).split(sep).join("/") };
+    const { message, path } = group.cheapest;
+    return { ...group, message, cheapest: relative(root, path).split(sep).join("/") };
   });
   return violationsPage(groups, leftOut.length);
 }

@@ -14,7 +14,7 @@ let moments = 0;
 function run(build: string, fingerprints: readonly string[], more: Partial<TriagedRun> = {}): TriagedRun {
   moments += 1;
   const stamp = `2026-${String(moments).padStart(6, "0")}`;
-  const violations = fingerprints.map((fingerprint) => ({ fingerprint, sentence: `${fingerprint} at ${stamp}` }));
+  const violations = fingerprints.map((fingerprint) => ({ fingerprint, message: `${fingerprint} at ${stamp}` }));
   return { path: stamp, stamp, subject: "store", build, kind: "register", operations: 100, violations, ...more };
 }
 const times = (count: number, one: () => TriagedRun): readonly TriagedRun[] => Array.from({ length: count }, one);
@@ -65,7 +65,7 @@ test("a group has its count, first time and cheapest run; new groups come first"
   const [first, second] = triage(runs.toReversed());
   expect(first).toMatchObject({ fingerprint: "y", state: "new", count: 1 });
   expect(second).toMatchObject({ fingerprint: "x", count: 3, first: runs[0]?.stamp, last: runs[2]?.stamp });
-  expect(second?.cheapest).toEqual({ path: runs[1]?.path, operations: 30, sentence: `x at ${runs[1]?.stamp ?? ""}` });
+  expect(second?.cheapest).toEqual({ path: runs[1]?.path, operations: 30, message: `x at ${runs[1]?.stamp ?? ""}` });
   expect([second?.now, second?.before]).toEqual([
     { runs: 2, shown: 1 },
     { runs: 2, shown: 2 },
@@ -96,11 +96,11 @@ test("runs are found anywhere in a results folder, once each, without those of t
       keys: 1,
       operation_timeout_ms: 500,
       recovery_bound_ms: 500,
-      floors: {},
+      requirements: {},
       checker: { time_ms: 1, memory_mb: 1 },
     };
     writeFileSync(join(store, path, "plan.json"), JSON.stringify({ ...plan, canary: canary ?? undefined }));
-    const violations = [{ fingerprint: "f", sentence: "s", class: "crash", operations: [] }];
+    const violations = [{ fingerprint: "f", message: "s", class: "crash", operations: [] }];
     const lists = { violations, unknown: [], warnings: [], checkers: [], strength: [], cannotSee: [] };
     writeFileSync(
       join(store, path, "verdict.json"),

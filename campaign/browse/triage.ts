@@ -50,7 +50,7 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonl
   const last = shown.at(-1);
   const cheapest = shown.toSorted((one, other) => one.operations - other.operations)[0];
   if (first === undefined || last === undefined || cheapest === undefined) throw new Error("a group without runs");
-  const sentence = cheapest.violations.find((one) => one.fingerprint === fingerprint)?.sentence ?? "";
+  const message = cheapest.violations.find((one) => one.fingerprint === fingerprint)?.message ?? "";
   return {
     fingerprint,
     subject: first.subject,
@@ -63,7 +63,7 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonl
     /** The same with earlier builds. */
     before,
     /** The run with the fewest operations that shows it. */
-    cheapest: { path: cheapest.path, operations: cheapest.operations, sentence },
+    cheapest: { path: cheapest.path, operations: cheapest.operations, message },
   };
 }
 
@@ -92,6 +92,6 @@ export function triagedRun(path: string, plan: Plan, { violations, counts }: Ver
     /** Only runs of the same kind are compared. */
     kind: [plan.workload.name, plan.nemesis.name, plan.on].join(" "),
     operations: counts.operations,
-    violations: violations.map(({ fingerprint, sentence }) => ({ fingerprint, sentence })),
+    violations: violations.map(({ fingerprint, message }) => ({ fingerprint, message })),
   };
 }

@@ -2,7 +2,7 @@
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../../common/index.js";
 import { generators, outlineOfHunt, type HuntShape } from "../../nemesis/index.js";
-import { assertFunctionsSupported, consistencyOf, noFloors, planOfHunt, type Plan } from "../../run/index.js";
+import { assertFunctionsSupported, consistencyOf, noRequirements, planOfHunt, type Plan } from "../../run/index.js";
 import { defaultWorkloadOf, workloadNamed } from "../../plan/index.js";
 import { formOf, hasTransactions, type Workload } from "../../workloads/index.js";
 
@@ -154,7 +154,7 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
       operationTimeoutMs: 500,
       recoveryBoundMs: 10_000,
     },
-    floors: noFloors,
+    requirements: noRequirements,
     labels: settings === "" ? {} : { settings },
   });
 }

@@ -31,11 +31,11 @@ test("a case is not fixed if only its last variation fails", async () => {
   expect(await retryCase({ plan }, tryRun)).toMatchObject({ kind: "violated", plan: { seed: last } });
 });
 
-const vacuous: Partial<RunSummary> = { valid: "unknown", unknown: [{ code: "vacuous", sentence: "" }] };
+const vacuous: Partial<RunSummary> = { valid: "unknown", unknown: [{ code: "vacuous", message: "" }] };
 
 test.each<[string, string, Partial<RunSummary>, Partial<RunSummary>]>([
   ["passed", "its runs are only small", vacuous, {}],
-  ["undecided", "its runs were not judged", { valid: "unknown", unknown: [{ code: "budget", sentence: "" }] }, {}],
+  ["undecided", "its runs were not judged", { valid: "unknown", unknown: [{ code: "budget", message: "" }] }, {}],
   ["undecided", "no run has an answer", { ...vacuous, sizes: { ...sizes, completed: 0 } }, vacuous],
   ["undecided", "its runs are valid, but a request never succeeds without faults", {}, vacuous],
   ["violated", "its runs are valid, but a run without faults is not", {}, { valid: false }],

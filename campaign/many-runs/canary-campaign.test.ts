@@ -25,7 +25,7 @@ const ended = (exitCode: ExitCode, document: Partial<RunSummary> | null) =>
 const reason = (code: string): Partial<RunSummary> => ({
   valid: "unknown",
   canary: outcome(false),
-  unknown: [{ code, sentence: "why" }],
+  unknown: [{ code, message: "why" }],
 });
 
 test.each([

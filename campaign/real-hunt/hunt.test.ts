@@ -21,7 +21,7 @@ const ofStore = await realHuntOf({ on: "local" });
 const sizes = { operations: 9, completed: 9, faults: 9, skipped_faults: 0, simulated_ms: 0 };
 
 function violation(name: string, logLine = ""): RunSummary {
-  const violations = [{ class: name, checker: "c", fingerprint: `${name}/c`, sentence: "why", logLine }];
+  const violations = [{ class: name, checker: "c", fingerprint: `${name}/c`, message: "why", logLine }];
   return resultOf(1, { violations, directory: "/runs/one", find: findOf({ violations }) });
 }
 
@@ -211,7 +211,7 @@ test("a known bug is a find of its own, and hides no other violation of its run"
 
 test("a violation that the system documents is a find of its own, and hides no other", () => {
   const { violations: loss = [] } = violation("lost write");
-  const documented = loss.map((one) => ({ ...one, documented: { sentence: "It syncs later.", source: "https://x" } }));
+  const documented = loss.map((one) => ({ ...one, documented: { message: "It syncs later.", source: "https://x" } }));
   const finds = [documented, loss, [...documented, ...loss]].map((violations) => findOf({ violations }));
   expect(finds).toEqual(["It syncs later.", "loss", "loss"]);
 });
@@ -229,7 +229,7 @@ test("a hunt goes on after a node has failed to boot, but not after three in a r
 test("a documented violation is not counted to the known bug beside it", () => {
   const { violations: loss = [] } = violation("lost write");
   const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
-  const documented = loss.map((one) => ({ ...one, documented: { sentence: "It syncs later.", source: "https://x" } }));
+  const documented = loss.map((one) => ({ ...one, documented: { message: "It syncs later.", source: "https://x" } }));
   expect(findOf({ violations: [...known, ...documented] })).toBe("It syncs later.");
 });
 

@@ -20,7 +20,7 @@ const rateStep = 0.6;
 /** Equal for runs with the same failure, and empty without one. A known or documented one hides no other. */
 export function findOf({ violations = [] }: Pick<RunSummary, "violations">): string {
   const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
-  const allowed = violations.find(({ known }) => known === undefined)?.documented?.sentence;
+  const allowed = violations.find(({ known }) => known === undefined)?.documented?.message;
   if (worst === undefined) return allowed ?? [...knownBugsIn(violations)].join();
   const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
   // All crashes have one signature, so their lines tell them apart.

@@ -35,7 +35,7 @@ function whyBroken(run: RunSummary | null): string | null {
   if (run === null) return "its run was not begun";
   if (run.exit_code >= exitCodes.usage) return `its run crashed (exit code ${run.exit_code})`;
   const reason = run.unknown?.find((one) => unrelatedCodes.has(one.code));
-  return reason === undefined ? null : `its run was disturbed: ${reason.sentence}`;
+  return reason === undefined ? null : `its run was disturbed: ${reason.message}`;
 }
 
 export function summariseCanary(results: readonly CanaryResult[], notApplicable: readonly NotApplicable[]) {

@@ -16,7 +16,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
       const code = { ...options, settings: options["set"] };
       const shrink = isNew ? allowingCode(`minos shrink ${quoted(folder)}`, code) : undefined;
       const classes = [...new Set(same.flatMap(classesOf))];
-      const { source } = violations.find((one) => one.documented?.sentence === find)?.documented ?? {};
+      const { source } = violations.find((one) => one.documented?.message === find)?.documented ?? {};
       const text = source === undefined ? summary : `The system documents this (${source}). ${summary}`;
       return { classes, runs: same.map(({ run }) => run), summary: text, directory: folder, report, again, shrink };
     }),

@@ -179,9 +179,7 @@ test("the index lists a job's progress and violations while its workers run", as
   record.ended(0, ...result(0, "a"));
   expect(await index.campaigns()).toMatchObject([{ valid: null, progress: { done: 1, of: 4 }, hasPage: true }]);
   record.ended(2, ...result(1, "a"));
-  expect(await index.campaigns()).toMatchObject([
-    { valid: false, sentence: "2 runs: 1 valid, 1 violation, 2 not run" },
-  ]);
+  expect(await index.campaigns()).toMatchObject([{ valid: false, message: "2 runs: 1 valid, 1 violation, 2 not run" }]);
   expect(await index.livePage("campaigns/campaign/night")).toContain("Missing shards: 2.");
 });
 

@@ -10,7 +10,7 @@ import { summaryPage } from "./summary-page.js";
 import { confidenceLines, describeSummary } from "./summary-text.js";
 import { summarise, summaryOfFolders } from "./summary.js";
 
-const crash = { class: "crash", checker: "crash", fingerprint: "crash/crash/exited", sentence: "" };
+const crash = { class: "crash", checker: "crash", fingerprint: "crash/crash/exited", message: "" };
 const listed = (isAccepted: boolean) => ({
   ...crash,
   known: { title: "gap", link: "https://example.org/7", isAccepted },

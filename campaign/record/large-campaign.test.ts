@@ -5,7 +5,7 @@ import { summaryPage } from "./summary-page.js";
 import { summarise } from "./summary.js";
 
 const violated = (fingerprint: string) =>
-  resultOf(1, { violations: [{ class: "stale read", checker: "c", fingerprint, sentence: "why" }] });
+  resultOf(1, { violations: [{ class: "stale read", checker: "c", fingerprint, message: "why" }] });
 
 test("the summary counts all runs, and lists the first of each result and of each fingerprint", () => {
   const { tally, folder } = newRecord(newResultsFolder(), campaignWork(3_000));

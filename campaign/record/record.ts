@@ -38,8 +38,8 @@ export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
       summary: v.optional(text),
       report: v.optional(text),
       counts: v.optional(v.object({ ok: number, fail: number, info: number })),
-      violations: v.optional(v.array(v.object({ class: text, fingerprint: text, sentence: text }))),
-      unknown: v.optional(v.array(v.object({ code: text, sentence: text }))),
+      violations: v.optional(v.array(v.object({ class: text, fingerprint: text, message: text }))),
+      unknown: v.optional(v.array(v.object({ code: text, message: text }))),
       coverage: v.optional(v.object({ seen: v.array(text), possible: v.array(text) })),
       machine: v.optional(
         v.object({ name: text, processors: number, busy_share: v.nullable(number), load_average: number }),

@@ -6,8 +6,8 @@ test.each([
   [[], ""],
   [[3], "Missing shards: 3."],
   [[1, 2, 3, 5, 7, 8], "Missing shards: 1..3, 5, 7..8."],
-])("the missing shards %j are named as ranges", (missing, sentence) => {
-  expect(describeMissingShards(missing)).toBe(sentence);
+])("the missing shards %j are named as ranges", (missing, message) => {
+  expect(describeMissingShards(missing)).toBe(message);
 });
 
 test.each(["0/2", "3/2", "1", "1/5"])("%s is not a shard of four runs", (text) => {

@@ -25,7 +25,7 @@ const maxDamaged = 10;
 function damageLines({ damaged, kind }: Summary): readonly string[] {
   if (damaged.length === 0) return [];
   return [
-    ...damaged.slice(0, maxDamaged).map((sentence) => `damaged  ${sentence}`),
+    ...damaged.slice(0, maxDamaged).map((message) => `damaged  ${message}`),
     ...(damaged.length > maxDamaged ? [`damaged  and ${damaged.length - maxDamaged} more records`] : []),
     `  A violation may be lost there. Restore the record, or delete what is damaged and use minos ${kind} --resume.`,
   ];

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { firstSeenMs, matches, signatureOf, type Signature, type Symptom } from "./signature.js";
 
-const seen = (name: string) => ({ class: name, checker: "", fingerprint: name, sentence: "" });
+const seen = (name: string) => ({ class: name, checker: "", fingerprint: name, message: "" });
 const stored = [seen("lost write"), seen("unavailable")];
 const isOf = (signature: Signature) => (one: Symptom) => matches(signature, one);
 
@@ -15,7 +15,7 @@ test("a loss counts under its other classes, but its lesser companions do not", 
 test("a stale read is no loss if the log or the documentation explains it", () => {
   const counts = isOf(signatureOf(stored));
   expect(counts({ ...seen("stale read"), evidence: "decided-log" })).toBe(false);
-  expect(counts({ ...seen("stale read"), documented: { sentence: "", source: "" } })).toBe(false);
+  expect(counts({ ...seen("stale read"), documented: { message: "", source: "" } })).toBe(false);
 });
 
 test("the user's classes replace the choice, if the run has one of them", () => {

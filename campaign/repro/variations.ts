@@ -1,6 +1,6 @@
 // Any change of a program shifts its timing, so one schedule may miss a bug that is still there.
 // The variations of a case keep its requests and faults, and give the nodes and links other random numbers.
-import { noFloors, type Plan } from "../../run/index.js";
+import { noRequirements, type Plan } from "../../run/index.js";
 import { assertHasVerdict, type TryRun } from "../batch/guard.js";
 import { isOnlySmall } from "../batch/run-summary.js";
 import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repeat.js";
@@ -41,7 +41,7 @@ export type Retried =
 
 /** Runs a case and its variations up to the first violation. Throws SystemFailed if a run has no verdict. */
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
-  let plan = { ...file.plan, floors: noFloors };
+  let plan = { ...file.plan, requirements: noRequirements };
   let unknownReason = null as string | null;
   const runner = oneByOne(async (_, seed) => assertHasVerdict(await tryRun((plan = { ...plan, seed }))));
   const tally = await repeat(

@@ -68,4 +68,4 @@ export function resultOf(code: ExitCode, more: Partial<RunSummary> = {}): RunSum
 
 /** An unknown result with this reason. */
 export const unknownFor = (code: string, more: Partial<RunSummary> = {}): RunSummary =>
-  resultOf(2, { unknown: [{ code, sentence: "why" }], ...more });
+  resultOf(2, { unknown: [{ code, message: "why" }], ...more });

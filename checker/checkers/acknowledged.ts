@@ -1,6 +1,6 @@
 // Checks that every acknowledged write is in its group's decided log, if the system exposes that
 // log.
-import { listed, transactionFunction, type History } from "../../history/index.js";
+import { toArray, transactionFunction, type History } from "../../history/index.js";
 import type { DecidedLogs } from "./decided-logs.js";
 import { describeViolation } from "../explain/describe-violation.js";
 import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
@@ -26,7 +26,7 @@ export function checkAcknowledged(history: History, logs: DecidedLogs): CheckerR
     const group = logs.groupOfKey(key);
     const log = logs.onKey(key);
     if (log !== null)
-      untilNs.set(group, Math.max(untilNs.get(group) ?? -Infinity, completeUntilNs(log, listed(operations))));
+      untilNs.set(group, Math.max(untilNs.get(group) ?? -Infinity, completeUntilNs(log, toArray(operations))));
   }
   for (const { key, operations } of keys) {
     const log = logs.onKey(key);
@@ -35,7 +35,7 @@ export function checkAcknowledged(history: History, logs: DecidedLogs): CheckerR
       continue;
     }
     compared += 1;
-    const own = listed(operations);
+    const own = toArray(operations);
     // List the writes that are certainly missing first: the log has no equal write at all.
     const certain = (one: MissingWrites): number => (one.lacking === one.among.length ? 0 : 1);
     const writers = own.filter((one) => logged.includes(one.function) && hasKey(keysWritten(one), key));

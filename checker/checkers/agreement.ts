@@ -43,8 +43,8 @@ export class Agreement {
         one.node === other.node
           ? `node ${one.node} itself gave two`
           : `nodes ${one.node} and ${other.node} have different`;
-      const sentence = `In group ${group}, ${who} logs of the first ${index} decisions: ${one.hash} and ${other.hash}${at}.`;
-      return systemViolation("replica divergence", "agreement", "log", timeNs, sentence);
+      const message = `In group ${group}, ${who} logs of the first ${index} decisions: ${one.hash} and ${other.hash}${at}.`;
+      return systemViolation("replica divergence", "agreement", "log", timeNs, message);
     });
     return resultOf("agreement", violations, { compared: this.#compared });
   }

@@ -26,7 +26,7 @@ test("an assertion is not tested unless some node has met it", () => {
   const events = [said("unmet", "a"), said("unmet", "b"), said("unmet", "b", "n2"), said("reached", "a", "n2")];
   expect(reachedAssertions(events)).toEqual(["a"]);
   expect(unmetAssertions(events)).toEqual([
-    { id: "assertion b", topic: "unmet assertions", sentence: 'The assertion "b" was never met.' },
+    { id: "assertion b", topic: "unmet assertions", message: 'The assertion "b" was never met.' },
   ]);
 });
 
@@ -39,7 +39,7 @@ test.for(["run", "history"] as const)("each failed assertion is one violation, n
     ["assertion", "assertion/assertions/a"],
     ["assertion", "assertion/assertions/b"],
   ]);
-  expect(violations[0]?.sentence).toMatch(
+  expect(violations[0]?.message).toMatch(
     /^At [\d.]+ s, during no fault, node n1 failed the assertion "a" at main\.go:14, with \{\}\.$/,
   );
 });
@@ -48,7 +48,7 @@ test("a violation names the fault that was on", () => {
   const { fault, kind, confirmedOn } = faultSpans(run.events)[0] ?? expect.fail("the run has no fault");
   const at = run.events.findIndex((event) => event.type === "fault" && event.stage === "confirmed-on");
   const { violations } = judged({ events: run.events.toSpliced(at, 0, said("failed", "a", "n1", confirmedOn ?? 0)) });
-  expect(violations[0]?.sentence).toContain(`during fault ${fault} (${kind}), node n1`);
+  expect(violations[0]?.message).toContain(`during fault ${fault} (${kind}), node n1`);
 });
 
 test("an excused failure is a warning, and hides no later one", () => {

@@ -27,7 +27,7 @@ export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTe
   const reached = new Set(reachedAssertions(events));
   const topic = "unmet assertions";
   const unmet = assertionsIn(events, "unmet").filter(({ id }) => !reached.has(id));
-  return unmet.map(({ id }) => ({ id: `assertion ${id}`, topic, sentence: `The assertion "${id}" was never met.` }));
+  return unmet.map(({ id }) => ({ id: `assertion ${id}`, topic, message: `The assertion "${id}" was never met.` }));
 }
 
 const check: Checker["check"] = (run) => {
@@ -35,12 +35,12 @@ const check: Checker["check"] = (run) => {
   const violations = assertionsIn(events, "failed").map(({ node, id, line, time }) => {
     const on = run.faults.filter((one) => (one.requested ?? Infinity) <= time && time <= (one.confirmedOff ?? time));
     const faults = on.map(({ fault, kind }) => `fault ${fault} (${kind})`).join(" and ") || "no fault";
-    const sentence = `At ${seconds(time)}, during ${faults}, node ${node} failed the assertion ${line}.`;
-    return systemViolation("assertion", "assertions", id, time, sentence);
+    const message = `At ${seconds(time)}, during ${faults}, node ${node} failed the assertion ${line}.`;
+    return systemViolation("assertion", "assertions", id, time, message);
   });
   const excused = assertionsIn(events, "excused").map(({ node, line }) => `${node} had a reason to fail ${line}`);
-  const sentence = `Assertions: ${reachedAssertions(events).length} reached, ${violations.length} failed.`;
-  return withWarnings({ ...resultOf("assertions", violations), sentence }, excused);
+  const message = `Assertions: ${reachedAssertions(events).length} reached, ${violations.length} failed.`;
+  return withWarnings({ ...resultOf("assertions", violations), message }, excused);
 };
 
 export const assertionChecker: Checker = { name: "assertions", check, checkPrefix: check };

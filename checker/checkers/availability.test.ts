@@ -27,7 +27,7 @@ test("availability: a run that never reached its quiet phase", () => {
     checker: "availability",
     valid: "unknown",
     violations: [],
-    unknown: [{ code: "vacuous", cause: "cut-short", sentence: "the run never reached its quiet phase" }],
+    unknown: [{ code: "vacuous", cause: "cut-short", message: "the run never reached its quiet phase" }],
   });
 });
 
@@ -61,7 +61,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
       {
         class: "unavailable",
         checker: "availability",
-        sentence:
+        message:
           "Group 1 served no request until 11.750 s, although all faults were healed by 10.000 s and it must recover within 1 s (3 operations tried).",
         key: null,
         operations: [3, 5, 7],
@@ -71,7 +71,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
       {
         class: "unavailable",
         checker: "availability",
-        sentence:
+        message:
           "Group 2 served no request, although all faults were healed by 10.000 s and it must recover within 1 s (2 operations tried).",
         key: null,
         operations: [4, 6],
@@ -79,7 +79,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         fingerprint: "unavailable/availability/group",
       },
     ],
-    unknown: [{ code: "vacuous", cause: "keys-untouched", sentence: "group 3 received no request in the quiet phase" }],
+    unknown: [{ code: "vacuous", cause: "keys-untouched", message: "group 3 received no request in the quiet phase" }],
     details: {
       quiet_since_ns: 10000000000,
       served: [
@@ -118,7 +118,7 @@ test("availability: the end came before the bound", () => {
       {
         code: "vacuous",
         cause: "final-reads-missing",
-        sentence: "the system served no request in the quiet phase, but that ended before the recovery bound of 1 s",
+        message: "the system served no request in the quiet phase, but that ended before the recovery bound of 1 s",
       },
     ],
     details: {

@@ -57,11 +57,11 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     served.push({ group, after_ms: first === null ? null : milliseconds(first - since) });
     if (first !== null && first <= deadline) continue;
     if (first === null && (tried === 0 || end < deadline)) {
-      const sentence =
+      const message =
         tried === 0
           ? `${subject} received no request in the quiet phase`
           : `${subject} served no request in the quiet phase, but that ended before the recovery bound of ${boundMs / 1000} s${withCommonestError(history.where(isOwn))}`;
-      unknown.push(unknownReason(tried === 0 ? "keys-untouched" : "final-reads-missing", sentence));
+      unknown.push(unknownReason(tried === 0 ? "keys-untouched" : "final-reads-missing", message));
       continue;
     }
     const [healed = "", firstAnswer = ""] = secondsOf(since, first ?? since);
@@ -69,15 +69,15 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     const unserved = () => history.where((index) => isOwn(index) && history.callNs(index) < answered);
     const errors = withCommonestError(unserved());
     if (lackedProcess(commonestError(unserved())?.reason ?? "")) {
-      const sentence = `${subject} ${how}, but it may not have received any${errors}`;
-      unknown.push(unknownReason("client-broke-contract", sentence));
+      const message = `${subject} ${how}, but it may not have received any${errors}`;
+      unknown.push(unknownReason("client-broke-contract", message));
       continue;
     }
     const named: number[] = [];
     for (let index = 0; index < history.length && named.length < 20; index++) if (isOwn(index)) named.push(index);
-    const sentence = `${groups.length > 1 ? `Group ${group}` : "The system"} ${how}, although all faults were healed by ${healed} and it must recover within ${boundMs / 1000} s (${tried} operations tried${errors}).`;
+    const message = `${groups.length > 1 ? `Group ${group}` : "The system"} ${how}, although all faults were healed by ${healed} and it must recover within ${boundMs / 1000} s (${tried} operations tried${errors}).`;
     violations.push({
-      ...systemViolation("unavailable", "availability", "group", deadline, sentence),
+      ...systemViolation("unavailable", "availability", "group", deadline, message),
       operations: named,
     });
   }

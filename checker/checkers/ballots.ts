@@ -21,10 +21,10 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
   const promises = new Map<string, Promised>();
   const violations = new Map<string, Violation>();
   let samples = 0;
-  const found = (group: number, what: string, timeNs: number, sentence: string): void => {
+  const found = (group: number, what: string, timeNs: number, message: string): void => {
     const name = `${what} ${group}`;
     if (violations.has(name)) return;
-    violations.set(name, systemViolation("replica divergence", "ballots", what, timeNs, sentence));
+    violations.set(name, systemViolation("replica divergence", "ballots", what, timeNs, message));
   };
   for (const { timeNs, node, incarnation, groups } of statuses)
     for (const { group, leader = null, leads, ballot = "" } of groups) {
@@ -33,8 +33,8 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
       samples += 1;
       const back = promise(promises, `${group} ${node}`, ballot);
       if (back !== null) {
-        const sentence = `In group ${group}, node ${node} went from ballot ${back} to ${ballot} (seen at ${seconds(timeNs)}): it broke its promise.`;
-        found(group, "ballot fell", timeNs, sentence);
+        const message = `In group ${group}, node ${node} went from ballot ${back} to ${ballot} (seen at ${seconds(timeNs)}): it broke its promise.`;
+        found(group, "ballot fell", timeNs, message);
       }
       if (leads === true && incarnation !== undefined) {
         // The node's own start count is not comparable with the process that Minos observed.
@@ -42,8 +42,8 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
         const term = getOrCreate(terms, who, () => ({ incarnation, timeNs }));
         if (term.incarnation !== incarnation) {
           const [before = "", now = ""] = secondsOf(term.timeNs, timeNs);
-          const sentence = `In group ${group}, node ${node} led under ballot ${ballot} (at ${before}), was restarted, and led on under it (seen at ${now}): two logs of one ballot may exist.`;
-          found(group, "led on after a restart", timeNs, sentence);
+          const message = `In group ${group}, node ${node} led under ballot ${ballot} (at ${before}), was restarted, and led on under it (seen at ${now}): two logs of one ballot may exist.`;
+          found(group, "led on after a restart", timeNs, message);
         }
       }
       // Only a leader's own status links it to a ballot. Other nodes promise a ballot before they
@@ -52,8 +52,8 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
       const reign = getOrCreate(leaders, `${group} ${ballot}`, () => ({ node, timeNs }));
       if (reign.node === node) continue;
       const [before = "", now = ""] = secondsOf(reign.timeNs, timeNs);
-      const sentence = `In group ${group}, nodes ${reign.node} (at ${before}) and ${node} (at ${now}) both led under ballot ${ballot}.`;
-      found(group, "two leaders", timeNs, sentence);
+      const message = `In group ${group}, nodes ${reign.node} (at ${before}) and ${node} (at ${now}) both led under ballot ${ballot}.`;
+      found(group, "two leaders", timeNs, message);
     }
   return resultOf("ballots", [...violations.values()], { samples, reigns: leaders.size });
 }

@@ -20,7 +20,7 @@ describe("catch-up", () => {
       sample(12.5 * second, "n1", 9),
       sample(12.5 * second, "n2", 5),
     ]);
-    expect(result.violations.map(({ class: kind, sentence, fingerprint }) => [kind, sentence, fingerprint])).toEqual([
+    expect(result.violations.map(({ class: kind, message, fingerprint }) => [kind, message, fingerprint])).toEqual([
       [
         "unavailable",
         "Node n2 never caught up with the other replicas: at 12.500 s it had 5 decisions, although all faults were healed and a replica had 7 of them 2 s earlier.",

@@ -55,6 +55,6 @@ function progressOf(statuses: readonly StatusSample[], group: number, members: r
 }
 
 function behind(others: string, node: string, last: Progress, target: number, boundMs: number): Violation {
-  const sentence = `Node ${node} never caught up with ${others}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
-  return systemViolation("unavailable", "catch-up", "replica", last.timeNs, sentence);
+  const message = `Node ${node} never caught up with ${others}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
+  return systemViolation("unavailable", "catch-up", "replica", last.timeNs, message);
 }

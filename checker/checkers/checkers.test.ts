@@ -44,7 +44,7 @@ describe("set", () => {
   test("an acknowledged element that no later read shows is lost", () => {
     const result = judge(add(1, 0, 1), get([1], 2, 3), get([], 4, 5), get([], 6, 7));
     expect(reported(result)).toEqual(["lost write: lost 0+2"]);
-    expect(result.violations[0]?.sentence).toMatch(
+    expect(result.violations[0]?.message).toMatch(
       /^get by process \d+ returned \[\] at .* s, which lacks 1, but add 1 by process \d+ was answered at .* s, before the get began at .* s; no later operation shows it\.$/,
     );
     expect(result.details).toMatchObject({ elements: 1, lost: 1, stale: 0 });
@@ -97,7 +97,7 @@ describe("counter", () => {
   test("an answer below what was acknowledged, or above what was asked for, is wrong", () => {
     expect(reported(judge(add(2, 0, 1), add(3, 0, 1), get(4, 2, 3)))).toEqual(["lost write: below 2"]);
     expect(reported(judge(add(2, 0, 1), add(3, 0, null), get(6, 2, 3)))).toEqual(["resurrected write: above 2"]);
-    expect(judge(add(2, 0, 1), get(9, 2, 3)).violations[0]?.sentence).toMatch(
+    expect(judge(add(2, 0, 1), get(9, 2, 3)).violations[0]?.message).toMatch(
       /^get by process \d+ returned 9 at 0\.000 s, but at most 2 can have been there: every addition that may have happened/,
     );
   });
@@ -155,12 +155,12 @@ describe("failed-but-seen", () => {
   test("a read of a failed write is reported with both operations", () => {
     const result = judge(failed(put(5, 0, 1)), get(5, 2, 3));
     expect(reported(result)).toEqual(["read of a failed write: put 0+1"]);
-    expect(result.violations[0]?.sentence).toMatch(
+    expect(result.violations[0]?.message).toMatch(
       /returned 5 at .* s, but put 5 by process \d+ failed at .* s, and no other operation that could have left 5 there had begun by then\.$/,
     );
     const compared = (index: number) =>
       operation(index, "cas", { expected: 1, new: 5 }, { status: "mismatch", observed: 2 }, 0, 1);
-    expect(judge(compared, get(5, 2, 3)).violations[0]?.sentence).toMatch(
+    expect(judge(compared, get(5, 2, 3)).violations[0]?.message).toMatch(
       /, but cas 1→5 by process \d+ answered "mismatch", having seen 2 at .* s, and no other operation that could have left 5 there had begun by then\.$/,
     );
     const reported5 = (index: number) => operation(index, "put", 6, { previous: 5 }, 2, 3);
@@ -185,7 +185,7 @@ describe("ballots", () => {
   test("two nodes that led one group under one ballot are named, with when", () => {
     const result = checkBallots([sample(1e9, "n1", "n1", "3.n1"), sample(2e9, "n2", "n2", "3.n1")]);
     expect(result.valid).toBe(false);
-    expect(result.violations.map(({ sentence }) => sentence)).toEqual([
+    expect(result.violations.map(({ message }) => message)).toEqual([
       "In group 0, nodes n1 (at 1.000 s) and n2 (at 2.000 s) both led under ballot 3.n1.",
     ]);
   });
@@ -202,7 +202,7 @@ describe("ballots", () => {
       sample(2e9, "n1", "n2", "9.b"),
       sample(3e9, "n1", "n2", "8.b"),
     ]);
-    expect(result.violations.map(({ sentence }) => sentence)).toEqual([
+    expect(result.violations.map(({ message }) => message)).toEqual([
       "In group 0, node n1 went from ballot 12.a to 9.b (seen at 2.000 s): it broke its promise.",
     ]);
     expect(
@@ -218,7 +218,7 @@ describe("ballots", () => {
       groups: [{ group: 0, leader: "n1", leads, ballot, decidedIndex: 0, logHash: "" }],
     });
     const first = leading(1e9, 1, "3.n1");
-    expect(checkBallots([first, leading(2e9, 2, "3.n1")]).violations.map(({ sentence }) => sentence)).toEqual([
+    expect(checkBallots([first, leading(2e9, 2, "3.n1")]).violations.map(({ message }) => message)).toEqual([
       "In group 0, node n1 led under ballot 3.n1 (at 1.000 s), was restarted, and led on under it (seen at 2.000 s): two logs of one ballot may exist.",
     ]);
     expect(checkBallots([first, leading(2e9, 1, "3.n1"), leading(3e9, 2, "3.n1", false)]).valid).toBe(true);

@@ -32,7 +32,7 @@ test("monotonic: at most five violations per key", () => {
       {
         class: "stale read",
         checker: "monotonic",
-        sentence:
+        message:
           "get by process 2 returned 8 at 5.000 s, though get by process 2 returned 9 at 3.000 s: the same process had seen more.",
         key: "k",
         operations: [1, 2],
@@ -42,7 +42,7 @@ test("monotonic: at most five violations per key", () => {
       {
         class: "stale read",
         checker: "monotonic",
-        sentence:
+        message:
           "get by process 2 returned 7 at 7.000 s, though get by process 2 returned 8 at 5.000 s: the same process had seen more.",
         key: "k",
         operations: [2, 3],
@@ -52,7 +52,7 @@ test("monotonic: at most five violations per key", () => {
       {
         class: "stale read",
         checker: "monotonic",
-        sentence:
+        message:
           "get by process 2 returned 6 at 9.000 s, though get by process 2 returned 7 at 7.000 s: the same process had seen more.",
         key: "k",
         operations: [3, 4],
@@ -62,7 +62,7 @@ test("monotonic: at most five violations per key", () => {
       {
         class: "stale read",
         checker: "monotonic",
-        sentence:
+        message:
           "get by process 2 returned 5 at 11.000 s, though get by process 2 returned 6 at 9.000 s: the same process had seen more.",
         key: "k",
         operations: [4, 5],
@@ -72,7 +72,7 @@ test("monotonic: at most five violations per key", () => {
       {
         class: "stale read",
         checker: "monotonic",
-        sentence:
+        message:
           "get by process 2 returned 4 at 13.000 s, though get by process 2 returned 5 at 11.000 s: the same process had seen more.",
         key: "k",
         operations: [5, 6],
@@ -130,7 +130,7 @@ test("failed-but-seen: the first failed writer and the first reader", () => {
       {
         class: "read of a failed write",
         checker: "failed-but-seen",
-        sentence:
+        message:
           "get by process 3 returned 5 at 4.000 s, but put 5 by process 1 failed at 1.000 s, and no other operation that could have left 5 there had begun by then.",
         key: "k",
         operations: [0, 4],
@@ -161,7 +161,7 @@ test("failed-but-seen: what a comparison observed, and what a list held at first
       {
         class: "read of a failed write",
         checker: "failed-but-seen",
-        sentence:
+        message:
           'cas 1→2 by process 3 answered "mismatch", having seen 5 at 3.000 s, but put 5 by process 2 failed at 1.000 s, and no other operation that could have left 5 there had begun by then.',
         key: "k",
         operations: [2, 3],
@@ -239,7 +239,7 @@ test("acknowledged: writes that are surely missing come first", () => {
       {
         class: "lost write",
         checker: "acknowledged",
-        sentence:
+        message:
           'The log that the group decided lacks 2 acknowledged writes of key "k"; among 3, the first of which: put 2 by process 3 was answered at 3.000 s.',
         key: "k",
         operations: [2, 0, 1],
@@ -265,7 +265,7 @@ test("acknowledged: one write", () => {
       {
         class: "lost write",
         checker: "acknowledged",
-        sentence:
+        message:
           'The log that the group decided lacks an acknowledged write of key "k"; the first of them: put 1 by process 1 was answered at 1.000 s.',
         key: "k",
         operations: [0],
@@ -300,7 +300,7 @@ test("acknowledged: two of two, and no more than twenty are named", () => {
       {
         class: "lost write",
         checker: "acknowledged",
-        sentence:
+        message:
           'The log that the group decided lacks 22 acknowledged writes of key "k"; the first of them: put 0 by process 0 was answered at 0.500 s.',
         key: "k",
         operations: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],

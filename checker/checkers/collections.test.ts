@@ -26,7 +26,7 @@ test("set: all that can become of an element", () => {
       {
         class: "resurrected write",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, which holds "twice" twice.',
         key: "k",
         operations: [7],
@@ -36,7 +36,7 @@ test("set: all that can become of an element", () => {
       {
         class: "lost write",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, which lacks "lost", but add "lost" by process 1 was answered at 1.000 s, before the get began at 2.500 s; no later operation shows it.',
         key: "k",
         operations: [1, 7],
@@ -46,7 +46,7 @@ test("set: all that can become of an element", () => {
       {
         class: "value from nowhere",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, but no operation that could have left "late" there had begun by then.',
         key: "k",
         operations: [2, 7],
@@ -56,7 +56,7 @@ test("set: all that can become of an element", () => {
       {
         class: "stale read",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, which lacks "stale", but add "stale" by process 1 was answered at 2.000 s, before the get began at 2.500 s; get by process 5 at 7.000 s shows it again.',
         key: "k",
         operations: [3, 7],
@@ -67,7 +67,7 @@ test("set: all that can become of an element", () => {
       {
         class: "dirty read",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["stale","late"] at 7.000 s, which lacks "perhaps", but get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, before the get began at 6.000 s; no later operation shows it.',
         key: "k",
         operations: [7, 0],
@@ -77,7 +77,7 @@ test("set: all that can become of an element", () => {
       {
         class: "read of a failed write",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, but add "failed" by process 3 failed at 1.000 s, and no other operation that could have left "failed" there had begun by then.',
         key: "k",
         operations: [5, 7],
@@ -87,7 +87,7 @@ test("set: all that can become of an element", () => {
       {
         class: "value from nowhere",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, but no operation that could have left "twice" there had begun by then.',
         key: "k",
         operations: [7],
@@ -97,7 +97,7 @@ test("set: all that can become of an element", () => {
       {
         class: "lost write",
         checker: "set",
-        sentence:
+        message:
           'get by process 5 returned ["stale","late"] at 7.000 s, which lacks "initial", but get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, before the get began at 6.000 s; no later operation shows it.',
         key: "k",
         operations: [7, 0],
@@ -153,7 +153,7 @@ test("set: what a failed add and an unknown one left", () => {
       {
         class: "stale read",
         checker: "set",
-        sentence:
+        message:
           'get by process 3 returned ["a"] at 4.000 s, which lacks "c", but add "c" by process 5 was answered at 1.000 s, before the get began at 3.000 s; get by process 7 at 6.000 s shows it again.',
         key: "k",
         operations: [4, 2],
@@ -190,7 +190,7 @@ test("counter: five violations per key are listed, and all are counted", () => {
       {
         class: "resurrected write",
         checker: "counter",
-        sentence:
+        message:
           "add -2 by process 1 returned 5 at 3.000 s, but at most 3 can have been there: every addition that may have happened counted, and every acknowledged subtraction.",
         key: "k",
         operations: [1],
@@ -200,7 +200,7 @@ test("counter: five violations per key are listed, and all are counted", () => {
       {
         class: "resurrected write",
         checker: "counter",
-        sentence:
+        message:
           "get by process 2 returned 9 at 4.500 s, but at most 3 can have been there: every addition that may have happened counted, and every acknowledged subtraction.",
         key: "k",
         operations: [2],
@@ -210,7 +210,7 @@ test("counter: five violations per key are listed, and all are counted", () => {
       {
         class: "resurrected write",
         checker: "counter",
-        sentence:
+        message:
           "get by process 2 returned 9 at 5.500 s, but at most 3 can have been there: every addition that may have happened counted, and every acknowledged subtraction.",
         key: "k",
         operations: [3],
@@ -220,7 +220,7 @@ test("counter: five violations per key are listed, and all are counted", () => {
       {
         class: "resurrected write",
         checker: "counter",
-        sentence:
+        message:
           "get by process 2 returned 9 at 6.500 s, but at most 3 can have been there: every addition that may have happened counted, and every acknowledged subtraction.",
         key: "k",
         operations: [4],
@@ -230,7 +230,7 @@ test("counter: five violations per key are listed, and all are counted", () => {
       {
         class: "resurrected write",
         checker: "counter",
-        sentence:
+        message:
           "get by process 2 returned 9 at 7.500 s, but at most 3 can have been there: every addition that may have happened counted, and every acknowledged subtraction.",
         key: "k",
         operations: [5],
@@ -261,7 +261,7 @@ test("counter: what is missing", () => {
       {
         class: "lost write",
         checker: "counter",
-        sentence:
+        message:
           "get by process 2 returned 4 at 3.000 s, but at least 5 was there: every acknowledged addition counted, and every subtraction that may have happened.",
         key: "k",
         operations: [1],
@@ -271,7 +271,7 @@ test("counter: what is missing", () => {
       {
         class: "lost write",
         checker: "counter",
-        sentence:
+        message:
           "add 1 by process 3 returned 1 at 5.000 s, but at least 6 was there: every acknowledged addition counted, and every subtraction that may have happened.",
         key: "k",
         operations: [2],
@@ -286,9 +286,7 @@ test("counter: what is missing", () => {
 
 test("set: an initial element that no read shows is lost", () => {
   const { violations } = checkSet(history([1, "add", "a", null, 0, 1], [2, "get", null, ["a"], 2, 3]), ["b"]);
-  expect(violations).toMatchObject([
-    { class: "lost write", sentence: 'The set began with "b", and no read shows it.' },
-  ]);
+  expect(violations).toMatchObject([{ class: "lost write", message: 'The set began with "b", and no read shows it.' }]);
 });
 
 test("set: a history without a read, or without an acknowledged add, is unknown", () => {

@@ -1,5 +1,5 @@
 // Reports the answers of a counter that are out of their bounds.
-import { filtered, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { pickWhere, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { keysIn } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import { outOfBounds, showsTotal } from "../engines/direct/counter-bounds.js";
@@ -19,5 +19,5 @@ export function checkCounter(operations: Sequence<Operation>, initial: JsonValue
     wrong += found.length;
     violations.push(...violationsOf("counter", found.slice(0, maxShown), own));
   }
-  return resultOf("counter", violations, { answers: filtered(operations, showsTotal).length, wrong });
+  return resultOf("counter", violations, { answers: pickWhere(operations, showsTotal).length, wrong });
 }

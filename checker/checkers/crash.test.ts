@@ -17,7 +17,7 @@ test.for([
   [["panic: bad", "", "goroutine 1 [running]:", "main.f()", "\ta.go:1"], "panic: bad"],
   [["error: old", "Error: bad", "    at f (a.js:1:1) {", "}", "", "Node.js v20.1.0"], "Error: bad"],
 ] as const)("a crash quotes the line with which the node ended: %j", ([log_tail, line]) => {
-  expect(checkCrashes([exited({ code: 1, log_tail })]).violations[0]?.sentence).toBe(
+  expect(checkCrashes([exited({ code: 1, log_tail })]).violations[0]?.message).toBe(
     `Node n1 exited at 1.000 s with code 1, which was not requested. Its log says: ${line}`,
   );
 });

@@ -31,16 +31,16 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
         ? [`exited at ${seconds(time)}${howOf(detail)}`, lastLineOf(detail)]
         : [`panicked at ${seconds(time)}`, quoted(fieldOf(detail, "line") ?? detail)];
     if (isCrash(event)) {
-      const sentence =
+      const message =
         what === "exited"
           ? `Node ${node} ${end}, which was not requested.${line && ` Its log says: ${line}`}`
           : `Node ${node} ${end}${line && `: ${line}`}.`;
-      violations.push({ ...systemViolation("crash", "crash", what, time, sentence), ...(line && { logLine: line }) });
+      violations.push({ ...systemViolation("crash", "crash", what, time, message), ...(line && { logLine: line }) });
       continue;
     }
     const { cause, why } = unknownIn(detail);
-    const sentence = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
-    if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, sentence));
+    const message = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
+    if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, message));
   }
   const result = resultOf("crash", violations, undefined, [...unknown.values()]);
   return withWarnings(result, violations.length > 0 ? [] : hiddenEnds(events));
@@ -68,7 +68,7 @@ export function outsideCauseIn(events: readonly HistoryEvent[]): ReturnType<type
 function unknownIn(detail: JsonValue): { readonly cause: Cause; readonly why: string } {
   const [stored, why = ""] = ["cause", "why"].map((name) => quoted(fieldOf(fieldOf(detail, "unknown"), name)));
   // A file may name any cause.
-  return { cause: causeOf({ code: "infrastructure", cause: stored as Cause, sentence: why }), why };
+  return { cause: causeOf({ code: "infrastructure", cause: stored as Cause, message: why }), why };
 }
 
 function howOf(detail: JsonValue): string {

@@ -187,7 +187,7 @@ describe("what comes of it", () => {
     expect(acknowledged([one, two, ...reads]).valid).toBe(true);
     const found = acknowledged([one, ...reads]);
     expect(found.violations).toMatchObject([{ class: "lost write", operations: [1], evidence: "decided-log" }]);
-    expect(found.violations[0]?.sentence).toMatch(
+    expect(found.violations[0]?.message).toMatch(
       /^The log that the group decided lacks an acknowledged write of key "k"; the first of them: put 2 by process \d+ was answered at 0\.000 s\.$/,
     );
   });
@@ -203,7 +203,7 @@ describe("what comes of it", () => {
       logs,
     ).violations;
     expect(violation?.operations).toEqual([0, 1]);
-    expect(violation?.sentence).toMatch(/lacks an acknowledged write of key "k"; among 2, the first of which: put 1/);
+    expect(violation?.message).toMatch(/lacks an acknowledged write of key "k"; among 2, the first of which: put 1/);
   });
 
   test("a write that was acknowledged after the known end of the log may be missing", () => {

@@ -44,7 +44,7 @@ test("a node that was never asked makes the drain incomplete", () => {
 test("one unknown dequeue does not explain two losses, and the sentence is true", () => {
   const operations = timedHistory(unknownDequeue, enqueue(1), enqueue(2), isEmpty());
   const { violations } = checkDelivery(operations, null);
-  expect(violations.map(({ sentence }) => sentence)).toEqual([
+  expect(violations.map(({ message }) => message)).toEqual([
     "is-empty by process 4 (n1) returned true at 9.000 s, but enqueue 1 by process 1 was answered at 1.500 s, and no dequeue returned that message. In all, 2 acknowledged messages are missing, and indeterminate dequeues can have taken at most 1.",
   ]);
   const history = {

@@ -8,7 +8,7 @@
 // Only `is-empty` counts those too, and so does the end of a drain.
 // An indeterminate dequeue may have taken one message.
 import { unknownReason } from "../common/causes.js";
-import { firstOf, those, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { find, filter, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { keysIn, selected } from "../common/keys.js";
 import { firstRefused } from "../common/shapes.js";
 import { show } from "../common/values.js";
@@ -28,7 +28,7 @@ export function checkDelivery(
 ): CheckerResult {
   const odd = firstRefused(operations, validateDeliveryOperation);
   const problem = odd && validateDeliveryOperation(odd);
-  if (problem) return resultOf("delivery", [], undefined, [{ code: "malformed", sentence: problem }]);
+  if (problem) return resultOf("delivery", [], undefined, [{ code: "malformed", message: problem }]);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
   const keys: KeyResult[] = [];
@@ -51,18 +51,18 @@ export function checkDelivery(
     const loss = lossOf(messages, own, nodes);
     const unknownReasons: UnknownReason[] = [];
     const queue = key === null ? "the queue" : `queue ${show(key)}`;
-    if (loss !== null && "code" in loss) unknownReasons.push({ ...loss, sentence: `${queue} ${loss.sentence}` });
+    if (loss !== null && "code" in loss) unknownReasons.push({ ...loss, message: `${queue} ${loss.message}` });
     else if (loss !== null) found.push(loss);
     const proved = violationsOf("delivery", found, own);
     violations.push(...proved);
     unknown.push(...unknownReasons);
     const { valid } = resultOf("delivery", proved, undefined, unknownReasons);
-    const reason = (proved[0] ?? unknownReasons[0])?.sentence ?? null;
+    const reason = (proved[0] ?? unknownReasons[0])?.message ?? null;
     const durationMs = performance.now() - beganMs;
     keys.push({ key, valid, operations: own.length, engine: "delivery", durationMs, linearization: null, reason });
   }
-  const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.undelivered} of them never delivered; ${counts.redelivered} redelivered; ${counts.recovered} delivered after an indeterminate enqueue.`;
-  return { ...resultOf("delivery", violations, counts, unknown), sentence, keys };
+  const message = `Messages: ${counts.acknowledged} acknowledged, ${counts.undelivered} of them never delivered; ${counts.redelivered} redelivered; ${counts.recovered} delivered after an indeterminate enqueue.`;
+  return { ...resultOf("delivery", violations, counts, unknown), message, keys };
 }
 
 const acknowledgementOf = ({ puts }: Message): Operation | null =>
@@ -90,8 +90,8 @@ function lossOf(
   const missing: Operation[] = [];
   for (const message of messages) {
     if (copiesOf(message) > 1) {
-      const sentence = `got ${show(message.value)} twice, so a redelivery could hide a loss`;
-      return { code: "not-applicable", sentence, advice: "give each message a value of its own" };
+      const twice = `got ${show(message.value)} twice, so a redelivery could hide a loss`;
+      return { code: "not-applicable", message: twice, advice: "give each message a value of its own" };
     }
     const acknowledged = acknowledgementOf(message);
     lastNs = Math.max(lastNs, acknowledged?.returnNs ?? lastNs);
@@ -100,7 +100,7 @@ function lossOf(
   if (lastNs === -Infinity) return unknownReason("no-observation", "acknowledged no message", "vacuous");
   const undelivered = `acknowledged messages that were never delivered: ${missing.length}`;
 
-  const later = [...those(operations, ({ callNs }) => callNs > lastNs)];
+  const later = [...filter(operations, ({ callNs }) => callNs > lastNs)];
   const proofs = later.filter(isProofOfEmptiness);
   const asked = new Set(nodes ?? (proofs.some(isEndOfDrain) ? [] : later.flatMap(({ node }) => node ?? [])));
   const silent = [...asked].filter((node) => !proofs.some((proof) => proof.node === node));
@@ -112,10 +112,10 @@ function lossOf(
 
   const [first] = missing;
   if (first === undefined) {
-    const initial = firstOf(messages, ({ initially, takes }) => initially.length > 0 && takes.length === 0);
+    const initial = find(messages, ({ initially, takes }) => initially.length > 0 && takes.length === 0);
     if (initial === undefined) return null;
-    const sentence = `never delivered ${show(initial.value)}: it is lost, or the initial value is wrong`;
-    return { code: "not-applicable", sentence };
+    const message = `never delivered ${show(initial.value)}: it is lost, or the initial value is wrong`;
+    return { code: "not-applicable", message };
   }
   const unknown = selected(operations, (name, outcome) => name === "dequeue" && outcome === "info").length;
   const mayBeTaken = `may have given messages to indeterminate dequeues (${unknown}); ${undelivered}`;

@@ -1,6 +1,6 @@
 // Checks that the final reads of each node show every acknowledged append. Isolation levels without
 // real time allow a lost append, because they can order its transaction after all reads.
-import { itemAt, listed, type Operation, type TimeNs } from "../../history/index.js";
+import { itemAt, toArray, type Operation, type TimeNs } from "../../history/index.js";
 import { placesByKey, stepsIn } from "../common/access.js";
 import { isCalledIn } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -18,7 +18,7 @@ type DurabilityInput = Sequences & Pick<Recorded, "onlyLeaderServes">;
  */
 export function checkDurability({ events, operations, onlyLeaderServes = false }: DurabilityInput): CheckerResult {
   const isFinal = (operation: Operation): boolean => isCalledIn(events, operation, "final-read");
-  const all = listed(operations);
+  const all = toArray(operations);
   const committed = all.filter(({ outcome }) => outcome === "ok");
   const shownThrough = new Map(
     [...grouped(committed.filter(isFinal), ({ node }) => node)].map(([node, reads]) => [
@@ -47,7 +47,7 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
       const lack = `the final reads of ${show(key)} through ${node ?? "one node"} lack ${appendText(first, others.length)}`;
       unknown.push({
         code: "not-settled",
-        sentence: `${lack}, which another node shows: the node lags or has lost data`,
+        message: `${lack}, which another node shows: the node lags or has lost data`,
       });
     }
     const [first, ...others] = appends.filter((one) => !isShown(one));
@@ -57,11 +57,11 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
     const proof = reads.find(
       (read) => (onlyLeaderServes || read.node === node) && showsLater(read, returnNs ?? Infinity),
     );
-    if (proof === undefined) unknown.push({ code: "not-settled", sentence: `all ${lack}, but they may be stale` });
+    if (proof === undefined) unknown.push({ code: "not-settled", message: `all ${lack}, but they may be stale` });
     else {
-      const sentence = `All ${lack}. They do show appends that began later.`;
+      const message = `All ${lack}. They do show appends that began later.`;
       violations.push({
-        ...violationAt("lost write", ["durability", "missing"], [first.writer, proof], sentence),
+        ...violationAt("lost write", ["durability", "missing"], [first.writer, proof], message),
         key,
       });
     }

@@ -3,7 +3,7 @@
 //
 // The linearizability checker finds this too. This checker needs no search, so it also works when
 // the budget runs out, and it names the problem directly.
-import { listed, type JsonValue, type Operation } from "../../history/index.js";
+import { toArray, type JsonValue, type Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
 import { wrongAnswer } from "../explain/describe-violation.js";
 import { valueWritten } from "../common/access.js";
@@ -15,7 +15,7 @@ import { resultOf, type CheckerResult, type Violation } from "../common/verdict.
 export function checkFailedButSeen(keys: readonly KeySequence[], initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
   for (const { operations } of keys) {
-    const own = listed(operations);
+    const own = toArray(operations);
     const failed = new Map<string, Operation>();
     // A queue's initial value is the list of its elements.
     const possible = new Set([initial, null, ...listOf(initial)].map((value) => canonical(value)));

@@ -1,6 +1,6 @@
 // Judges the transactions of a verdict at the level that was asked for.
 import {
-  listed,
+  toArray,
   MalformedHistory,
   transactionsOf,
   type TransactionHistory,
@@ -19,7 +19,7 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
   const level = isolationLevels.find((one) => one === asked);
   if (level === undefined) return malformed(whyNoLevel(asked));
   try {
-    const history = transactionsOf(listed(sequencesOf(run).operations), {
+    const history = transactionsOf(toArray(sequencesOf(run).operations), {
       model,
       initial,
       placeOf,
@@ -36,11 +36,11 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
 export function isolationResult(history: TransactionHistory, options: TransactionOptions): CheckerResult {
   const result = judgeTransactions(history, options);
   const { order: _, class: worst, ...kept } = result;
-  return { ...kept, ...(kept.valid === true ? { sentence: otherLevels(result) } : {}), details: { class: worst } };
+  return { ...kept, ...(kept.valid === true ? { message: otherLevels(result) } : {}), details: { class: worst } };
 }
 
-const malformed = (sentence: string): CheckerResult =>
-  resultOf("isolation", [], undefined, [{ code: "malformed", sentence }]);
+const malformed = (message: string): CheckerResult =>
+  resultOf("isolation", [], undefined, [{ code: "malformed", message }]);
 
 /** Says which levels fail beside the one that holds, and why. */
 function otherLevels({ levels, allowed }: TransactionResult): string {

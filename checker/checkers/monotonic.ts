@@ -1,7 +1,7 @@
 // Monotonic reads for grow-only counters and sets: a process never sees less than it saw before.
 // This needs no search and no clock, only the order within each process. For registers, see the
 // session guarantees.
-import { hasOne, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { some, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { wrongAnswer } from "../explain/describe-violation.js";
 import { inOrderOfCall, keysIn, splitByKey, type KeySequence } from "../common/keys.js";
 import { canonical, numberIn } from "../common/values.js";
@@ -19,14 +19,14 @@ export function checkMonotonic(operations: readonly Operation[]): CheckerResult 
 /** The same for a history that `validateMonotonicOperation` accepts. It is unknown if no answers could be compared. */
 export function checkMonotonicReads(operations: Sequence<Operation>): CheckerResult {
   // A counter or a set does not exist before its first add.
-  const nothing = hasOne(operations, ({ output }) => Array.isArray(output)) ? [] : 0;
+  const nothing = some(operations, ({ output }) => Array.isArray(output)) ? [] : 0;
   const filled = (one: Operation) => (one.function === "get" ? { ...one, output: one.output ?? nothing } : one);
   const result = compare(keysIn(operations), filled);
   const compared = numberIn(result.details ?? null, "compared");
   if (compared !== 0)
-    return { ...result, sentence: "No process saw less than it had seen before. Nothing else was judged." };
-  const sentence = "no process read a key again after it had seen a write, so none could see less than before";
-  return resultOf("monotonic", [], undefined, [{ code: "nothing-to-judge", sentence }]);
+    return { ...result, message: "No process saw less than it had seen before. Nothing else was judged." };
+  const message = "no process read a key again after it had seen a write, so none could see less than before";
+  return resultOf("monotonic", [], undefined, [{ code: "nothing-to-judge", message }]);
 }
 
 /** What is wrong with the shape of an operation, or null. */

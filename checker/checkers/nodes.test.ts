@@ -40,7 +40,7 @@ test("ballots: one violation a group of each kind", () => {
       {
         class: "replica divergence",
         checker: "ballots",
-        sentence: "In group 0, nodes n1 (at 1.000 s) and n2 (at 2.000 s) both led under ballot 7.a.",
+        message: "In group 0, nodes n1 (at 1.000 s) and n2 (at 2.000 s) both led under ballot 7.a.",
         key: null,
         operations: [],
         timeNs: 2000000000,
@@ -49,7 +49,7 @@ test("ballots: one violation a group of each kind", () => {
       {
         class: "replica divergence",
         checker: "ballots",
-        sentence: "In group 0, node n2 went from ballot 7.a to 6.a (seen at 3.000 s): it broke its promise.",
+        message: "In group 0, node n2 went from ballot 7.a to 6.a (seen at 3.000 s): it broke its promise.",
         key: null,
         operations: [],
         timeNs: 3000000000,
@@ -93,7 +93,7 @@ test("agreement: the first decisions that differ, in each group", () => {
       {
         class: "replica divergence",
         checker: "agreement",
-        sentence: "In group 1, node n3 itself gave two logs of the first 5 decisions: q and r (seen at 3.000 s).",
+        message: "In group 1, node n3 itself gave two logs of the first 5 decisions: q and r (seen at 3.000 s).",
         key: null,
         operations: [],
         timeNs: 3000000000,
@@ -102,7 +102,7 @@ test("agreement: the first decisions that differ, in each group", () => {
       {
         class: "replica divergence",
         checker: "agreement",
-        sentence: "In group 0, nodes n1 and n2 have different logs of the first 2 decisions: b and y.",
+        message: "In group 0, nodes n1 and n2 have different logs of the first 2 decisions: b and y.",
         key: null,
         operations: [],
         timeNs: null,
@@ -142,8 +142,7 @@ test("agreement: a status and a log", () => {
       {
         class: "replica divergence",
         checker: "agreement",
-        sentence:
-          "In group 0, nodes n2 and n1 have different logs of the first 1 decisions: a and b (seen at 2.000 s).",
+        message: "In group 0, nodes n2 and n1 have different logs of the first 1 decisions: a and b (seen at 2.000 s).",
         key: null,
         operations: [],
         timeNs: 2000000000,
@@ -186,7 +185,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 exited at 1.500 s by SIGSEGV, which was not requested.",
+        message: "Node n1 exited at 1.500 s by SIGSEGV, which was not requested.",
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -195,7 +194,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 exited at 1.500 s with code 3, which was not requested.",
+        message: "Node n1 exited at 1.500 s with code 3, which was not requested.",
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -204,7 +203,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 exited at 1.500 s, which was not requested.",
+        message: "Node n1 exited at 1.500 s, which was not requested.",
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -213,7 +212,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence:
+        message:
           "Node n1 panicked at 1.500 s: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx.",
         logLine: "x".repeat(200),
         key: null,
@@ -224,7 +223,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 panicked at 1.500 s: boom.",
+        message: "Node n1 panicked at 1.500 s: boom.",
         logLine: "boom",
         key: null,
         operations: [],
@@ -234,7 +233,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 panicked at 1.500 s.",
+        message: "Node n1 panicked at 1.500 s.",
         key: null,
         operations: [],
         timeNs: 1500000000,

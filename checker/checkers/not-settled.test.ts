@@ -46,7 +46,7 @@ test("a write that no log holds is not a violation while the system has not sett
   expect(judged(smallRun(written)).violations.map((violation) => violation.class)).toEqual(["lost write"]);
   const verdict = judged(smallRun(written, [unsettled]));
   expect(verdict.violations).toEqual([]);
-  expect(verdict.unknown.map(({ sentence }) => sentence)).toContainEqual(
+  expect(verdict.unknown.map(({ message }) => message)).toContainEqual(
     expect.stringMatching(/^not seen again, but the system had not settled/),
   );
 });
@@ -57,7 +57,7 @@ test("a run whose system has not settled is not valid, and says who was missing"
   expect(unknown).toEqual([
     {
       code: "not-settled",
-      sentence:
+      message:
         "the system had not settled 10000 ms after its last fault was over: n3 answered nothing, group 1 accepted no write",
     },
   ]);

@@ -26,6 +26,6 @@ export function notSettled(history: History): UnknownReason | null {
   );
   return {
     code: "not-settled",
-    sentence: `the system had not settled ${forMs} ms after its last fault was over: ${missing.join(", ")}${withCommonestError(meanwhile)}`,
+    message: `the system had not settled ${forMs} ms after its last fault was over: ${missing.join(", ")}${withCommonestError(meanwhile)}`,
   };
 }

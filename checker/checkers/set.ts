@@ -1,5 +1,5 @@
 // Reports every element of a set that is lost, stale, duplicated or from nowhere.
-import { lastOf, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { findLast, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { answered, keysIn } from "../common/keys.js";
 import { addsOrShowsElement, unknownUnlessWritten } from "../common/model-traits.js";
@@ -42,8 +42,8 @@ export const isUnshown = ({ isInitial, known, removedNs }: Element): boolean =>
 
 /** Reports the first element of a key for which `isUnshown` holds. */
 export function lostFromStart(checker: string, lost: Element | undefined, own: Sequence<Operation>): Violation[] {
-  const read = lost && lastOf(own, ({ function: name, outcome }) => name === "get" && outcome === "ok");
+  const read = lost && findLast(own, ({ function: name, outcome }) => name === "get" && outcome === "ok");
   if (read === undefined || lost === undefined) return [];
-  const sentence = `The set began with ${show(lost.value)}, and no read shows it.`;
-  return [violationAt("lost write", [checker, "initial"], [read], sentence)];
+  const message = `The set began with ${show(lost.value)}, and no read shows it.`;
+  return [violationAt("lost write", [checker, "initial"], [read], message)];
 }

@@ -1,5 +1,5 @@
 // Which keys an operation reads and writes. Only a transaction has more than one.
-import { itemAt, logTransaction, made, Picked, transactionFunction } from "../../history/index.js";
+import { itemAt, logTransaction, lazySequence, Picked, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, Operation, Sequence } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { KeyHistory } from "./keys.js";
@@ -74,7 +74,7 @@ export function touchedKeys(history: History): readonly KeyHistory<Picked<Operat
     key: history.keys[history.keyNumber(index)] ?? null,
     input: history.input(index),
   });
-  const keys = placesByKey(made(history.length, requestAt)).map(([key, places]) => ({
+  const keys = placesByKey(lazySequence(history.length, requestAt)).map(([key, places]) => ({
     key,
     operations: new Picked(history, Int32Array.from(places)),
   }));

@@ -87,7 +87,7 @@ describe("an exhausted budget", () => {
     expect(result.valid).toBe("unknown");
     expect(result.violations).toEqual([]);
     expect(result.unknown[0]?.code).toBe("budget");
-    expect(result.unknown[0]?.sentence).toMatch(
+    expect(result.unknown[0]?.message).toMatch(
       /the configurations budget ran out .* of 26 operations, \d+ % of its events swept/,
     );
     expect(result.keys[0]?.valid).toBe("unknown");
@@ -100,7 +100,7 @@ describe("an exhausted budget", () => {
       engine,
       budget: { timeMs: 6, configurations: 1e9 },
     });
-    expect(result.unknown[0]?.sentence).toMatch(/the time budget ran out/);
+    expect(result.unknown[0]?.message).toMatch(/the time budget ran out/);
     expect(result.keys[0]?.durationMs).toBeLessThan(15);
   });
 

@@ -237,7 +237,7 @@ export const causes = {
   "too-short": [
     "weak",
     "the run made fewer operations or faults than it needs",
-    "the run is too short for what it must show: raise --time-limit, or lower that minimum under `floors` in the plan",
+    "the run is too short for what it must show: raise --time-limit, or lower that minimum under `requirements` in the plan",
   ],
   "checker-limit": [
     "budget",
@@ -273,10 +273,10 @@ const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
 /** A reason for an unknown verdict. It gets the default code of its cause, unless `code` is given. */
 export function unknownReason(
   cause: Cause,
-  sentence: string,
+  message: string,
   code: UnknownReason["code"] = causes[cause][0],
 ): UnknownReason {
-  return { code, cause, sentence };
+  return { code, cause, message };
 }
 
 /** The cause of any reason, also of one from a user's checker or from a stored file. */

@@ -7,8 +7,8 @@ import { all, type Checker } from "./checker.js";
 import type { Result } from "./verdict.js";
 
 const saying = (result: unknown, name = "mine"): Checker => ({ name, check: () => result as Result });
-const violations = [{ class: "odd", sentence: "It is odd." }];
-const unknown = [{ code: "vacuous", sentence: "nothing was odd" }];
+const violations = [{ class: "odd", message: "It is odd." }];
+const unknown = [{ code: "vacuous", message: "nothing was odd" }];
 
 test.each([
   [undefined, "nothing"],
@@ -23,8 +23,8 @@ test.each([
   [{ valid: "unknown" }, "valid: unknown with 0 violations and 0 reasons"],
   [{ valid: false, violations: ["odd"] }, "violations that are not a list"],
   [{ valid: false, violations: [{ ...violations[0], operations: [99] }] }, "a violation whose operations"],
-  [{ valid: "unknown", unknown: [{ code: "odd", sentence: "odd" }] }, "reasons that are not a list"],
-  [{ valid: true, sentence: 7 }, "a sentence or warnings"],
+  [{ valid: "unknown", unknown: [{ code: "odd", message: "odd" }] }, "reasons that are not a list"],
+  [{ valid: true, message: 7 }, "a sentence or warnings"],
   [{ valid: true, figures: [{ name: "speed" }] }, "figures that are not a list"],
 ])("a checker that returns %j makes the verdict unknown", (result, message) => {
   const { valid, summary } = judged(simple, { checker: saying(result) });
@@ -99,7 +99,7 @@ test("a checker that empties its list of operations takes none from the others, 
     name: "mine",
     check({ operations }) {
       (operations as unknown[]).length = 0;
-      return { valid: false, violations: [{ class: "odd", sentence: "It is odd.", operations: [0] }] };
+      return { valid: false, violations: [{ class: "odd", message: "It is odd.", operations: [0] }] };
     },
   };
   const { valid, counts } = judged(simple, { checker: emptying });

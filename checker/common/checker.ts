@@ -108,8 +108,8 @@ export function resultsOf(
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
     const isFull = error instanceof OutOfMemory;
-    const sentence = `the ${checker.name} checker ${isFull ? "stopped" : "threw"}: ${messageOf(error)}`;
-    return [resultOf(checker.name, [], undefined, [{ code: isFull ? "budget" : "checker-threw", sentence }])];
+    const message = `the ${checker.name} checker ${isFull ? "stopped" : "threw"}: ${messageOf(error)}`;
+    return [resultOf(checker.name, [], undefined, [{ code: isFull ? "budget" : "checker-threw", message }])];
   }
 }
 

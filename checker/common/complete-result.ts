@@ -10,8 +10,8 @@ export function completed(
 ): CheckerResult {
   const nonsense = given === undefined ? "nothing" : nonsenseIn(given, operations.length);
   if (given === undefined || nonsense !== null) {
-    const sentence = `the ${checker} checker returned ${nonsense}`;
-    return resultOf(checker, [], undefined, [{ code: "checker-threw", sentence }]);
+    const message = `the ${checker} checker returned ${nonsense}`;
+    return resultOf(checker, [], undefined, [{ code: "checker-threw", message }]);
   }
   const { violations = [], unknown = [], valid } = given;
   const kept: Partial<CheckerResult> =
@@ -44,16 +44,16 @@ function storable<Value>(value: Value): Value {
 }
 
 /** A complete result names its checker. Any other keeps only these fields, because reports trust the rest. */
-const displayFields = ["sentence", "warnings", "figures", "table", "isBoundByTime", "details"];
+const displayFields = ["message", "warnings", "figures", "table", "isBoundByTime", "details"];
 const fields = ["valid", "violations", "unknown", "parts", ...displayFields];
 
 function violationOf(checker: string, finding: Finding | Violation, all: Sequence<Operation>): Violation {
   if ("checker" in finding && "fingerprint" in finding) return finding;
-  const { class: name, sentence, operations = [], fingerprint = `${name}/${checker}` } = finding;
+  const { class: name, message, operations = [], fingerprint = `${name}/${checker}` } = finding;
   const last = all.at(operations.at(-1) ?? all.length);
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
   const shown = { key: storable(key), operations, timeNs: timeOf(timeNs) };
-  return { class: name, checker, sentence, ...shown, fingerprint: storable(fingerprint) };
+  return { class: name, checker, message, ...shown, fingerprint: storable(fingerprint) };
 }
 
 /** `process.hrtime.bigint()` gives no number. */
@@ -76,17 +76,17 @@ function nonsenseIn(result: Result | null, count: number): string | null {
     result.catch(() => undefined);
     return "a promise, but a checker must not be async";
   }
-  const { valid, violations = [], unknown = [], sentence = "none", warnings = [], figures = [] } = result ?? {};
+  const { valid, violations = [], unknown = [], message = "none", warnings = [], figures = [] } = result ?? {};
   if (valid !== true && valid !== false && valid !== "unknown") return 'no { valid: true, false or "unknown" }';
-  if (!isListOf(violations, (one) => isText(one?.class) && isText(one?.sentence)))
+  if (!isListOf(violations, (one) => isText(one?.class) && isText(one?.message)))
     return "violations that are not a list of { class, sentence }";
   const isIndex = (index: number | null): boolean =>
     Number.isInteger(index) && Number(index) >= 0 && Number(index) < count;
   if (!violations.every(({ operations = [] }) => isListOf(operations, isIndex)))
     return "a violation whose operations are not a list of the `index` of operations";
-  if (!isListOf(unknown, (one) => unknownCodes.some((code) => code === one?.code) && isText(one?.sentence)))
+  if (!isListOf(unknown, (one) => unknownCodes.some((code) => code === one?.code) && isText(one?.message)))
     return 'reasons that are not a list of { code: "vacuous", sentence }';
-  if (!isText(sentence) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
+  if (!isText(message) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
   if (!isListOf(figures, (one) => isText(one?.name) && Number.isFinite(one?.value)))
     return "figures that are not a list of { name, value }";
   if (result?.table !== undefined && !isTable(result.table)) return "a table that is not { title, columns, rows }";

@@ -41,9 +41,9 @@ export class Deadline {
   }
 
   /** The reason for an unknown result after `enforced` has returned null. */
-  missedBy(who: string): { readonly code: "budget"; readonly sentence: string } {
-    const sentence = `${who} did not end within the time limit of ${Math.round(this.timeMs ?? 0)} ms, and was stopped`;
-    return { code: "budget", sentence };
+  missedBy(who: string): { readonly code: "budget"; readonly message: string } {
+    const message = `${who} did not end within the time limit of ${Math.round(this.timeMs ?? 0)} ms, and was stopped`;
+    return { code: "budget", message };
   }
 }
 

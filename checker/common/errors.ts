@@ -1,5 +1,5 @@
 // Counts failed and unknown operations by reason. This often explains why a run shows too little.
-import { ReasonTally, those, type CountedReason, type History, type Operation } from "../../history/index.js";
+import { ReasonTally, filter, type CountedReason, type History, type Operation } from "../../history/index.js";
 
 export interface ErrorCount extends CountedReason {
   readonly outcome: "fail" | "info";
@@ -25,7 +25,7 @@ export function commonestError(operations: Iterable<Operation>) {
 
 /** `; 8100 ended with "stream not found"`, or nothing if none has an error. */
 export function withCommonestError(operations: Iterable<Operation>): string {
-  const error = commonestError(those(operations, (one) => one.error !== null));
+  const error = commonestError(filter(operations, (one) => one.error !== null));
   return error === null ? "" : `; ${error.description}`;
 }
 

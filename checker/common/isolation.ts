@@ -70,7 +70,7 @@ export interface Counterexample {
   /** Its common name, such as "write skew". */
   readonly name: string;
   /** Names the effect before its cause. */
-  readonly sentence: string;
+  readonly message: string;
   /** Those of the cycle come first, in its order. The others prove an order of versions. */
   readonly transactions: readonly ShownTransaction[];
   /** The cycle. An anomaly without a cycle has at most the edge from a writer to its reader. */

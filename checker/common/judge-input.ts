@@ -3,7 +3,7 @@ import type { HistoryDocument, HistoryEvent, JsonValue, Operation, Reading, Time
 import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
 import type { JudgedSignature } from "../strength/effects.js";
-import type { Floors } from "../strength/floors.js";
+import type { Requirements } from "../strength/requirements.js";
 import type { FaultSpan } from "./faults.js";
 
 /** A replication group. */
@@ -73,9 +73,9 @@ export interface Observed {
   readonly budget?: WatchedLimits;
   /** Default: chosen for each key. */
   readonly engine?: EngineName;
-  readonly floors?: Partial<Floors>;
+  readonly requirements?: Partial<Requirements>;
   /** The reason for each requirement that does not apply to this run. It is shown with the measure. */
-  readonly waivedFloors?: { readonly [floor: string]: string };
+  readonly waivedRequirements?: { readonly [requirement: string]: string };
   /** How many damaged copies of the history are judged (default 1,000), and their seed. */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
   /** mode run: a read counts as near a fault until this long after the fault ends. */

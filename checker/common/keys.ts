@@ -1,5 +1,5 @@
 // Linearizability is local, so each key is judged separately (Herlihy and Wing, 1990).
-import { filtered, History, listed, MalformedHistory, Picked, placesBelow } from "../../history/index.js";
+import { pickWhere, History, toArray, MalformedHistory, Picked, placesBelow } from "../../history/index.js";
 import type { JsonValue, Operation, Outcome, Sequence } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { AnyModel } from "./model.js";
@@ -18,13 +18,13 @@ export function keysIn(
   partition?: (operation: Operation) => JsonValue,
 ): readonly KeySequence[] {
   if (operations instanceof History && partition === undefined) return operations.byKey();
-  return splitByKey(listed(operations), partition);
+  return splitByKey(toArray(operations), partition);
 }
 
 /** The operations whose function and outcome pass a test. It makes none of a packed history. */
 export function selected(operations: Sequence<Operation>, holds: (name: string, outcome: Outcome) => boolean) {
   const { all, places } = operations instanceof Picked ? operations : { all: operations, places: null };
-  if (!(all instanceof History)) return filtered(operations, (one) => holds(one.function, one.outcome));
+  if (!(all instanceof History)) return pickWhere(operations, (one) => holds(one.function, one.outcome));
   const kept = (places ?? placesBelow(all.length)).filter((index) => holds(all.function(index), all.outcome(index)));
   return new Picked(all, kept);
 }
@@ -72,8 +72,8 @@ export function refusedOperation(operations: Sequence<Operation>, model: AnyMode
   const known = isPaired ? accepted.get(operations) : undefined;
   if (isPaired && known?.model === model && known.events === operations.events.length) return null;
   const clients = new Clients();
-  const ordered = isPaired ? operations : inOrderOfCall(listed(operations));
-  let untilRepeated = isPaired ? -1 : firstRepeated(listed(ordered));
+  const ordered = isPaired ? operations : inOrderOfCall(toArray(operations));
+  let untilRepeated = isPaired ? -1 : firstRepeated(toArray(ordered));
   return model.open((opened) => {
     for (const operation of ordered) {
       const problem =

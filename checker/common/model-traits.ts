@@ -1,6 +1,6 @@
 // What a model declares about itself, and the rules that follow from it for every model.
 // The defaults are the strict ones: a model that declares nothing takes no option.
-import { hasOne, nothingIn, type JsonValue, type Operation } from "../../history/index.js";
+import { some, nothingIn, type JsonValue, type Operation } from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { sequencesOf } from "./packed-run.js";
 import { canonical, listOf, show } from "./values.js";
@@ -52,7 +52,7 @@ export function problemOfInitial(model: string, values: InitialValues | undefine
 
 export const unacknowledged: UnknownReason = {
   code: "nothing-to-judge",
-  sentence: "no write that changes anything was acknowledged, so none could be lost",
+  message: "no write that changes anything was acknowledged, so none could be lost",
   advice: "find out why no write succeeded, and let the test go on until some do",
 };
 
@@ -63,7 +63,7 @@ export function unknownUnlessWritten<Judged extends Result>(
   initial: JsonValue,
   provesWrite: ModelTraits["provesWrite"] = ({ function: name }) => name !== "get",
 ): Judged {
-  if (result.valid !== true || hasOne(operations, (one) => one.outcome === "ok" && provesWrite(one, initial)))
+  if (result.valid !== true || some(operations, (one) => one.outcome === "ok" && provesWrite(one, initial)))
     return result;
   return { ...result, valid: "unknown", unknown: [unacknowledged] };
 }

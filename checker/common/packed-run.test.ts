@@ -27,7 +27,7 @@ test.for([
   { valid: false, options: { bug: "stale-reads" } },
 ] as const)("with $options, the verdict is that of the events, and needs no list of objects", ({ valid, options }) => {
   const { input, events } = wholeRun({ operations: 200, ...options });
-  const run = { ...input, floors: {}, corruptions: { count: 6 }, nearFaultNs: 1e6 };
+  const run = { ...input, requirements: {}, corruptions: { count: 6 }, nearFaultNs: 1e6 };
   const expected = judged(run);
   expect(expected).toMatchObject({ valid });
   const lists = [vi.spyOn(History.prototype, "operationList"), vi.spyOn(History.prototype, "eventList")];

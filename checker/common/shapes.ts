@@ -1,5 +1,5 @@
 // A file or a client may give a checker anything. So a checker says which operations it can judge.
-import { firstOf, History, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { find, History, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { withModel } from "./model-traits.js";
 import { sequencesOf } from "./packed-run.js";
@@ -46,7 +46,7 @@ export function firstRefused(operations: Sequence<Operation>, validate: Rule): O
   const known = accepted.get(operations);
   const events = operations instanceof History ? operations.events.length : NaN;
   if (known?.validate === validate && known.events === events) return undefined;
-  const refused = firstOf(operations, (one) => one.outcome !== "fail" && validate(one) !== null);
+  const refused = find(operations, (one) => one.outcome !== "fail" && validate(one) !== null);
   if (refused === undefined) accepted.set(operations, { validate, events });
   return refused;
 }
@@ -57,8 +57,8 @@ export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rul
   const check: Checker["check"] = (run) => {
     const odd = firstRefused(sequencesOf(run).operations, validate);
     if (odd === undefined) return checker.check(run);
-    const sentence = `${validate(odd)}, but operation ${odd.index} has the input ${show(odd.input)} and the output ${show(odd.output)}`;
-    return { valid: "unknown", unknown: [{ code: "malformed", sentence }] };
+    const message = `${validate(odd)}, but operation ${odd.index} has the input ${show(odd.input)} and the output ${show(odd.output)}`;
+    return { valid: "unknown", unknown: [{ code: "malformed", message }] };
   };
   return { checker: withModel(checker.name, { ...checker, check }), validate };
 }

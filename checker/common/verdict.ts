@@ -86,7 +86,7 @@ export interface Violation {
   /** Which checker found it: `linearizability`, `crash`, `availability`, `agreement`, … */
   readonly checker: string;
   /** One or two sentences for a person, times in seconds since the run began. */
-  readonly sentence: string;
+  readonly message: string;
   /** The facts that the sentence states. A sentence about operations states nothing else. */
   readonly claims?: readonly Claim[];
   readonly key: JsonValue;
@@ -113,7 +113,7 @@ export interface Violation {
   /** Evidence for the class, in addition to the clients' answers. */
   readonly evidence?: "decided-log";
   /** What the system's own documentation says to allow this, and the address of that page. */
-  readonly documented?: { readonly sentence: string; readonly source: string };
+  readonly documented?: { readonly message: string; readonly source: string };
   /** The listed bug that fits it. Only an accepted one lets a campaign or a hunt pass (docs/campaigns.md#known-bugs). */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a crash: the line of the node's log that most likely says why. */
@@ -129,11 +129,11 @@ export function violationAt(
   name: ViolationClass,
   [checker, shape]: readonly [checker: string, shape: string],
   operations: readonly Operation[],
-  sentence: string,
+  message: string,
 ): Violation {
   const { key = null, returnNs = null, callNs = null } = operations.at(-1) ?? {};
   const shown = { key, operations: [...new Set(operations.map(({ index }) => index))] };
-  return { ...systemViolation(name, checker, shape, returnNs ?? callNs, sentence), ...shown };
+  return { ...systemViolation(name, checker, shape, returnNs ?? callNs, message), ...shown };
 }
 
 /** A violation by a node or a group, which involves no key and no operations. */
@@ -142,10 +142,10 @@ export function systemViolation(
   checker: string,
   shape: string,
   timeNs: number | null,
-  sentence: string,
+  message: string,
 ): Violation {
   const fingerprint = `${name}/${checker}/${shape}`;
-  return { class: name, checker, sentence, key: null, operations: [], timeNs, fingerprint };
+  return { class: name, checker, message, key: null, operations: [], timeNs, fingerprint };
 }
 
 export const unknownCodes = [
@@ -168,7 +168,7 @@ export interface UnknownReason {
   readonly code: (typeof unknownCodes)[number];
   /** More exact than the code; docs/verdict.md lists all. Default: the most general one of the code. */
   readonly cause?: Cause;
-  readonly sentence: string;
+  readonly message: string;
   /** The sentence without the measurements at its end, where it has some. */
   readonly brief?: string;
   /** What to do next. Default: the advice for its cause. */
@@ -176,9 +176,9 @@ export interface UnknownReason {
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
-export function reasonWith(cause: Cause, sentence: string, recorded: string): UnknownReason {
-  const whole = unknownReason(cause, `${sentence}: ${recorded}`);
-  return recorded.startsWith("{") ? { ...whole, brief: sentence } : whole;
+export function reasonWith(cause: Cause, message: string, recorded: string): UnknownReason {
+  const whole = unknownReason(cause, `${message}: ${recorded}`);
+  return recorded.startsWith("{") ? { ...whole, brief: message } : whole;
 }
 
 export interface KeyResult {
@@ -195,7 +195,7 @@ export interface KeyResult {
 }
 
 /** A violation as a checker reports it. Its key and time default to those of its last operation. */
-export type Finding = Pick<Violation, "class" | "sentence"> &
+export type Finding = Pick<Violation, "class" | "message"> &
   Partial<Pick<Violation, "operations" | "key" | "timeNs" | "fingerprint">>;
 
 export interface Figure {
@@ -212,7 +212,7 @@ export interface Result {
   readonly violations?: readonly Finding[];
   readonly unknown?: readonly UnknownReason[];
   /** What was checked, with figures. A valid verdict quotes it. */
-  readonly sentence?: string;
+  readonly message?: string;
   /** What is odd but allowed, one sentence each. */
   readonly warnings?: readonly string[];
   /** Numbers that people compare between runs. */
@@ -277,11 +277,11 @@ export interface NotTested {
   readonly isUnknown?: true | undefined;
   /** It was tested on other services, but not on these. Absent: on none. */
   readonly services?: readonly string[] | undefined;
-  readonly sentence: string;
+  readonly message: string;
 }
 
 /** Why an entry has left the list of what is not tested. */
-export interface Witness extends Pick<NotTested, "id" | "sentence"> {
+export interface Witness extends Pick<NotTested, "id" | "message"> {
   /** Only where the services differ. */
   readonly service?: string | undefined;
   /** The fault's place in the schedule, and a node on which it took effect. */
@@ -293,7 +293,7 @@ export interface Witness extends Pick<NotTested, "id" | "sentence"> {
 }
 
 /** The entries in a few words each, for a terminal. Empty if it shows none. */
-export function topicsOf(entries: readonly Omit<NotTested, "sentence">[]): string {
+export function topicsOf(entries: readonly Omit<NotTested, "message">[]): string {
   const listed = (some: typeof entries): string => {
     const topics = some.flatMap(({ topic, services }) =>
       topic === undefined ? [] : topic + (services ? ` (${services.join(", ")})` : ""),
@@ -347,7 +347,7 @@ export function notJudged(
   return {
     version: verdictVersion,
     valid: "unknown",
-    summary: `Unknown: ${reason.code === "not-applicable" ? "" : `${reason.code}: `}${reason.sentence}.`,
+    summary: `Unknown: ${reason.code === "not-applicable" ? "" : `${reason.code}: `}${reason.message}.`,
     violations: [],
     unknown: [reason],
     warnings: given.warnings ?? [],

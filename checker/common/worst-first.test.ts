@@ -21,7 +21,7 @@ function found(...classes: readonly ViolationClass[]): CheckerResult {
   const violations = classes.map((name): Violation => ({
     class: name,
     checker: "own",
-    sentence: `It is a ${name}.`,
+    message: `It is a ${name}.`,
     key: null,
     operations: [],
     timeNs: null,
@@ -45,7 +45,7 @@ test("another checker's finding becomes the headline if it is worse, and not if 
 
 test("a checker without findings changes nothing, but its unknown reason replaces a valid summary", () => {
   expect(beside(stale, found())).toMatchObject({ valid: false, summary: beside(stale).summary });
-  const reason = { code: "not-applicable", sentence: "it cannot tell" } as const;
+  const reason = { code: "not-applicable", message: "it cannot tell" } as const;
   const uncertain = beside(smallRun([smallPut("k", 1, 0), smallGet("k", 1, 2)]), {
     ...found(),
     valid: "unknown",

@@ -65,5 +65,5 @@ export function headlineOf(violations: readonly Violation[]): string {
   const [worst] = violations;
   if (worst === undefined) throw new Error("invariant: there is a violation");
   const more = violations.length > 1 ? ` (and ${violations.length - 1} more)` : "";
-  return `Violation${more}: ${worst.name ?? worst.class}. ${worst.sentence}`;
+  return `Violation${more}: ${worst.name ?? worst.class}. ${worst.message}`;
 }

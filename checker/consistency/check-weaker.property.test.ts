@@ -85,7 +85,7 @@ test.each(weakerModels)(`%s is judged as its definition says, in ${histories} hi
     if (valid === true) expect(isUnique ? truth : holdsByDefinition(others, model), about).toBe(true);
     if (valid === false) expect(truth, about).toBe(false);
     // With unique values, only a history that shows too little is unknown, and then it breaks nothing.
-    if (valid === "unknown" && isUnique) expect(truth, `${about}: ${unknown[0]?.sentence}`).toBe(true);
+    if (valid === "unknown" && isUnique) expect(truth, `${about}: ${unknown[0]?.message}`).toBe(true);
     if (!isUnique) continue;
     for (const other of stillHolds) expect(holdsByDefinition(operations, other as WeakerModel), about).toBe(true);
     const core = violations[0]?.operations ?? [];

@@ -1,5 +1,5 @@
 // Judges a history of gets and puts by a model below linearizability, each key by itself.
-import { History, listed } from "../../history/index.js";
+import { History, toArray } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { isWeaker, weakerModels, type WeakerModel } from "../common/consistency.js";
 import { inOrderOfCall, keysIn, refusedOperation, type KeySequence } from "../common/keys.js";
@@ -16,7 +16,7 @@ import { rowsOf } from "./reads.js";
 
 const isRegister = (model: AnyModel): boolean => model.register || model === kv;
 const keysOf = ({ operations }: WeakerInput): readonly KeySequence[] =>
-  keysIn(operations instanceof History ? operations : inOrderOfCall(listed(operations)));
+  keysIn(operations instanceof History ? operations : inOrderOfCall(toArray(operations)));
 
 /** Judges a history. Its final reads must also agree, and see every acknowledged write. A prefix gets no search. */
 export function checkWeaker(input: WeakerInput, model: AnyModel, promise: string | undefined, isPrefix = false) {
@@ -66,12 +66,12 @@ function judgeKeys(
     if (certain.length > 0) return resultOf(checkerName, certain);
     const late = found.flatMap((one) => one.violations);
     const unknown = found.flatMap((one) => one.unknown);
-    const sentence = `Each key by itself satisfies the model ${promise}.`;
+    const message = `Each key by itself satisfies the model ${promise}.`;
     const warnings = [...new Set(found.flatMap((one) => one.warnings ?? []))];
     return {
       ...resultOf(checkerName, late, undefined, unknown),
       ...(warnings.length > 0 && { warnings }),
-      ...(late[0] ? { isBoundByTime: true } : { sentence }),
+      ...(late[0] ? { isBoundByTime: true } : { message }),
     };
   });
 }

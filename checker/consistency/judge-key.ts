@@ -1,5 +1,5 @@
 // Judges one key by models below linearizability, and describes what breaks them.
-import { listed, type Operation } from "../../history/index.js";
+import { toArray, type Operation } from "../../history/index.js";
 import { checkFailedButSeen } from "../checkers/failed-but-seen.js";
 import type { Budget } from "../common/budget.js";
 import type { WeakerModel } from "../common/consistency.js";
@@ -25,8 +25,8 @@ interface Check extends Pick<WeakerInput, "initial" | "clock"> {
 }
 
 export const checkerName = "consistency";
-export const unknownFor = (code: UnknownReason["code"], sentence: string): CheckerResult =>
-  resultOf(checkerName, [], undefined, [{ code, sentence }]);
+export const unknownFor = (code: UnknownReason["code"], message: string): CheckerResult =>
+  resultOf(checkerName, [], undefined, [{ code, message }]);
 
 /** A longer key gets no search for an order that explains its cas operations and its repeated values. */
 const maxSearched = 100_000;
@@ -72,7 +72,7 @@ export class KeyJudge {
     if (certain.length > 0) return this.#violated("stale read", promise, noOrder, this.#withSources(certain));
     const { holds, witness } = rows.isExact || orders.length === 0 || isPrefix ? holding : this.#search(promise);
     if (holds === false) {
-      const core = listed(this.key.operations).filter(({ index }) => witness.includes(index));
+      const core = toArray(this.key.operations).filter(({ index }) => witness.includes(index));
       return this.#violated("wrong answer", promise, noOrder, core);
     }
     if (finals.length > 1 || cycle.length > 0) {
@@ -84,7 +84,7 @@ export class KeyJudge {
           ? this.#violated("replica divergence", promise, "The final reads differ", finals)
           : this.#violated(name, promise, why, this.#withSources(cycle));
       if (isOverdue) return { ...late, isBoundByTime: true };
-      return this.#unknown("not-settled", `${late.violations[0]?.sentence} The replicas may need more time`);
+      return this.#unknown("not-settled", `${late.violations[0]?.message} The replicas may need more time`);
     }
     if (holds !== true) return this.#unknown("budget", `the search for an order did not decide ${promise}`, gaveUp);
     const other = final === undefined ? judgedWith[promise] : undefined;
@@ -133,7 +133,7 @@ export class KeyJudge {
   /** Whether the model also holds with the answers that the rows leave out. */
   #search(promise: WeakerModel): SequentialFinding {
     const { model, initial, budget } = this.check;
-    const all = listed(this.key.operations);
+    const all = toArray(this.key.operations);
     const limits = { timeMs: budget.leftMs / 2, configurations: 1e6 };
     const found = (this.#searched ??=
       decide(all, model, { initial, budget: limits }).valid === true ||
@@ -154,12 +154,12 @@ export class KeyJudge {
   #violated(name: string, promise: WeakerModel, why: string, operations: readonly Operation[]): CheckerResult {
     const core = operations.toSorted((one, other) => one.callNs - other.callNs);
     const lines = legendOf(new Set(core.slice(-8).map(({ index }) => index)), core, this.check.clock);
-    const sentence = `${why}${lines.length === 0 ? "" : ": "}${lines.map(({ text }) => text).join("; ")}.`;
-    return resultOf(checkerName, [{ ...violationAt(name, [checkerName, promise], core, sentence), key: this.key.key }]);
+    const message = `${why}${lines.length === 0 ? "" : ": "}${lines.map(({ text }) => text).join("; ")}.`;
+    return resultOf(checkerName, [{ ...violationAt(name, [checkerName, promise], core, message), key: this.key.key }]);
   }
 
   #unknown(code: UnknownReason["code"], why: string, advice?: string): CheckerResult {
-    const sentence = `key ${show(this.key.key)}: ${why}`;
-    return resultOf(checkerName, [], undefined, [{ code, sentence, ...(advice && { advice }) }]);
+    const message = `key ${show(this.key.key)}: ${why}`;
+    return resultOf(checkerName, [], undefined, [{ code, message, ...(advice && { advice }) }]);
   }
 }

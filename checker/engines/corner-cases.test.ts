@@ -160,6 +160,6 @@ describe("input that no clients can have made", () => {
     const result = check(...makers);
     expect(result.valid).toBe("unknown");
     expect(result.unknown[0]?.code).toBe("malformed");
-    expect(result.unknown[0]?.sentence).toMatch(message);
+    expect(result.unknown[0]?.message).toMatch(message);
   });
 });

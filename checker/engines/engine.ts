@@ -1,5 +1,5 @@
 // Chooses the engine for a key, and defines the answer of all engines.
-import { listed, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
 import { selected } from "../common/keys.js";
 import type { AnyModel, Collection } from "../common/model.js";
@@ -97,13 +97,13 @@ export function judgeOperations(
     return judgeCollection(operations, model, collection, initial, budget, asked, onEngine);
   budget.poll();
   if (engine === "no-search" && model.appends === true) {
-    const answer = answerForStrings(listed(operations), initial, budget, asked);
+    const answer = answerForStrings(toArray(operations), initial, budget, asked);
     if (answer !== null) return { engine, answer };
     onEngine("wing-gong");
-    return { engine: "wing-gong", answer: judgeGenerally(listed(operations), model, initial, budget) };
+    return { engine: "wing-gong", answer: judgeGenerally(toArray(operations), model, initial, budget) };
   }
   if (engine === "wing-gong") {
-    const answer = judgeGenerally(listed(operations), model, initial, budget);
+    const answer = judgeGenerally(toArray(operations), model, initial, budget);
     if (collection === undefined || answer.valid) return { engine, answer };
     // A direct check may tell what is wrong.
     const direct = withinBudget(() => judgeDirectly(collection, operations, initial, elementJudge(budget)));
@@ -144,7 +144,7 @@ function judgeCollection(
   const allowed = isSmall ? budget : budget.part(shortSearch);
   onEngine("wing-gong");
   try {
-    return { engine: "wing-gong", answer: judgeGenerally(listed(operations), model, initial, allowed) };
+    return { engine: "wing-gong", answer: judgeGenerally(toArray(operations), model, initial, allowed) };
   } catch (error) {
     // A time limit that the user has set must not turn a violation into a valid result.
     if (!(error instanceof BudgetExhausted) || (budget.isChosen && budget.leftMs === 0)) throw error;

@@ -32,7 +32,7 @@ test("the crash of another node counts once that has started again", () => {
 
 test("all nodes that went down together are named", () => {
   const [violation] = verdictOf(stale, event("exited", "n2", 4.5), event("exited", "n1", 5)).violations;
-  expect(violation?.sentence).toMatch(/never seen again after n1, n2 went down/);
+  expect(violation?.message).toMatch(/never seen again after n1, n2 went down/);
 });
 
 test("a write that outlives one crash may be lost in the next", () => {
@@ -41,7 +41,7 @@ test("a write that outlives one crash may be lost in the next", () => {
     event("exited", "n1", 5),
     event("exited", "n1", 8),
   ).violations;
-  expect(violation?.sentence).toMatch(/never seen again after n1 went down at 8\.000 s/);
+  expect(violation?.message).toMatch(/never seen again after n1 went down at 8\.000 s/);
 });
 
 test.each([

@@ -45,6 +45,6 @@ export function withCircumstances(violation: Violation, history: History): Viola
   // A power cut takes its nodes one after the other.
   const fellToo = between.filter(({ what, time }) => what === "exited" && Math.abs(crash.time - time) < 1e9);
   const fallen = [...new Set(fellToo.map(({ node }) => node))].toSorted().join(", ");
-  const sentence = `${violation.sentence} The last acknowledged write, of ${show(fieldOf(last.input, "new") ?? last.input)}, was never seen again after ${fallen} went down at ${seconds(crash.time)}.`;
-  return { ...violation, name: "lost write", sentence, writes: [...writes, last.index] };
+  const message = `${violation.message} The last acknowledged write, of ${show(fieldOf(last.input, "new") ?? last.input)}, was never seen again after ${fallen} went down at ${seconds(crash.time)}.`;
+  return { ...violation, name: "lost write", message, writes: [...writes, last.index] };
 }

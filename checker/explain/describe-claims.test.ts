@@ -224,7 +224,7 @@ describe("a claim", () => {
     ],
     [". The log that the group decided lacks an acknowledged write", { says: "log lacks", operation: null }],
   ])("says: %s", (expected, claim) => {
-    expect(describeClaims([claim], history).sentence).toBe(`${expected}.`);
+    expect(describeClaims([claim], history).message).toBe(`${expected}.`);
   });
 
   test("follows the one before, and names no operation again in full", () => {
@@ -236,7 +236,7 @@ describe("a claim", () => {
       ],
       history,
     );
-    expect(reported.sentence).toBe(
+    expect(reported.message).toBe(
       "get by process 3 returned 7 at 6.000 s, but put 9 by process 1 (n2) had replaced 7 by 4.000 s, before the get began at 5.000 s: the acknowledged write is gone.",
     );
     expect(reported.named).toEqual([0, 1]);
@@ -248,10 +248,10 @@ describe("a claim", () => {
       { says: "answer", operation: 1 },
       { says: "replaced", value: 7, by: 0, before: 1 },
     ];
-    expect(describeClaims(claims, lines, "lines").sentence).toBe(
+    expect(describeClaims(claims, lines, "lines").message).toBe(
       "get by process 3 returned 7 on line 6, but put 9 by process 1 had replaced 7 by line 4, before the get began on line 5.",
     );
-    expect(describeClaims(claims, lines, "events").sentence).toMatch(
+    expect(describeClaims(claims, lines, "events").message).toMatch(
       /returned 7 at event 6, .* by event 4, .* began at event 5/,
     );
   });

@@ -71,8 +71,8 @@ export function describeClaims(claims: readonly Claim[], operations: Sequence<Op
   const byIndex = finderIn(operations);
   return withMoments((moments) => {
     const writer = new ClaimWriter(byIndex, moments);
-    const sentence = `${claims.map((claim) => writer.say(claim)).join("")}.`;
-    return { sentence, named: [...writer.named] };
+    const message = `${claims.map((claim) => writer.say(claim)).join("")}.`;
+    return { message, named: [...writer.named] };
   }, clock);
 }
 

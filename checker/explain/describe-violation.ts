@@ -1,5 +1,5 @@
 // Describes a violation's claims and operations.
-import { firstOf, those, type Operation, type Sequence } from "../../history/index.js";
+import { find, filter, type Operation, type Sequence } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 import type { Found } from "../engines/direct/answer.js";
 import { denial, type Claim } from "./claims.js";
@@ -7,7 +7,7 @@ import { withMoments, withoutMoments, type Clock } from "./moments.js";
 import { line, describeClaims } from "./describe-claims.js";
 
 /** A violation before its claims are described. */
-export type UndescribedViolation = Omit<Violation, "sentence"> & { readonly claims: readonly Claim[] };
+export type UndescribedViolation = Omit<Violation, "message"> & { readonly claims: readonly Claim[] };
 
 /**
  * Adds the sentence to a violation, and lists named operations outside the core as `related`.
@@ -18,10 +18,10 @@ export function describeViolation(
   operations: Sequence<Operation>,
   clock: Clock = "times",
 ): Violation {
-  const { sentence, named } = describeClaims(violation.claims, operations, clock);
+  const { message, named } = describeClaims(violation.claims, operations, clock);
   const core = new Set(violation.operations);
   const { explanation } = violation;
-  const described = { ...violation, sentence, related: named.filter((index) => !core.has(index)) };
+  const described = { ...violation, message, related: named.filter((index) => !core.has(index)) };
   if (explanation === undefined) return described;
   const legend = legendOf(new Set(explanation.legend.map(({ operation }) => operation)), operations, clock);
   return { ...described, explanation: { ...explanation, legend } };
@@ -44,7 +44,7 @@ export function undescribed(checker: string, shape: string, found: Found, operat
   const answer = found.operations.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
   const why = found.claims.flatMap((claim) => {
     if (claim.says !== "denied") return claim;
-    const denied = firstOf(operations, ({ index }) => index === claim.operation);
+    const denied = find(operations, ({ index }) => index === claim.operation);
     return denied === undefined ? claim : denial(claim.value, claim.seenBy, denied);
   });
   return { ...violationAt(found.name, [checker, shape], found.operations, ""), claims: [...answer, ...why] };
@@ -57,16 +57,16 @@ export function violationsOf(checker: string, found: readonly Found[], operation
 
 /** Describes each of these operations in one line. */
 export function legendOf(indices: ReadonlySet<number>, operations: Sequence<Operation>, clock: Clock = "times") {
-  const named = [...those(operations, ({ index }) => indices.has(index))];
+  const named = [...filter(operations, ({ index }) => indices.has(index))];
   return withMoments((moments) => named.map((one) => ({ operation: one.index, text: line(one, moments) })), clock);
 }
 
 /** A sentence without claims cannot be written again. Its seconds mean nothing, so its operations follow it. */
 function withoutSeconds(violation: Violation, operations: Sequence<Operation>, clock: Clock): Violation {
-  const plain = withoutMoments(violation.sentence);
-  if (plain === violation.sentence) return violation;
+  const plain = withoutMoments(violation.message);
+  if (plain === violation.message) return violation;
   const lines = legendOf(new Set(violation.operations), operations, clock).map(({ text }) => text);
-  return { ...violation, sentence: lines.length === 0 ? plain : `${plain} See ${lines.join("; ")}.` };
+  return { ...violation, message: lines.length === 0 ? plain : `${plain} See ${lines.join("; ")}.` };
 }
 
 /** Rewrites a result's sentences with lines or events, if the history has no times. */
@@ -81,7 +81,7 @@ export function byClock<Result extends CheckerResult>(
     const { claims } = violation;
     if (claims === undefined) return withoutSeconds(violation, operations, clock);
     const described = describeViolation({ ...violation, claims }, operations, clock);
-    rewritten.set(violation.sentence, described.sentence);
+    rewritten.set(violation.message, described.message);
     return described;
   });
   const { keys } = result;

@@ -15,7 +15,7 @@ const given = operations(
 const violation: Violation = {
   class: "stale read",
   checker: "linearizability",
-  sentence: "",
+  message: "",
   key: "k",
   operations: [0, 1, 2],
   culprit: 2,

@@ -31,7 +31,7 @@ test("a read out of line is a stale read, and it is to blame", () => {
       { says: "answer", operation: 4 },
       { says: "no order", operations: [3, 4] },
     ],
-    sentence: "get by process 3 returned 1 at 6.000 s, which no order of it and 1 other operation explains.",
+    message: "get by process 3 returned 1 at 6.000 s, which no order of it and 1 other operation explains.",
     key: "k",
     operations: [3, 4],
     related: [],
@@ -51,7 +51,7 @@ test("the culprit is the core's last operation to return, or the first of a tie"
   );
   expect(explained("queue", operations)).toMatchObject({
     class: "resurrected write",
-    sentence:
+    message:
       "dequeue by process 1 returned 1 at 9.000 s, which no order of it and 1 other operation explains, unless one of them took effect more than once.",
     operations: [1, 2],
     culprit: 1,
@@ -62,8 +62,8 @@ test("the culprit is the core's last operation to return, or the first of a tie"
 
 describe("an answer that no order explains", () => {
   const reported = (model: string, ...rows: readonly Row[]): readonly string[] => {
-    const { class: name, sentence } = explained(model, timedHistory(...rows));
-    return [name, sentence.replace(/^.*? at \d+\.\d+ s/, "…")];
+    const { class: name, message } = explained(model, timedHistory(...rows));
+    return [name, message.replace(/^.*? at \d+\.\d+ s/, "…")];
   };
 
   test("can show a lock with two holders, or the release of a free lock", () => {
@@ -113,7 +113,7 @@ test("where looking for a core takes too long, all that may have happened is nam
     class: "wrong answer",
     checker: "linearizability",
     claims: [{ says: "no linearization", operations: all }],
-    sentence:
+    message:
       "The 18 operations on this key have no linearization; there was no time to find out which of them contradict each other.",
     key: "k",
     operations: all,

@@ -113,7 +113,7 @@ describe("the decided log", () => {
         { says: "gone", operation: 1, since: 1, shownBy: 2 },
         { says: "log lacks", operation: 1 },
       ],
-      sentence:
+      message:
         "put 3 by process 2 said at 6.000 s that it replaced 1, but put 2 by process 1 had replaced 1 by 4.000 s, before the put began at 5.000 s: the acknowledged write is gone. The log that the group decided lacks an acknowledged write: put 2 by process 1 said at 4.000 s that it replaced 1.",
       evidence: "decided-log",
       key: "k",
@@ -130,7 +130,7 @@ describe("the decided log", () => {
     const log = [command("a", "put", 1), command("b", "put", 2), command("c", "put", 3)];
     for (const more of [{ log }, { log: null }]) {
       const violation = explained(null, rows, more);
-      expect(violation.sentence).toMatch(/: the acknowledged write is gone\.$/);
+      expect(violation.message).toMatch(/: the acknowledged write is gone\.$/);
       expect(violation).not.toHaveProperty("evidence");
     }
   });
@@ -148,7 +148,7 @@ test("an answer that contradicts itself is a core by itself", () => {
       { says: "answer", operation: 1 },
       { says: "contradicts itself", operation: 1 },
     ],
-    sentence: 'cas 1→2 by process 1 answered "mismatch", having seen 1 at 4.000 s, an answer that contradicts itself.',
+    message: 'cas 1→2 by process 1 answered "mismatch", having seen 1 at 4.000 s, an answer that contradicts itself.',
     key: "k",
     operations: [1],
     related: [],
@@ -224,7 +224,7 @@ describe("when the time runs out", () => {
           class: "wrong answer",
           checker: "linearizability",
           claims: [{ says: "no linearization", operations: [1, 2, 3, 4, 5, 6] }],
-          sentence:
+          message:
             "The 6 operations on this key have no linearization; there was no time to find out which of them contradict each other.",
           key: "k",
           operations: [1, 2, 3, 4, 5, 6],

@@ -1,5 +1,5 @@
 // Builds the full explanation of an inconsistent key.
-import { listed, type Operation, type Sequence } from "../../history/index.js";
+import { toArray, type Operation, type Sequence } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { Found } from "../engines/direct/answer.js";
 import type { AnyModel } from "../common/model.js";
@@ -50,7 +50,7 @@ export function explainFound(
     const plain = undescribed("linearizability", shape, found, operations);
     const blamed = { ...plain, culprit: plain.operations.at(-1) ?? -1 };
     if (operations.length > maxSearched || place > 0) return describeViolation(blamed, operations);
-    const input = { ...known, operations: listed(operations) };
+    const input = { ...known, operations: toArray(operations) };
     // Without a simple reason, the checks of the general explanation may find a class.
     const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input)) : null;
     const best =

@@ -97,7 +97,7 @@ operations that contradict each other: 1, 2`,
 function large(count: number, more: Partial<Violation> = {}): Violation {
   const operations = Array.from({ length: count }, (_, at) => at);
   const violation = violationOf(stale, "cas-register", null, 100);
-  return { ...violation, sentence: "It is wrong.", operations, related: [], ...more };
+  return { ...violation, message: "It is wrong.", operations, related: [], ...more };
 }
 
 test("a large core lists 20 operations, or 50 if explained, and counts the rest", () => {

@@ -3,7 +3,7 @@ import type { GuaranteeFinding, Violation, WeakerModels } from "../common/verdic
 /** Formats a violation and its explanation as lines of plain text, without a final newline. */
 export function formatExplanation(violation: Violation): string {
   const { explanation, certificate, operations, related = [] } = violation;
-  const lines = [`${violation.class}: ${violation.sentence}`];
+  const lines = [`${violation.class}: ${violation.message}`];
   if (explanation === undefined) {
     const more = operations.length > 20 ? ", …" : "";
     lines.push(`operations that contradict each other: ${operations.slice(0, 20).join(", ")}${more}`);

@@ -49,7 +49,7 @@ test(`no sentence about ${histories} histories is false`, () => {
           ]),
         );
         throw new Error(
-          `seed ${seed}, ${model}, initially ${JSON.stringify(initial)}: ${untruth}\n${violation.class}: ${violation.sentence}\n${rows.join("\n")}`,
+          `seed ${seed}, ${model}, initially ${JSON.stringify(initial)}: ${untruth}\n${violation.class}: ${violation.message}\n${rows.join("\n")}`,
         );
       }
       sentences.set(model, (sentences.get(model) ?? 0) + 1);

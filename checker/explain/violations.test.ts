@@ -54,7 +54,7 @@ describe("stale read", () => {
       [0, "n1", "get", null, 9, 1.3, 1.31],
     ]);
     expect(violation.class).toBe("stale read");
-    expect(violation.sentence).toBe(
+    expect(violation.message).toBe(
       "get by process 3 (n3) returned 7 at 1.203 s, but put 9 by process 1 (n2) had replaced 7 by 1.151 s, before the get began at 1.180 s.",
     );
     expect(violation.operations).toEqual([1, 2]);
@@ -119,7 +119,7 @@ describe("lost write", () => {
       [2, "n3", "put", 3, { previous: 1 }, 5, 6],
     ]);
     expect(violation.class).toBe("lost write");
-    expect(violation.sentence).toBe(
+    expect(violation.message).toBe(
       "put 3 by process 2 (n3) said at 6.000 s that it replaced 1, but put 2 by process 1 (n2) had replaced 1 by 4.000 s, before the put began at 5.000 s: the acknowledged write is gone.",
     );
   });
@@ -134,9 +134,9 @@ describe("lost write", () => {
     ];
     const gone =
       "get by process 0 (n1) returned 1 at 6.000 s, but put 2 by process 1 (n2) had replaced 1 by 4.000 s, before the get began at 5.000 s; 2 was not seen again.";
-    expect(violationOf(rows, { settledNs: 9 * s })).toMatchObject({ class: "lost write", sentence: gone });
-    expect(violationOf(rows, { settledNs: 10 * s })).toMatchObject({ class: "stale read", sentence: gone });
-    expect(violationOf(rows)).toMatchObject({ class: "stale read", sentence: gone });
+    expect(violationOf(rows, { settledNs: 9 * s })).toMatchObject({ class: "lost write", message: gone });
+    expect(violationOf(rows, { settledNs: 10 * s })).toMatchObject({ class: "stale read", message: gone });
+    expect(violationOf(rows)).toMatchObject({ class: "stale read", message: gone });
   });
 
   test("the first write of a key, gone", () => {
@@ -167,7 +167,7 @@ describe("resurrected write", () => {
     ];
     const violation = violationOf(rows, { attempts: { 0: 2 } });
     expect(violation.class).toBe("resurrected write");
-    expect(violation.sentence).toMatch(
+    expect(violation.message).toMatch(
       /put 1 by process 0 \(n1\), begun at 1\.000 s, may have taken effect again, because it was sent 2 times\.$/,
     );
     expect(new Set([...violation.operations, ...(violation.related ?? [])])).toEqual(new Set([0, 1, 2]));
@@ -186,7 +186,7 @@ describe("resurrected write", () => {
   test("a put that replaced its own value", () => {
     const violation = violationOf([[0, "n1", "put", 5, { previous: 5 }, 1, 2]]);
     expect(violation.class).toBe("resurrected write");
-    expect(violation.sentence).toMatch(
+    expect(violation.message).toMatch(
       /5 can only have come of that operation itself: it took effect more than once\.$/,
     );
   });
@@ -225,7 +225,7 @@ describe("resurrected write", () => {
       [3, "n1", "put", 4, { previous: 3 }, 6, 7],
     ]);
     expect(violation.class).toBe("lost write");
-    expect(violation.sentence).toMatch(/^put 3 by process 2/);
+    expect(violation.message).toMatch(/^put 3 by process 2/);
   });
 
   test("a retried cas that finds its own value and calls it a mismatch", () => {
@@ -245,7 +245,7 @@ describe("forked CAS", () => {
       [2, null, "cas", { expected: 1, new: 3 }, { status: "ok", observed: 1 }, 4, 5],
     ]);
     expect(violation.class).toBe("forked CAS");
-    expect(violation.sentence).toMatch(/both replaced the same 1\.$/);
+    expect(violation.message).toMatch(/both replaced the same 1\.$/);
   });
 });
 
@@ -273,7 +273,7 @@ describe("value from nowhere", () => {
   test("a value that was never written", () => {
     const violation = violationOf([[1, null, "get", null, 42, 3, 4]]);
     expect(violation.class).toBe("value from nowhere");
-    expect(violation.sentence).toBe(
+    expect(violation.message).toBe(
       "get by process 1 returned 42 at 4.000 s, but no operation that could have left 42 there had begun by then.",
     );
   });
@@ -296,7 +296,7 @@ describe("dirty read", () => {
       [3, null, "get", null, 1, 6, 7],
     ]);
     expect(violation.class).toBe("dirty read");
-    expect(violation.sentence).toBe(
+    expect(violation.message).toBe(
       "get by process 3 returned 1 at 7.000 s, but get by process 2 had returned 2 by 5.000 s, before the get began at 6.000 s, and nothing since then can have led to 1; put 2 by process 1, which wrote 2, was never acknowledged.",
     );
     expect([violation.operations, violation.related]).toEqual([[0, 2, 3], [1]]);
@@ -309,7 +309,7 @@ describe("wrong answer", () => {
       [1, null, "cas", { expected: 1, new: 2 }, { status: "mismatch", observed: 1 }, 3, 4],
     ]);
     expect(violation.class).toBe("wrong answer");
-    expect(violation.sentence).toMatch(/contradicts itself/);
+    expect(violation.message).toMatch(/contradicts itself/);
   });
 
   test("a mismatch with a value that nothing can have replaced", () => {
@@ -317,7 +317,7 @@ describe("wrong answer", () => {
       initial: 1,
     });
     expect(violation.class).toBe("wrong answer");
-    expect(violation.sentence).toMatch(/, but 1 was there at first, and nothing can have taken it away\.$/);
+    expect(violation.message).toMatch(/, but 1 was there at first, and nothing can have taken it away\.$/);
   });
 });
 
@@ -328,7 +328,7 @@ test("lock held twice: an acquire succeeds while another process holds the lock"
   expect(checkLinearizability(history, "mutex", { initial: null }).violations).toMatchObject([
     {
       class: "lock held twice",
-      sentence:
+      message:
         "acquire by process 2 was answered at 4.000 s, though acquire by process 1 was answered at 2.000 s and no release had begun by then: the lock was held twice.",
     },
   ]);

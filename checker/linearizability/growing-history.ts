@@ -105,8 +105,8 @@ export class GrowingHistory {
       return this.#holds(part, history, limits);
     }
     if (order === null) {
-      const sentence = `key ${show(part.key)}: ${refused?.message ?? "the search ran out of its budget"}`;
-      const reason = { code: refused === null ? "budget" : "malformed", sentence } as const;
+      const message = `key ${show(part.key)}: ${refused?.message ?? "the search ran out of its budget"}`;
+      const reason = { code: refused === null ? "budget" : "malformed", message } as const;
       part.stuck = { reason, untilSize: part.size + operations.length };
     } else {
       part.stuck = null;
@@ -173,7 +173,7 @@ function startingAt(model: AnyModel, state: unknown): AnyModel {
 function violated(part: Part, history: Sequence<Operation>): CheckerResult {
   const { key } = part;
   const timeNs = pick(history, allOf(part)).reduce((latest, { returnNs }) => Math.max(latest, returnNs ?? 0), 0);
-  const sentence = `key ${show(key)}: no order explains the operations that had returned by ${seconds(timeNs)}`;
-  const violation = systemViolation("wrong answer", "linearizability", "prefix", timeNs, sentence);
+  const message = `key ${show(key)}: no order explains the operations that had returned by ${seconds(timeNs)}`;
+  const violation = systemViolation("wrong answer", "linearizability", "prefix", timeNs, message);
   return resultOf("linearizability", [{ ...violation, key }]);
 }

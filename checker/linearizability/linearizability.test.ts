@@ -43,14 +43,14 @@ describe("a result", () => {
       checker: "linearizability",
       valid: "unknown",
       violations: [],
-      unknown: [{ code: "nothing-to-judge", sentence: "no operation was answered: there is nothing to judge" }],
+      unknown: [{ code: "nothing-to-judge", message: "no operation was answered: there is nothing to judge" }],
       keys: [],
     });
     expect(checkLinearizability(operations(put(1, 5, 4)), "cas-register", register)).toEqual({
       checker: "linearizability",
       valid: "unknown",
       violations: [],
-      unknown: [{ code: "malformed", sentence: "operation 0 (put, event 0): it returns before it is called" }],
+      unknown: [{ code: "malformed", message: "operation 0 (put, event 0): it returns before it is called" }],
       keys: [],
     });
   });
@@ -71,7 +71,7 @@ describe("a result", () => {
     expect(result.violations.map(({ key }) => key)).toEqual(["early", "late"]);
     for (const { certificate } of result.violations) expect(certificate?.verified).toBe(true);
     expect(result.unknown).toEqual([]);
-    expect(result.keys[1]?.reason).toBe(result.violations[1]?.sentence);
+    expect(result.keys[1]?.reason).toBe(result.violations[1]?.message);
   });
 
   test("names the engine that was at work when it gave up, and why", () => {
@@ -81,7 +81,7 @@ describe("a result", () => {
         budget: { configurations: limit },
         ...(engine === undefined ? {} : { engine }),
       });
-      return [result.keys[0]?.engine, result.keys[0]?.valid, result.unknown[0]?.code, result.unknown[0]?.sentence];
+      return [result.keys[0]?.engine, result.keys[0]?.valid, result.unknown[0]?.code, result.unknown[0]?.message];
     };
     expect(given("no-search", 100)).toEqual([
       "no-search",

@@ -1,5 +1,5 @@
 // Checks linearizability key by key: validates, searches, explains and verifies.
-import { listed, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { toArray, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { Deadline, timeLeftMs } from "../common/deadline.js";
@@ -121,8 +121,8 @@ function withProved(result: LinearizabilityResult): LinearizabilityResult {
   if (partly.length === 0) return result;
   const proved = [...new Set(partly.map(({ reason }) => reason))].join("; or that ");
   const where = result.keys.length === 1 ? "" : ` for ${partly.length} of ${result.keys.length} keys`;
-  const sentence = `Linearizability is not proved${where}, because the search did not end. Minos proved that ${proved}.`;
-  return { ...result, proved, sentence };
+  const message = `Linearizability is not proved${where}, because the search did not end. Minos proved that ${proved}.`;
+  return { ...result, proved, message };
 }
 
 /** Violations, an unknown reason, or the weaker property that holds. */
@@ -140,7 +140,7 @@ function resultOfKey(
   const unknown = !isValid && "code" in why ? [why] : [];
   const violations = isValid || "code" in why ? [] : why;
   const valid: Validity = isValid || (violations.length > 0 ? false : "unknown");
-  const reason = why instanceof PartlyProved ? why.proved : ((violations[0] ?? unknown[0])?.sentence ?? null);
+  const reason = why instanceof PartlyProved ? why.proved : ((violations[0] ?? unknown[0])?.message ?? null);
   const result = { key, valid, operations: operations.length, engine, durationMs, linearization, reason };
   return { checker: "linearizability", valid, violations, unknown, keys: [result] };
 }
@@ -149,7 +149,7 @@ export function unknownResult(reason: UnknownReason): LinearizabilityResult {
   return { ...resultOf("linearizability", [], undefined, [reason]), keys: [] };
 }
 
-export const malformedResult = ({ message }: Error) => unknownResult({ code: "malformed", sentence: message });
+export const malformedResult = ({ message }: Error) => unknownResult({ code: "malformed", message: message });
 
 /** So many operations take a few megabytes as objects. */
 const listedUpTo = 30_000;
@@ -165,8 +165,8 @@ function judgeKey(
   // The engines of registers and collections work without an object for each operation. They read each several times.
   const staysPacked =
     (givenModel.register || givenModel.collection !== undefined) && packed.operations.length > listedUpTo;
-  const given = staysPacked ? packed : { key: packed.key, operations: listed(packed.operations) };
-  const translated = givenModel.asRegister?.(listed(given.operations)) ?? null;
+  const given = staysPacked ? packed : { key: packed.key, operations: toArray(packed.operations) };
+  const translated = givenModel.asRegister?.(toArray(given.operations)) ?? null;
   const history = translated === null ? given : { key: given.key, operations: translated };
   const model = translated === null ? givenModel : casRegister;
   let engine: EngineName = options.engine ?? firstEngine(model);
@@ -187,7 +187,7 @@ function judgeKey(
     }
     // The verifier needs time after the explanation.
     const timeMs = Math.min(timeLeftMs() / 2, explain ? (options.explainMs ?? 5_000) : 300);
-    const original = history === given ? null : listed(given.operations);
+    const original = history === given ? null : toArray(given.operations);
     const loosely = explainLoosely(given, model, options, timeMs);
     return result(null, loosely ?? explainKey(history, original, model, options, answer, timeMs));
   } catch (error) {
@@ -220,24 +220,24 @@ function explainLoosely(
   options: LinearizabilityOptions,
   timeMs: number,
 ): readonly Violation[] | null {
-  const operations = model.asRegister?.(listed(given), true) ?? null;
+  const operations = model.asRegister?.(toArray(given), true) ?? null;
   if (operations === null) return null;
   return withinBudget(() => {
     const { answer } = judgeOperations(operations, casRegister, options.initial, new Budget({ timeMs }));
-    return answer.valid ? null : explainKey({ key, operations }, listed(given), casRegister, options, answer, timeMs);
+    return answer.valid ? null : explainKey({ key, operations }, toArray(given), casRegister, options, answer, timeMs);
   });
 }
 
 /** Why a key could not be judged. Rethrows unexpected errors. */
 function whyUnknown(error: unknown, { key, operations }: KeySequence, budget: Budget): UnknownReason {
   if (error instanceof EngineDoesNotApply)
-    return { code: "not-applicable", sentence: `key ${show(key)}: ${error.message}` };
+    return { code: "not-applicable", message: `key ${show(key)}: ${error.message}` };
   if (!(error instanceof BudgetExhausted)) throw error;
   const { reached, spent } = budget;
   const share = reached === null ? "" : `, ${Math.floor(100 * reached)} % of its events swept`;
   const howFar = `after ${spent} configurations of ${operations.length} operations${share}`;
-  const sentence = `key ${show(key)}: the ${error.budget} budget ran out (${error.message}) ${howFar}`;
-  return { code: "budget", sentence };
+  const message = `key ${show(key)}: the ${error.budget} budget ran out (${error.message}) ${howFar}`;
+  return { code: "budget", message };
 }
 
 type Order = readonly number[] | Int32Array | Float64Array;
@@ -291,7 +291,7 @@ function explainKey(
   const input = { key, initial, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs };
   const violations =
     found.found === undefined
-      ? [explainViolation(model, { ...input, operations: listed(operations) }, found, original ?? undefined)]
+      ? [explainViolation(model, { ...input, operations: toArray(operations) }, found, original ?? undefined)]
       : explainFound(model, input, operations, found.found);
   return violations.map((violation) => verified(violation, operations, model, initial, timeMs));
 }
@@ -308,7 +308,7 @@ function verified(
 ): Violation {
   const { certificate } = violation;
   if (certificate === undefined) return violation;
-  const operations = listed(given);
+  const operations = toArray(given);
   const claim = { operations: violation.operations, context: certificate.context };
   const budget = new Budget({ timeMs: Math.max(minVerifyMs, timeMs) });
   const onStep = (): void => budget.spend(1);
@@ -319,6 +319,6 @@ function verified(
   );
   // If the verifier finds the core consistent, Minos is broken and must not give a verdict.
   if (checked === "consistent")
-    throw new CertificateMismatch(`the core of a violation does not stand up to the verifier: ${violation.sentence}`);
+    throw new CertificateMismatch(`the core of a violation does not stand up to the verifier: ${violation.message}`);
   return { ...violation, certificate: { ...certificate, verified: checked === "inconsistent" } };
 }

@@ -103,7 +103,7 @@ test("a read of an initial value is an observation, unless that value is empty",
 });
 
 test("writes of the initial value show nothing", () => {
-  expect(judged("register", ["put", null], ["get"]).unknown[0]?.sentence).toContain("wrote the initial value null");
+  expect(judged("register", ["put", null], ["get"]).unknown[0]?.message).toContain("wrote the initial value null");
   expect(judged("register", ["put", 1], ["put", null], ["get"]).valid).toBe(true);
 });
 
@@ -118,7 +118,7 @@ test("the reason counts the reads that got no answer", async () => {
     ["get", null, null, timedOut],
   ]);
   const { unknown } = await check(history, "register");
-  expect(unknown[0]?.sentence).toMatch(/^no read was answered \(1 failed, 1 indeterminate\)/);
+  expect(unknown[0]?.message).toMatch(/^no read was answered \(1 failed, 1 indeterminate\)/);
 });
 
 describe("a user's model", () => {

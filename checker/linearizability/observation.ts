@@ -1,6 +1,6 @@
 // "Valid" needs an observation. Writes alone always have a linearization, and so do writes that
 // follow all reads, or that were never acknowledged. A history that could not have shown a lost write is unknown.
-import { hasOne, listed, those, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { some, toArray, filter, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { KeySequence } from "../common/keys.js";
 import { unacknowledged } from "../common/model-traits.js";
 import type { AnyModel, Model } from "../common/model.js";
@@ -31,7 +31,7 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const unread = written.filter(({ isWriteRead }) => !isWriteRead);
   const isRead = evidence.some((one) => one.isRead);
   if (isRead && !evidence.some(({ isProved }) => isProved))
-    return unobserved(result, hasOne(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
+    return unobserved(result, some(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
   if (!isRead || (unread.length === written.length && model.open((opened) => beginsEmpty(opened, initial))))
     return unobserved(result, lackOf(operations, isRead, model));
   if (unread.length === 0) return result;
@@ -45,7 +45,7 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
 const isAcknowledgedPut = ({ function: name, outcome }: Operation): boolean => name === "put" && outcome === "ok";
 
 const onlyInitial = (initial: JsonValue) => ({
-  sentence: `every acknowledged write wrote the initial value ${show(initial)}, so no read could show a lost write`,
+  message: `every acknowledged write wrote the initial value ${show(initial)}, so no read could show a lost write`,
   advice: "give each write a value of its own",
 });
 
@@ -91,7 +91,7 @@ function* rolesOf<State>(
   initial: JsonValue,
   linearization: readonly number[] | null | undefined,
 ): Generator<Role> {
-  if (model.observes === undefined) return yield* probedRoles(model, listed(operations), initial, linearization ?? []);
+  if (model.observes === undefined) return yield* probedRoles(model, toArray(operations), initial, linearization ?? []);
   for (const operation of operations)
     if (operation.outcome !== "fail")
       yield {
@@ -127,19 +127,19 @@ function evidenceOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operati
 
 /** Says what is missing, and how to get it. */
 function lackOf(operations: Sequence<Operation>, isRead: boolean, model: AnyModel) {
-  if (!hasOne(operations, ({ outcome }) => outcome === "ok")) return { sentence: nothingAnswered };
+  if (!some(operations, ({ outcome }) => outcome === "ok")) return { message: nothingAnswered };
   const lost = model.open((opened) => [
-    ...those(operations, (one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
+    ...filter(operations, (one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
   ]);
   const failed = lost.filter(({ outcome }) => outcome === "fail").length;
   const why = lost.length === 0 ? "" : ` (${failed} failed, ${lost.length - failed} indeterminate)`;
-  const [read, write] = hasOne(operations, (one) => one.function === "enqueue")
+  const [read, write] = some(operations, (one) => one.function === "enqueue")
     ? ["dequeue", "an enqueue"]
     : ["read", "a write"];
   const missing = `no ${read} was answered${isRead ? ` after ${write} to its key had begun` : ""}`;
   const cause = lost.length === 0 ? "" : "find out why they got no answer, and ";
   return {
-    sentence: `${missing}${why}, so no answer could show a lost write`,
+    message: `${missing}${why}, so no answer could show a lost write`,
     advice: `${cause}end the test with a ${read} of each key that is repeated until it succeeds`,
   };
 }

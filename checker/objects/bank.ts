@@ -1,6 +1,6 @@
 // Transfers keep the total of a bank, so each read of all accounts must show it. Each key is a bank.
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
-import { fieldsIn, firstOf, hasOne, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { fieldsIn, find, some, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { answered, keysIn } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
@@ -69,7 +69,7 @@ function movesMoney({ input, output }: Operation): boolean {
 /** Reports the first read with each class of mistake. */
 function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded, mayOverdraw: boolean) {
   const reads = answered(operations, "balances", "get");
-  const transfer = firstOf(operations, (one) => one.function === "transfer" && one.outcome !== "fail");
+  const transfer = find(operations, (one) => one.function === "transfer" && one.outcome !== "fail");
   const transferNs = transfer?.callNs ?? Infinity;
   const first = typicalRead(reads, transferNs);
   if (first === undefined) return [];
@@ -82,19 +82,19 @@ function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded
     if (mistake === null || violations.has(mistake.name)) continue;
     const { name, description } = mistake;
     const other = name === "wrong total" ? opening.shownBy : undefined;
-    const sentence = describeWith(clock, (at) => {
+    const message = describeWith(clock, (at) => {
       const as = other === undefined ? "" : ` as in the read by ${who(other)} ${at(other)}`;
       return `A read by ${who(read)} returned the balances ${show(read.output)} ${at(read)}: ${description}${as}.`;
     });
-    violations.set(name, violationAt(name, ["bank", "read"], other === undefined ? [read] : [other, read], sentence));
+    violations.set(name, violationAt(name, ["bank", "read"], other === undefined ? [read] : [other, read], message));
   }
-  const isGuessed = opening.shownBy !== undefined && !hasOne(reads, (read) => endNs(read) < transferNs);
-  const isAcknowledged = hasOne(answered(operations, "transfer"), movesMoney);
+  const isGuessed = opening.shownBy !== undefined && !some(reads, (read) => endNs(read) < transferNs);
+  const isAcknowledged = some(answered(operations, "transfer"), movesMoney);
   const mayShowTransfer = ({ function: name, input, output }: Operation): boolean =>
     name === "balances"
       ? balancesIn(output).some(([, balance]) => balance !== fieldOf(input, "opening"))
       : balancesIn(output).length > 0 && (isAcknowledged || canonical(output) !== canonical(first.output));
-  const isObserved = hasOne(reads, (read) => endNs(read) >= transferNs && mayShowTransfer(read));
+  const isObserved = some(reads, (read) => endNs(read) >= transferNs && mayShowTransfer(read));
   return [{ violations, reads: reads.length, wrong, total: opening.total, isGuessed, isObserved }];
 }
 
@@ -110,11 +110,11 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
   const unknown = unless(isObserved, "no read shows balances after a successful transfer that moves money");
   const guessed = `each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`;
-  if (guess !== undefined) unknown.push({ code: "not-applicable", sentence: guessed });
+  if (guess !== undefined) unknown.push({ code: "not-applicable", message: guessed });
   const violations = banks.flatMap((one) => [...one.violations.values()]);
-  const sentence = `${reads - wrong} of ${reads} reads show the total of their bank${mayOverdraw ? "" : " and no negative balance"}.`;
+  const message = `${reads - wrong} of ${reads} reads show the total of their bank${mayOverdraw ? "" : " and no negative balance"}.`;
   const warnings = isObserved && unobserved > 0 ? [warning] : [];
-  return { ...resultOf("bank", violations, { reads, wrong }, wrong > 0 ? [] : unknown), sentence, warnings };
+  return { ...resultOf("bank", violations, { reads, wrong }, wrong > 0 ? [] : unknown), message, warnings };
 }
 
 const maxAccounts = 10_000;

@@ -25,5 +25,5 @@ export const describeWith = (
 ): string => withMoments((moments) => write((one, end = "return") => moments.at(one, end)), clock);
 
 /** No reason if the history shows enough, else one. */
-export const unless = (isShown: boolean, sentence: string): UnknownReason[] =>
-  isShown ? [] : [{ code: "nothing-to-judge", sentence }];
+export const unless = (isShown: boolean, message: string): UnknownReason[] =>
+  isShown ? [] : [{ code: "nothing-to-judge", message }];

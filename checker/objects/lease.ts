@@ -5,7 +5,7 @@
 // - rising tokens: each holder gets a greater token than all earlier holders.
 // - fencing: after a write with some token, no write with a smaller one is accepted.
 // Source: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
-import { hasOne, listed, type Operation, type Sequence } from "../../history/index.js";
+import { some, toArray, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { answered, keysIn, selected } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
@@ -63,7 +63,7 @@ const isRenewal = ([one, other]: readonly [Use, Use]): boolean =>
 /** Says which guarantee two conflicting grants break. */
 function ofGrants(pair: readonly [Use, Use], clock?: Clock): Violation {
   const [first, second] = pair;
-  const sentence = describeWith(clock, (at) => {
+  const message = describeWith(clock, (at) => {
     const both = pair
       .map(({ operation, token }) => `${who(operation)} got the lock with token ${token} ${at(operation)}`)
       .join(", and ");
@@ -73,23 +73,23 @@ function ofGrants(pair: readonly [Use, Use], clock?: Clock): Violation {
     return `Fencing tokens did not rise: ${both}${why}.`;
   });
   const operations = [first.operation, second.operation];
-  return violationAt(overlap(pair) ? "lock held twice" : "token not rising", [name, "grants"], operations, sentence);
+  return violationAt(overlap(pair) ? "lock held twice" : "token not rising", [name, "grants"], operations, message);
 }
 
 function ofWrites([newer, old]: readonly [Use, Use], clock?: Clock): Violation {
-  const sentence = describeWith(
+  const message = describeWith(
     clock,
     (at) =>
       `Fencing broke: a write with token ${old.token} by ${who(old.operation)} began ${at(old.operation, "call")} and was accepted, though a write with token ${newer.token} had been accepted ${at(newer.operation)}.`,
   );
-  return violationAt("stale token accepted", [name, "writes"], [newer.operation, old.operation], sentence);
+  return violationAt("stale token accepted", [name, "writes"], [newer.operation, old.operation], message);
 }
 
 /** Finds the first answer that shows the end of a lease while one of its renewals still held. */
 function endedEarly(operations: Sequence<Operation>, renewals: readonly Use[], clock?: Clock): Violation[] {
   const ends = (token: number, { function: called, input, output }: Operation): boolean =>
     called === "lease-renew" ? output === false && numberIn(input, "token") === token : Number(output ?? token) > token;
-  const changes = listed(answered(operations, "lease-acquire", "lease-renew"))
+  const changes = toArray(answered(operations, "lease-acquire", "lease-renew"))
     .filter(({ output }) => (output ?? true) !== true)
     .sort((one, other) => endNs(one) - endNs(other));
   return [...grouped(renewals, ({ token }) => token)].flatMap(([token, own]) => {
@@ -97,12 +97,12 @@ function endedEarly(operations: Sequence<Operation>, renewals: readonly Use[], c
     const renewal = end === undefined ? undefined : own.findLast(({ untilNs }) => endNs(end) < untilNs)?.operation;
     if (end === undefined || renewal === undefined) return [];
     const how = end.output === false ? "was told that it had ended" : `got the lock with token ${Number(end.output)}`;
-    const sentence = describeWith(
+    const message = describeWith(
       clock,
       (at) =>
         `A renewed lease ended early: ${who(renewal)} renewed the lease of token ${token} for ${ttlMsOf(renewal)} ms, in a call that began ${at(renewal, "call")} and succeeded, but ${who(end)} ${how} ${at(end)}.`,
     );
-    return violationAt("lease ended early", [name, "renewals"], [renewal, end], sentence);
+    return violationAt("lease ended early", [name, "renewals"], [renewal, end], message);
   });
 }
 
@@ -121,18 +121,18 @@ function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock
     const expiresNs = Math.min(callNs + certainShareOfTtl * ttlMsOf(operation) * 1e6, steadyUntilNs);
     return { operation, token, untilNs: Math.max(callNs, Math.min(releasedNs({ token, operation }), expiresNs)) };
   };
-  const tries = listed(answered(operations, "lease-acquire"));
+  const tries = toArray(answered(operations, "lease-acquire"));
   const grants = tries
     .filter(({ output }) => output !== null)
     .map((operation) => leaseOf(operation, Number(operation.output)))
     .sort((one, other) => one.token - other.token);
-  const renewals = listed(answered(operations, "lease-renew"))
+  const renewals = toArray(answered(operations, "lease-renew"))
     .filter(({ output }) => output === true)
     .map((operation) => leaseOf(operation, numberIn(operation.input, "token") ?? 0))
     // After a clock fault, a lease may even end and come back.
     .filter(({ operation, untilNs }) => untilNs > operation.callNs);
   const neighbours = grants.slice(1).map((next, at) => [grants[at] ?? next, next] as const);
-  const writes = listed(answered(operations, "fenced-write")).map((operation): Use => ({
+  const writes = toArray(answered(operations, "fenced-write")).map((operation): Use => ({
     operation,
     token: Number(operation.input),
     untilNs: operation.callNs,
@@ -169,7 +169,7 @@ const minLatencyNs = 20_000;
 function firstClockFault(run: Recorded, isForeign: boolean) {
   const { faults, clock = "times" } = run;
   const { operations, others } = sequencesOf(run);
-  if (clock !== "times" || (isForeign && hasOne(operations, (one) => endNs(one) - one.callNs < minLatencyNs)))
+  if (clock !== "times" || (isForeign && some(operations, (one) => endNs(one) - one.callNs < minLatencyNs)))
     return { fromNs: -Infinity, advice: "the length of a lease needs a :time in nanoseconds on each event" };
   const movedNs = faults.flatMap(({ kind, isTolerated = false, requested }) =>
     kind.includes("clock") && !isTolerated ? (requested ?? -Infinity) : [],
@@ -195,7 +195,7 @@ function check(run: Recorded): CheckerResult {
   const clockFault = firstClockFault(run, isForeign);
   const steadyUntilNs = clockFault?.fromNs ?? Infinity;
   const locks = keysIn(operations).map((one) => judgeLock(one.operations, steadyUntilNs, run.clock));
-  const isContested = hasOne(
+  const isContested = some(
     answered(operations, "lease-acquire"),
     (one) => one.output === null && endNs(one) < steadyUntilNs,
   );
@@ -210,7 +210,7 @@ function check(run: Recorded): CheckerResult {
   ];
   return {
     ...resultOf(name, violations, counts, violations.length > 0 ? [] : unknown),
-    sentence: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; ${counts.fenced} writes with an old token were refused.`,
+    message: `Leases: ${counts.granted} granted, ${counts.refused} refused, ${counts.expired} ended without a release; ${counts.fenced} writes with an old token were refused.`,
     warnings: [
       ...(isContested && clockFault !== null ? [`${partlyJudged}${isForeign ? `: ${clockFault.advice}` : ""}`] : []),
       ...(isForeign && violations.some((one) => ["lock held twice", "lease ended early"].includes(one.class))

@@ -1,7 +1,7 @@
 // A set that only grows. A read may be stale, but the last one must show each element that was known before.
 // The definition is that of Jepsen's set-full: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set-full
 import { plural } from "../../common/index.js";
-import { itemAt, lastOf, made, type Operation } from "../../history/index.js";
+import { itemAt, findLast, lazySequence, type Operation } from "../../history/index.js";
 import { isUnshown, lostFromStart } from "../checkers/set.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -31,9 +31,9 @@ function check(run: Recorded): CheckerResult {
   let late = 0;
   let kept = 0;
   for (const { operations: own } of keysIn(operations)) {
-    const placed = made(own.length, (place) => byPlace(itemAt(own, place)));
+    const placed = lazySequence(own.length, (place) => byPlace(itemAt(own, place)));
     // An element that no read has shown yet may only be late, so the read that counts must have an answer.
-    const isCutShort = lastOf(own, (one) => one.function === "get")?.outcome !== "ok";
+    const isCutShort = findLast(own, (one) => one.function === "get")?.outcome !== "ok";
     const lost: Found[] = [];
     let unshown: Element | undefined;
     const found = trackElements(placed, run.initial, (element, reads) => {
@@ -68,7 +68,7 @@ function check(run: Recorded): CheckerResult {
   if (late > 0) unknown.unshift(unknownReason("final-reads-missing", cutShort));
   return {
     ...resultOf(name, violations, counts, unknown),
-    sentence: `Elements: ${counts.stable} stable, ${counts.stale} of them after a stale read; ${counts.lost} lost; ${counts.never_read} never read.`,
+    message: `Elements: ${counts.stable} stable, ${counts.stale} of them after a stale read; ${counts.lost} lost; ${counts.never_read} never read.`,
     warnings: [
       ...allowed(counts.stale, "a stale read lacks"),
       ...allowed(counts.phantom, "a read shows though no add can have happened"),

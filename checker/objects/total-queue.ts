@@ -1,6 +1,6 @@
 // Each acknowledged message comes out of its queue, and only messages that a client has sent do. Times do not count.
 // The definition is that of Jepsen's total-queue: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-total-queue
-import { itemAt, lastOf, type Operation, type Sequence } from "../../history/index.js";
+import { itemAt, findLast, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
 import { answered, keysIn, selected } from "../common/keys.js";
@@ -41,16 +41,16 @@ const lossOf = ({ acknowledged, taken }: Message, clock?: Clock): Violation[] =>
       taken.length === 0
         ? "no dequeue returned it"
         : `only ${taken.length} of its ${acknowledged.length} acknowledged copies came out`;
-    const sentence = describeWith(clock, (at) => `The ${subject(one)} was acknowledged ${at(one)}, but ${but}.`);
-    return violationAt("lost write", [name, "lost"], [one], sentence);
+    const message = describeWith(clock, (at) => `The ${subject(one)} was acknowledged ${at(one)}, but ${but}.`);
+    return violationAt("lost write", [name, "lost"], [one], message);
   });
 
 function surpriseOf(one: Operation, clock?: Clock): Violation {
-  const sentence = describeWith(
+  const message = describeWith(
     clock,
     (at) => `The ${subject(one)} returned ${show(one.output)} ${at(one)}, which no client tried to enqueue.`,
   );
-  return violationAt("value from nowhere", [name, "unexpected"], [one], sentence);
+  return violationAt("value from nowhere", [name, "unexpected"], [one], message);
 }
 
 /**
@@ -58,9 +58,9 @@ function surpriseOf(one: Operation, clock?: Clock): Violation {
  * A message that was acknowledged later may still be in the queue.
  */
 function emptiedNs(own: Sequence<Operation>): number {
-  const last = lastOf(own, (one) => !isEnqueue(one))?.index;
+  const last = findLast(own, (one) => !isEnqueue(one))?.index;
   const isEnd = ({ input, output, index }: Operation): boolean => output === null && (input !== null || index === last);
-  return lastOf(answered(own, "dequeue"), isEnd)?.callNs ?? -Infinity;
+  return findLast(answered(own, "dequeue"), isEnd)?.callNs ?? -Infinity;
 }
 
 function check(run: Recorded): CheckerResult {
@@ -93,8 +93,8 @@ function check(run: Recorded): CheckerResult {
     else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
     violations.push(...unexpected.map((one) => surpriseOf(one, clock)));
   }
-  const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.lost} lost, ${counts.duplicated} duplicated, ${counts.recovered} delivered without an acknowledgement.`;
-  return { ...resultOf(name, violations, counts, unknown), sentence };
+  const message = `Messages: ${counts.acknowledged} acknowledged, ${counts.lost} lost, ${counts.duplicated} duplicated, ${counts.recovered} delivered without an acknowledgement.`;
+  return { ...resultOf(name, violations, counts, unknown), message };
 }
 
 export const totalQueue = shapedModel(

@@ -27,16 +27,16 @@ function check(run: Recorded): CheckerResult {
       const owner = getOrCreate(owners, id, () => place);
       if (owner === place || (repeats += 1) > maxShown) continue;
       const first = itemAt(own, owner);
-      const sentence = describeWith(
+      const message = describeWith(
         run.clock,
         (at) => `The id ${id} was given twice: by ${nodeOf(first)} ${at(first)}, and by ${nodeOf(one)} ${at(one)}.`,
       );
       const shape = nodeOf(first) === nodeOf(one) ? "one node" : "two nodes";
-      violations.push(violationAt("duplicate id", [name, shape], [first, one], sentence));
+      violations.push(violationAt("duplicate id", [name, shape], [first, one], message));
     }
   }
   const unknown = unless(given > keys.length, "fewer than two ids were given, so none could repeat");
-  return { ...resultOf(name, violations, { repeats }, unknown), sentence: `${given - repeats} ids differ.` };
+  return { ...resultOf(name, violations, { repeats }, unknown), message: `${given - repeats} ids differ.` };
 }
 
 export const uniqueIds = shapedModel(

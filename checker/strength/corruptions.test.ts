@@ -67,11 +67,9 @@ describe("corruptions", () => {
     const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
       measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
     const weak = (exposingReadShare: number) =>
-      weaknesses(measure({ floors: { exposing_read_share: exposingReadShare } }));
+      weaknesses(measure({ requirements: { exposing_read_share: exposingReadShare } }));
     expect(weak(1)).toEqual([]);
-    expect(weak(1.01)).toMatchObject([
-      { code: "weak", sentence: expect.stringContaining("below the minimum of 1.01") },
-    ]);
+    expect(weak(1.01)).toMatchObject([{ code: "weak", message: expect.stringContaining("below the minimum of 1.01") }]);
   });
 
   test("reads near faults are counted by themselves, and a minimum for them stands there", () => {
@@ -85,7 +83,7 @@ describe("corruptions", () => {
         const measures = measure({
           faults,
           nearFaultNs: 2,
-          floors: { exposing_reads_near_faults: exposingReadsNearFaults },
+          requirements: { exposing_reads_near_faults: exposingReadsNearFaults },
         });
         const reported = measures.find(({ id }) => id === "exposing_reads_near_faults");
         return [reported?.value, reported?.sample?.judged, weaknesses(measures).length];
@@ -106,13 +104,16 @@ describe("corruptions", () => {
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
     const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
       measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
-    const waivedFloors = { exposing_read_share: "too short", exposing_reads_near_faults: "nothing is broken" };
-    const reported = measure({ waivedFloors });
+    const waivedRequirements = { exposing_read_share: "too short", exposing_reads_near_faults: "nothing is broken" };
+    const reported = measure({ waivedRequirements });
     expect(reported.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "not-asked", reason: "too short" },
       { kind: "not-asked", reason: "nothing is broken" },
     ]);
-    const required = measure({ waivedFloors, floors: { exposing_read_share: 0.3, exposing_reads_near_faults: 1 } });
+    const required = measure({
+      waivedRequirements,
+      requirements: { exposing_read_share: 0.3, exposing_reads_near_faults: 1 },
+    });
     expect(required.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "at-least", value: 0.3 },
       { kind: "at-least", value: 1 },

@@ -12,7 +12,7 @@
 // skipped, and so are very large keys that cannot be cut into pieces, unless a minimum requires them.
 // Of a long run, only a sample of pieces is damaged.
 import { createRandom, type Random } from "../../common/index.js";
-import { itemAt, listed, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { itemAt, toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
 import { isRefusedCas, valueWritten } from "../common/access.js";
@@ -28,7 +28,7 @@ import { inOnePiece, piecesOf, type Piece, type PlannedPiece } from "./pieces.js
 
 interface CorruptionInput extends Pick<
   Recorded,
-  "initial" | "corruptions" | "floors" | "waivedFloors" | "nearFaultNs"
+  "initial" | "corruptions" | "requirements" | "waivedRequirements" | "nearFaultNs"
 > {
   readonly operations: Sequence<Operation>;
   readonly faults: readonly Pick<FaultSpan, "confirmedOn" | "confirmedOff">[];
@@ -48,7 +48,7 @@ const sampleSize = 50_000;
 const olderValues = 3;
 /** So many reads near faults are judged. Below the minimum, more follow: up to `triesForFloor` times the minimum. */
 const readsNearFaults = 300;
-const triesForFloor = 20;
+const triesForRequirement = 20;
 
 interface Part {
   readonly operations: readonly Operation[];
@@ -98,16 +98,16 @@ export function measureCorruptions(
 type PlannedPart = Omit<PlannedPiece, "make"> & { make(): Part };
 
 function plannedParts(
-  { operations, initial, floors = {} }: CorruptionInput,
+  { operations, initial, requirements = {} }: CorruptionInput,
   model: AnyModel,
   keys: readonly KeyResult[],
 ): readonly PlannedPart[] {
-  const isRequired = (floors.exposing_read_share ?? floors.exposing_reads_near_faults) !== undefined;
+  const isRequired = (requirements.exposing_read_share ?? requirements.exposing_reads_near_faults) !== undefined;
   const judged = new Map(keys.map((key) => [canonical(key.key), key]));
   return keysIn(operations, model.partition).flatMap((part) => {
     const linearization = judged.get(canonical(part.key))?.linearization ?? null;
     if (linearization === null || (part.operations.length > largestPart && !isRequired && !model.register)) return [];
-    const translated = model.asRegister?.(listed(part.operations)) ?? null;
+    const translated = model.asRegister?.(toArray(part.operations)) ?? null;
     const whole = { operations: translated ?? part.operations, initial, linearization };
     const judgedAs = translated === null ? model : casRegister;
     const pieces = judgedAs.register ? piecesOf(whole) : [inOnePiece(whole)];
@@ -246,7 +246,7 @@ type NearRead = Read & { readonly callNs: number };
 const overlaps = (stretches: Stretches, fromNs: number, untilNs: number): boolean =>
   stretches.some((stretch) => fromNs <= stretch.untilNs && untilNs >= stretch.fromNs);
 
-const maxTriesFor = (floor: number): number => readsNearFaults + triesForFloor * floor;
+const maxTriesFor = (requirement: number): number => readsNearFaults + triesForRequirement * requirement;
 
 function readsNear(parts: readonly Part[], stretches: Stretches): readonly NearRead[] {
   return readsOf(parts).flatMap((read) => {
@@ -256,8 +256,8 @@ function readsNear(parts: readonly Part[], stretches: Stretches): readonly NearR
 }
 
 /** Makes the earliest parts near faults, until they hold all the reads that may be tried. */
-function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, { floors }: CorruptionInput) {
-  const wanted = maxTriesFor(floors?.exposing_reads_near_faults ?? 0);
+function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, { requirements }: CorruptionInput) {
+  const wanted = maxTriesFor(requirements?.exposing_reads_near_faults ?? 0);
   const reads: NearRead[] = [];
   let operations = 0;
   for (const part of planned.toSorted((left, right) => left.fromNs - right.fromNs)) {
@@ -273,7 +273,7 @@ function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, {
 function exposingNearFaults(reads: readonly NearRead[], stretches: Stretches, run: CorruptionInput): RunMeasure[] {
   const bound = boundOf("exposing_reads_near_faults", run);
   if (stretches.length === 0 && bound === null) return [];
-  const min = run.floors?.exposing_reads_near_faults ?? 0;
+  const min = run.requirements?.exposing_reads_near_faults ?? 0;
   const { exposed, sample } = exposing(
     reads.toSorted((left, right) => left.callNs - right.callNs),
     (tried, found, isExhausted) => (found >= min ? tried >= readsNearFaults || isExhausted : tried >= maxTriesFor(min)),

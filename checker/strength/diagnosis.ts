@@ -1,5 +1,5 @@
 // Finds out why a run did too little. A missed requirement is a symptom; the errors of the operations name its cause.
-import { brokenContractIn, those, type CountedReason, type History, type TimeNs } from "../../history/index.js";
+import { brokenContractIn, filter, type CountedReason, type History, type TimeNs } from "../../history/index.js";
 import { nodesNotBack } from "../checkers/not-back.js";
 import { adviceOf, causeOf, causesFirst, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
@@ -112,9 +112,9 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const unanswered = history.count(isUnanswered);
   const error = commonestError(history.where(isUnanswered));
   if (error !== null && unanswered > history.count(isOfLoad) / 2) {
-    const sentence = `${unanswered} of ${history.count(isOfLoad)} operations of the load did not succeed; ${error.description}`;
+    const message = `${unanswered} of ${history.count(isOfLoad)} operations of the load did not succeed; ${error.description}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
-    found.push(unknownReason(cause, sentence, hasAnswer(history) ? lack : "nothing-to-judge"));
+    found.push(unknownReason(cause, message, hasAnswer(history) ? lack : "nothing-to-judge"));
   }
   // Whatever a client throws or leaves open after its call is indeterminate.
   const open = has((cause) => cause === "unknown-outcomes")
@@ -125,9 +125,9 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
   const dropped = droppedIn(history);
   if (dropped > history.length) {
     const limit = runnerAsLimit(history);
-    const sentence = `${dropped} of ${dropped + history.length} operations were never sent, because all clients were busy`;
+    const message = `${dropped} of ${dropped + history.length} operations were never sent, because all clients were busy`;
     found.push(
-      limit === null ? unknownReason("clients-busy", sentence, lack) : unknownReason("runner-busy", limit, lack),
+      limit === null ? unknownReason("clients-busy", message, lack) : unknownReason("runner-busy", limit, lack),
     );
   }
   return found;
@@ -158,7 +158,7 @@ export function brokenClient(history: History): UnknownReason | null {
   const unanswered = history.where((index) => history.outcome(index) !== "ok");
   const error = commonestError(
     hasAnswer(history)
-      ? those(unanswered, (one) => one.error !== null && brokenContractIn(one.error) === "answered")
+      ? filter(unanswered, (one) => one.error !== null && brokenContractIn(one.error) === "answered")
       : history,
   );
   return error === null || brokenContractIn(error.reason) === null ? null : blamingClient(error, history);

@@ -95,7 +95,7 @@ test("the stored history of such a run is unknown too", () => {
 });
 
 test("a violation still stands", () => {
-  const violations = [{ class: "odd", sentence: "It is odd.", operations: [0] }];
+  const violations = [{ class: "odd", message: "It is odd.", operations: [0] }];
   const others = [{ name: "own", check: () => ({ valid: false as const, violations }) }];
   expect(judge({ ...elsewhere, others }).valid).toBe(false);
 });

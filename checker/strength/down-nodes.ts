@@ -1,7 +1,7 @@
 // A node that is down cannot answer. If a client gets an `ok` from it all the same, it talks to something else,
 // and the faults of the run have tested nothing.
 import { plural } from "../../common/index.js";
-import { hasOne, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
+import { some, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Observed } from "../common/judge-input.js";
 import { fieldOf, getOrCreate } from "../common/values.js";
@@ -80,8 +80,8 @@ function* callsWhileDown(history: History, { signatures = {}, routesTo = [] }: D
  * one of those must also have answered while another was down, since all clients may dial the same one.
  */
 export const showsWhomClientsReach = (history: History, declared: Declared, nodes: readonly string[]): boolean =>
-  hasOne(callsWhileDown(history, declared), ({ isOwn }) => isOwn) &&
-  (nodes.length < 2 || hasOne(callsWhileDown(history, declared), ({ isAnswered }) => isAnswered));
+  some(callsWhileDown(history, declared), ({ isOwn }) => isOwn) &&
+  (nodes.length < 2 || some(callsWhileDown(history, declared), ({ isAnswered }) => isAnswered));
 
 /** Why the clients cannot be talking to the nodes of this run, or null. It looks for an `ok` that came before its node did. */
 export function answersOfDownNodes(history: History, declared: Declared): UnknownReason | null {

@@ -1,6 +1,6 @@
 // Each function of a workload must have had an effect. A system whose delete never deletes breaks no model.
 import { plural } from "../../common/index.js";
-import { hasOne, type History, type Operation, type Sequence } from "../../history/index.js";
+import { some, type History, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
@@ -46,9 +46,9 @@ export function functionsWithoutEffect({ history, setup, signatures = {} }: Inpu
   for (const name of names) {
     const isOwn = (index: number): boolean => history.function(index) === name;
     const answers = () => history.where((index) => isOwn(index) && history.outcome(index) === "ok");
-    const isAnswered = hasOne(answers(), () => true);
+    const isAnswered = some(answers(), () => true);
     const effect = (isAnswered ? signatures[name]?.effect : undefined) ?? anyAnswer;
-    if (hasOne(answers(), (one) => effect.isIn(one, history))) continue;
+    if (some(answers(), (one) => effect.isIn(one, history))) continue;
     const calls = history.count(isOwn);
     const own = () => history.where(isOwn);
     const lack = `no ${name} ${effect.did}${isAnswered ? ` in ${plural(calls, "call")}` : ""}${withCommonestError(own())}`;
@@ -61,5 +61,5 @@ export function functionsWithoutEffect({ history, setup, signatures = {} }: Inpu
 
 function hadChances(calls: Iterable<Operation>, effect: Effect, history: History): boolean {
   let left = effect.enoughCalls ?? enoughCalls;
-  return hasOne(calls, (one) => effect.wasDue?.(one, history) !== false && --left === 0);
+  return some(calls, (one) => effect.wasDue?.(one, history) !== false && --left === 0);
 }

@@ -28,8 +28,8 @@ test("the count of exposing reads near faults never falls, however long one key'
       confirmedOn: 8_000 * at,
       confirmedOff: 8_000 * at + 240,
     }));
-    const floors = { exposing_reads_near_faults: 50 };
-    const run = { operations, initial: null, faults, nearFaultNs: 0, floors, corruptions: { count: 1 } };
+    const requirements = { exposing_reads_near_faults: 50 };
+    const run = { operations, initial: null, faults, nearFaultNs: 0, requirements, corruptions: { count: 1 } };
     const strength = measureCorruptions(run, casRegister, checkLinearizability(operations, casRegister, run).keys);
     expect([weaknesses(strength), valueOf(strength, "exposing_read_share")]).toEqual([[], 1]);
     return valueOf(strength, "exposing_reads_near_faults");
@@ -47,8 +47,8 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
       return { fault, series: null, targets: [`n${fault}`], ...times, cuts: [cutWith(fault < good ? 9 : 0)] };
     }) as unknown as readonly FaultSpan[];
     const operations = faults.slice(0, good).map((_, at) => operation(at, "get", null, null, 100 * at, 100 * at + 5));
-    const floors = { in_flight_at_fault: 1, called_during_fault: 1, cut_links_proved: 1 };
-    return weaknesses(measureOptional({ floors, history: historyOf(operations), faults, nodes: [] })).length;
+    const requirements = { in_flight_at_fault: 1, called_during_fault: 1, cut_links_proved: 1 };
+    return weaknesses(measureOptional({ requirements, history: historyOf(operations), faults, nodes: [] })).length;
   };
   expect([weaknessesWith(3), weaknessesWith(10)]).toEqual([3, 0]);
 });
@@ -56,7 +56,7 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
 test.each(isNightly ? [1, 2, 3, 4, 5] : [1])(
   "seed %d: a longer run of the same load meets all requirements",
   (seed) => {
-    const floors = {
+    const requirements = {
       exposing_read_share: 0.3,
       exposing_reads_near_faults: 10,
       mean_concurrency: 2,
@@ -66,7 +66,11 @@ test.each(isNightly ? [1, 2, 3, 4, 5] : [1])(
     };
     for (const operations of [600, isNightly ? 60_000 : 3_000]) {
       const { input } = wholeRun({ seed, operations, keys: 2, domain: "unique" });
-      const more = { floors: { ...input.floors, ...floors }, nearFaultNs: 0, corruptions: { count: 1 } };
+      const more = {
+        requirements: { ...input.requirements, ...requirements },
+        nearFaultNs: 0,
+        corruptions: { count: 1 },
+      };
       expect(judge({ ...input, ...more }).unknown, `${operations} operations`).toEqual([]);
     }
   },
@@ -83,8 +87,8 @@ test("a long run may miss one in fifty faults, but no kind that never worked", (
       return [event, ...again, ...(event === own[0] ? skipped : [])];
     });
     const expectedFaults = 2 + worked + missed.length;
-    const floors = { confirmed_faults: expectedFaults };
-    return judge({ ...input, events, expectedFaults, floors, corruptions: { count: 0 } });
+    const requirements = { confirmed_faults: expectedFaults };
+    return judge({ ...input, events, expectedFaults, requirements, corruptions: { count: 0 } });
   };
   expect(judgedWith(60, ["kill"])).toMatchObject({
     valid: true,

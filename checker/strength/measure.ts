@@ -1,6 +1,11 @@
 // The measures of a run's test strength: how much the run could have shown. Code uses their ids and
 // never parses their descriptions.
-import { floorOfMeasure, type FloorName, type FloorUnit, type MeasureOfFloor } from "./floors.js";
+import {
+  requirementOfMeasure,
+  type RequirementName,
+  type RequirementUnit,
+  type MeasureOfRequirement,
+} from "./requirements.js";
 import type { Observed } from "../common/judge-input.js";
 
 /** The unit, name and meaning of each measure that has no requirement. */
@@ -39,13 +44,17 @@ const measures = {
   delivered: ["bytes", "bytes delivered by them", "a cut delivers nothing, a slow link delivers late"],
 } as const;
 
-export type MeasureId = keyof typeof measures | MeasureOfFloor;
-type Unit = (typeof measures)[keyof typeof measures][0] | FloorUnit;
+export type MeasureId = keyof typeof measures | MeasureOfRequirement;
+type Unit = (typeof measures)[keyof typeof measures][0] | RequirementUnit;
 
-export const measureIds = [...floorOfMeasure.keys(), ...Object.keys(measures)] as readonly MeasureId[];
+export const measureIds = [...requirementOfMeasure.keys(), ...Object.keys(measures)] as readonly MeasureId[];
 
 const descriptionOf = (id: MeasureId) =>
-  (floorOfMeasure.get(id)?.description ?? measures[id as keyof typeof measures]) as readonly [Unit, string, string];
+  (requirementOfMeasure.get(id)?.description ?? measures[id as keyof typeof measures]) as readonly [
+    Unit,
+    string,
+    string,
+  ];
 
 export type MeasureBound =
   | { readonly kind: "at-least" | "at-most"; readonly value: number }
@@ -104,9 +113,12 @@ export function measurePart(subject: PartMeasure["subject"], id: MeasureId, valu
 }
 
 /** The bound that a plan sets, or the reason why it sets none. */
-export function boundOf(name: FloorName, plan: Pick<Observed, "floors" | "waivedFloors">): MeasureBound | null {
-  const value = plan.floors?.[name];
-  const reason = plan.waivedFloors?.[name];
+export function boundOf(
+  name: RequirementName,
+  plan: Pick<Observed, "requirements" | "waivedRequirements">,
+): MeasureBound | null {
+  const value = plan.requirements?.[name];
+  const reason = plan.waivedRequirements?.[name];
   if (value !== undefined) return { kind: name.startsWith("max_") ? "at-most" : "at-least", value };
   return reason === undefined ? null : { kind: "not-asked", reason };
 }

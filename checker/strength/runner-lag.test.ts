@@ -35,10 +35,10 @@ test("above a limit of the runner's a run is starved, and its sentence says how 
   expect(weaknesses([late, held])).toMatchObject([
     {
       code: "starved",
-      sentence: "p99 of the runner's lag: 5 ms, above the limit of 4; its processor quota held it back for 70 ms",
+      message: "p99 of the runner's lag: 5 ms, above the limit of 4; its processor quota held it back for 70 ms",
     },
   ]);
   expect(weaknesses([late])).toMatchObject([
-    { code: "starved", sentence: "p99 of the runner's lag: 5 ms, above the limit of 4" },
+    { code: "starved", message: "p99 of the runner's lag: 5 ms, above the limit of 4" },
   ]);
 });

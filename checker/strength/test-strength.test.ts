@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
-import type { Floors } from "./floors.js";
+import type { Requirements } from "./requirements.js";
 import { measureRun } from "./measure.js";
 import { OpenOperations } from "./measurements.js";
 import { measureStrength, weaknesses } from "./test-strength.js";
@@ -103,9 +103,9 @@ const history = History.of(events);
 const table = (
   mode: "run" | "history",
   faults: readonly FaultSpan[] = [],
-  floors: Partial<Floors> = {},
+  requirements: Partial<Requirements> = {},
   nodes = ["n1", "n2", "n3"],
-) => measureStrength({ mode, history, faults, floors, waivedFloors: {}, nodes });
+) => measureStrength({ mode, history, faults, requirements, waivedRequirements: {}, nodes });
 const figures = (...given: Parameters<typeof table>) =>
   table(...given).map(({ id, subject, value }) => [subject === null ? id : { ...subject, id }, value]);
 
@@ -142,22 +142,24 @@ describe("test strength", () => {
       mode: "run",
       history: new History(),
       faults: [],
-      floors: {},
-      waivedFloors: {},
+      requirements: {},
+      waivedRequirements: {},
       nodes: ["n1"],
     });
     expect(new Set(empty.map(({ value }) => value))).toEqual(new Set([0]));
   });
 
   test("holds a measure to the plan's bound, and only those that have one", () => {
-    const floors = {
+    const requirements = {
       completed_operations: 5,
       confirmed_faults: 1,
       operations_per_node: 2,
       max_info_share: 0.1,
       max_runner_lag_ms: 6,
     };
-    expect(table("run", [], floors, ["n1"]).flatMap(({ id, bound }) => (bound === null ? [] : [[id, bound]]))).toEqual([
+    expect(
+      table("run", [], requirements, ["n1"]).flatMap(({ id, bound }) => (bound === null ? [] : [[id, bound]])),
+    ).toEqual([
       ["completed_operations", { kind: "at-least", value: 5 }],
       ["info_share", { kind: "at-most", value: 0.1 }],
       ["confirmed_faults", { kind: "at-least", value: 1 }],
@@ -304,5 +306,5 @@ test.each([
   ["at-most", undefined, []],
 ] as const)("a weakness is a figure strictly below its minimum or above its limit: %s %j", (kind, value, sentences) => {
   const found = weaknesses([measureRun("completed_operations", 5, value === undefined ? null : { kind, value })]);
-  expect(found).toMatchObject(sentences.map((sentence) => ({ code: "weak", sentence })));
+  expect(found).toMatchObject(sentences.map((message) => ({ code: "weak", message })));
 });

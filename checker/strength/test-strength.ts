@@ -8,13 +8,23 @@ import { boundOf, keepsBound, measurePart, measureRun, describeMeasure } from ".
 import type { Measure, MeasureId, PartMeasure, RunMeasure } from "./measure.js";
 import { share } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
-import { floorNames, floorOfMeasure, floorTable, measureIdOf, optionalFloors, requiredFloors } from "./floors.js";
+import {
+  requirementNames,
+  requirementOfMeasure,
+  requirementTable,
+  measureIdOf,
+  optionalRequirements,
+  requiredRequirements,
+} from "./requirements.js";
 import { openAt, servedBy, type MeasuredRun } from "./measurements.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { runnerLag } from "./runner-lag.js";
 
-type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "waivedFloors" | "nodes" | "setup">;
-type RunWithFloors = MeasuredRun & Pick<PackedRun, "floors" | "waivedFloors">;
+type StrengthInput = Pick<
+  PackedRun,
+  "mode" | "history" | "faults" | "requirements" | "waivedRequirements" | "nodes" | "setup"
+>;
+type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waivedRequirements">;
 
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
@@ -29,15 +39,17 @@ export function measureStrength(input: StrengthInput): readonly Measure[] {
   return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
 }
 
-function measuresOfRun(run: RunWithFloors): readonly Measure[] {
-  const { history, faults, floors = {}, nodes } = run;
+function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
+  const { history, faults, requirements = {}, nodes } = run;
   const { throttledMs } = runnerLag(history.others);
   const changes = leaderChanges(history.others);
   const open = changes.filter(({ time }) => openAt(history, time) > 0);
   const lowered =
-    floors.confirmed_faults === undefined ? {} : { confirmed_faults: minFaults(floors.confirmed_faults, faults) };
+    requirements.confirmed_faults === undefined
+      ? {}
+      : { confirmed_faults: minFaults(requirements.confirmed_faults, faults) };
   return [
-    measureRequired("confirmed_faults", { ...run, floors: lowered }),
+    measureRequired("confirmed_faults", { ...run, requirements: lowered }),
     ...(nodes.length === 0 ? [] : [measureRequired("operations_per_node", run)]),
     ...nodes.map((node) => measurePart({ node }, "completed_operations", servedBy(history, node))),
     measureRun("leader_changes", changes.length),
@@ -50,23 +62,23 @@ function measuresOfRun(run: RunWithFloors): readonly Measure[] {
   ];
 }
 
-const measureRequired = (name: keyof typeof requiredFloors, run: RunWithFloors): RunMeasure =>
-  measureRun(measureIdOf(name), requiredFloors[name].measure(run), boundOf(name, run));
+const measureRequired = (name: keyof typeof requiredRequirements, run: RunWithRequirements): RunMeasure =>
+  measureRun(measureIdOf(name), requiredRequirements[name].measure(run), boundOf(name, run));
 
 /** Measures each optional requirement that is set, or that is waived with a reason. */
-export function measureOptional(run: RunWithFloors): readonly RunMeasure[] {
-  return floorNames.flatMap((name) => {
-    const { measure } = floorTable[name];
+export function measureOptional(run: RunWithRequirements): readonly RunMeasure[] {
+  return requirementNames.flatMap((name) => {
+    const { measure } = requirementTable[name];
     const bound = boundOf(name, run);
-    if (!(name in optionalFloors) || measure === null || bound === null) return [];
+    if (!(name in optionalRequirements) || measure === null || bound === null) return [];
     return measureRun(measureIdOf(name), Math.round(measure(run) * 10_000) / 10_000, bound);
   });
 }
 
 /** Lowers the minimum of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
-function minFaults(floor: number, faults: readonly FaultSpan[]): number {
+function minFaults(requirement: number, faults: readonly FaultSpan[]): number {
   const others = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - dispensable(faults).length;
-  return others === faults.length ? floor : Math.min(floor, Math.max(1, others));
+  return others === faults.length ? requirement : Math.min(requirement, Math.max(1, others));
 }
 
 function measureFault(span: FaultSpan, history: History): readonly PartMeasure[] {
@@ -116,18 +128,18 @@ export function weaknesses(
     const { id, value, unit, bound } = measure;
     if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) return [];
     const missed = bound.kind === "at-least" ? "below the minimum" : "above the limit";
-    const sentence = `${describeMeasure(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
-    const why = floorOfMeasure.get(id)?.cause ?? "too-short";
-    if (why === "runner-starved") return unknownReason(why, `${sentence}${held}`);
+    const message = `${describeMeasure(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
+    const why = requirementOfMeasure.get(id)?.cause ?? "too-short";
+    if (why === "runner-starved") return unknownReason(why, `${message}${held}`);
     const [cause, evidence = ""] = typeof why === "string" ? [why] : why({ ...run, nodes: run.nodes ?? [] });
-    return unknownReason(cause, `${sentence}${evidence}`, "weak");
+    return unknownReason(cause, `${message}${evidence}`, "weak");
   });
 }
 
 /** The runner's lag, as a share of what the plan allows. */
 export function runnerStrain(strength: readonly Measure[]): number {
   const shares = strength.flatMap(({ id, value, bound }) =>
-    floorOfMeasure.get(id)?.cause === "runner-starved" && bound?.kind === "at-most" && value > 0
+    requirementOfMeasure.get(id)?.cause === "runner-starved" && bound?.kind === "at-most" && value > 0
       ? [value / bound.value]
       : [],
   );

@@ -21,7 +21,7 @@ function gaps(list: readonly SmallOperation[], others: Others = [], more: Partia
     ...more,
   });
   for (const { code } of found) expect(code).toBe("vacuous");
-  return found.map(({ sentence }) => sentence);
+  return found.map(({ message }) => message);
 }
 
 type Stage = "requested" | "confirmed-on" | "heal-requested" | "confirmed-off" | "unconfirmed" | "void";
@@ -184,7 +184,7 @@ test("only an acknowledged change counts as a write", () => {
   const isWrite = (name: string, output: JsonValue, outcome: "ok" | "info" = "ok"): boolean => {
     const one = operation(0, name, null, output, 0, 1, { outcome });
     const found = vacuities({ history: historyOf([one]), faults: [], keys: [one.key], finalReads: false });
-    return !found.some(({ sentence }) => sentence.endsWith("no completed write"));
+    return !found.some(({ message }) => message.endsWith("no completed write"));
   };
   expect([isWrite("cas", { status: "ok" }), isWrite("put", null)]).toEqual([true, true]);
   expect(isWrite("cas", { status: "mismatch" })).toBe(false);

@@ -1,5 +1,5 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
-import { those, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
+import { filter, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import { unknownReason, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { dispensable, isPointless, type FaultSpan } from "../common/faults.js";
@@ -20,7 +20,7 @@ export function vacuities(input: VacuityInput): readonly UnknownReason[] {
   return [...faultGaps(input), ...gaps];
 }
 
-const vacuous = (cause: Cause, sentence: string): UnknownReason => unknownReason(cause, sentence, "vacuous");
+const vacuous = (cause: Cause, message: string): UnknownReason => unknownReason(cause, message, "vacuous");
 
 function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
   const gaps: UnknownReason[] = [];
@@ -55,8 +55,8 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
 
 const causeOfSkip = ({ lackedLeader }: FaultSpan): Cause => (lackedLeader ? "no-leader-known" : "fault-not-begun");
 
-function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): UnknownReason {
-  return trouble === null ? vacuous(cause, sentence) : reasonWith(cause, sentence, trouble.why);
+function withTrouble(cause: Cause, message: string, { trouble }: FaultSpan): UnknownReason {
+  return trouble === null ? vacuous(cause, message) : reasonWith(cause, message, trouble.why);
 }
 
 function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {
@@ -76,7 +76,7 @@ function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {
   }
   // If no write or no read works at all, more load on a key does not help.
   const errorOf = (done: ReadonlySet<string>, tried: (one: Operation) => readonly JsonValue[]): string =>
-    done.size > 0 ? "" : withCommonestError(those(history, (one) => tried(one).length > 0));
+    done.size > 0 ? "" : withCommonestError(filter(history, (one) => tried(one).length > 0));
   const errors = {
     write: errorOf(written, (one) => keysWritten(one, setup?.declared?.reads)),
     read: errorOf(read, keysRead),

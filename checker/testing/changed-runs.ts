@@ -44,7 +44,9 @@ export const noting = (
   timeNs = endNs + 1,
 ) => ({ type: "runner", time: timeNs, what, detail }) as const;
 export const withEvent = (...more: readonly HistoryEvent[]) => ({ events: [...run.events, ...more] });
-export const withFloors = (floors: JudgeInput["floors"]): Change => ({ floors: { ...run.input.floors, ...floors } });
+export const withRequirements = (requirements: JudgeInput["requirements"]): Change => ({
+  requirements: { ...run.input.requirements, ...requirements },
+});
 
 /** Replaces one stage of the faults, and drops their later ones. */
 export function faultsEnding(at: FaultEvent["stage"], stage: FaultEvent["stage"], evidence: JsonValue): Change {

@@ -138,7 +138,7 @@ function requireVerdict(document: HistoryDocument, expected: boolean | "unknown"
     budget: { timeMs: 5_000, configurations: 20_000 },
   });
   const threw = verdict.unknown.find(({ code }) => code === "checker-threw");
-  if (threw !== undefined) throw new Error(threw.sentence);
+  if (threw !== undefined) throw new Error(threw.message);
   // A history in which nothing was answered is unknown as a whole, though no key of it is wrong.
   const mayDiffer = verdict.unknown.some(({ code }) => code === "nothing-to-judge" || code === "interrupted");
   if (expected !== null && verdict.valid !== expected && !(mayDiffer && expected === true))

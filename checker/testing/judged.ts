@@ -14,7 +14,7 @@ export function judged(events: readonly HistoryEvent[], more: Partial<JudgeInput
 
 export const names = (verdict: Verdict) => verdict.checkers.map(({ checker }) => checker);
 export const reported = ({ violations }: Verdict) => violations.map((one) => `${one.class} of ${String(one.key)}`);
-export const reasons = ({ unknown }: Verdict) => unknown.map(({ code, sentence }) => `${code}: ${sentence}`);
+export const reasons = ({ unknown }: Verdict) => unknown.map(({ code, message }) => `${code}: ${message}`);
 export const end = { type: "phase", time: 100 * second, phase: "end" } satisfies HistoryEvent;
 export const valid = [put("k", 1, 0), get("k", 1, 2)];
 export const simple = smallRun(valid);

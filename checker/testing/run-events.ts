@@ -71,7 +71,7 @@ export function wholeRun(options: Partial<SimulatedRegisterOptions> = {}): Whole
       groups: [{ group: 0, members: runNodes }],
       groupOfKey: () => 0,
       recoveryBoundMs: 5_000,
-      floors: {
+      requirements: {
         completed_operations: 100,
         confirmed_faults: 2,
         operations_per_node: 10,

@@ -22,8 +22,8 @@ import {
 export function untruthOf(violation: Violation, reported: JudgedHistory): string | null {
   const { claims } = violation;
   if (claims === undefined) return "its sentence is made of no claims";
-  const { sentence } = describeClaims(claims, reported.operations, reported.clock);
-  if (sentence !== violation.sentence) return `its claims say something else: ${sentence}`;
+  const { message } = describeClaims(claims, reported.operations, reported.clock);
+  if (message !== violation.message) return `its claims say something else: ${message}`;
   const object = new ObjectHistory(violation, claims, reported);
   for (const claim of claims) {
     const isTrue = truths[claim.says] as (claim: Claim, object: ObjectHistory) => boolean;

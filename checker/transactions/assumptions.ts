@@ -15,7 +15,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   const who = (step: number): string => `transaction ${transactionOf[step] ?? 0} of ${say.by(step)}`;
   const ambiguous = (cause: string): UnknownReason => ({
     code: "not-applicable",
-    sentence: `a read does not tell which ${say.write} it shows, because ${cause}`,
+    message: `a read does not tell which ${say.write} it shows, because ${cause}`,
   });
   if (writtenTwice !== null) {
     const [one, other] = writtenTwice;
@@ -27,7 +27,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   if (reset !== undefined)
     return ambiguous(`${who(reset)} wrote the initial value ${say.value(reset)} to ${say.key(reset)}`);
   if (!transactionOf.some((transaction) => history.outcome[transaction] === outcomeCodes.ok))
-    return { code: "nothing-to-judge", sentence: "no transaction with a read or a write is known to have committed" };
+    return { code: "nothing-to-judge", message: "no transaction with a read or a write is known to have committed" };
   // Writes alone can break a level only through their version numbers.
   const hasRead = history.isWrite.includes(0);
   if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts))
@@ -36,7 +36,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";
   return {
     code: "nothing-to-judge",
-    sentence: `no committed transaction ${hasRead ? `reads a key ${when}` : "has a read"}, so no anomaly can show`,
+    message: `no committed transaction ${hasRead ? `reads a key ${when}` : "has a read"}, so no anomaly can show`,
     advice: "end the test with a read of each key that is repeated until it succeeds",
   };
 }

@@ -96,18 +96,18 @@ test.each(cases)("%s gets the same answers whichever level is asked", async (_, 
 
 test("a register that is read as 0 before any write gets a hint", async () => {
   const { violations } = await checkTransactions(written("r x 0 | w x 1"));
-  expect(violations[0]?.counterexample.sentence).toContain("must be read as null");
+  expect(violations[0]?.counterexample.message).toContain("must be read as null");
 });
 
 test("each anomaly has its name, its sentence and a reason for each edge", async () => {
   const lines: string[] = [];
   for (const [, text] of cases) {
     for (const {
-      counterexample: { name, sentence, edges, transactions },
+      counterexample: { name, message, edges, transactions },
     } of (await checkTransactions(written(text))).violations)
       lines.push(
         text,
-        `  ${name}: ${sentence}`,
+        `  ${name}: ${message}`,
         ...edges.map(({ from, kind, reason }) => `  ${kind}: ${transactions[from]?.index} ${reason}`),
         "",
       );
@@ -124,9 +124,9 @@ test("each sentence gives the place of every transaction in its cycle", () => {
       output: one.steps,
     }));
     const history = { ...transactionsOf(operations as never), placeOf: (at: number) => `line ${at}` };
-    for (const { sentence, counterexample } of judgeTransactions(history).violations)
+    for (const { message, counterexample } of judgeTransactions(history).violations)
       for (const { from, to } of counterexample.edges)
-        for (const at of [from, to]) expect(sentence).toContain(`(${counterexample.transactions[at]?.place})`);
+        for (const at of [from, to]) expect(message).toContain(`(${counterexample.transactions[at]?.place})`);
   }
 });
 
@@ -176,10 +176,10 @@ test.each([
   ["r x", "no write that changes anything was acknowledged"],
   ["fail: a x 1 | a x 1", "appended 1 to x twice: in transaction 0 of client 0 and in transaction 1 of client 1"],
   ["0-1: w x 1 | 2-3: w x | 4-5: r x", "transaction 1 of client 1 wrote the initial value null to x"],
-])("%s is unusable", async (text, sentence) => {
+])("%s is unusable", async (text, message) => {
   const result = await checkTransactions(written(text));
   expect([result.class, new Set(Object.values(result.levels))]).toEqual(["unusable", new Set(["unknown"])]);
-  expect(result.unknown[0]?.sentence).toContain(sentence);
+  expect(result.unknown[0]?.message).toContain(message);
 });
 
 test.each(["0-2: r x | 1-3: a x 1", "0-2: r x, w x 1 | 1-3: w x 2", "info: a x 1 | r x 1"])(

@@ -201,7 +201,7 @@ class Judgement {
       allowed: valid === false ? [] : anomalies,
       unknown:
         valid === "unknown" && answer?.holds === "unknown"
-          ? [{ code: answer.code ?? "budget", sentence: `${level} is not decided: ${answer.reason}` }]
+          ? [{ code: answer.code ?? "budget", message: `${level} is not decided: ${answer.reason}` }]
           : [],
       order: answer?.holds === true ? answer.order : null,
       assumed: assumptionsOf(facts, level),

@@ -106,7 +106,7 @@ function tried(
     samples: samplesOf((node, atS) => (isDown(node, atS) ? null : {})),
     verdict: { violations: [], unknown: [] },
     ...given,
-  }).map(({ kind, sentence }) => `${kind}: ${sentence}`);
+  }).map(({ kind, message }) => `${kind}: ${message}`);
 }
 const groups = (group: (atS: number) => Partial<GroupStatus>) =>
   samplesOf((node, atS) =>
@@ -157,7 +157,7 @@ test("finds a ballot, a length and a hash that never change", () => {
 });
 
 test("a client that goes to another node, that calls a timed-out write failed, or never answers", () => {
-  const passedBy = { code: "infrastructure", cause: "answered-while-down", sentence: "n1 answered" } as const;
+  const passedBy = { code: "infrastructure", cause: "answered-while-down", message: "n1 answered" } as const;
   expect(tried({ verdict: { violations: [], unknown: [passedBy] } })).toEqual(["wrong: n1 answered"]);
   const late: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "request timed out", tookS: 0.5 };
   expect(tried({}, [late])).toEqual(["wrong: 1 write ended in `fail` with an error such as `request timed out`"]);
@@ -178,7 +178,7 @@ test("finds a `fail` that took effect, and names its error", () => {
   const violation: Violation = {
     class: "read of a failed write",
     checker: "failed-but-seen",
-    sentence: "get returned 7.",
+    message: "get returned 7.",
     key: "x",
     operations: [index],
     timeNs: 0,
@@ -196,7 +196,7 @@ test("finds a `fail` that took effect, and names its error", () => {
   });
   expect(finding).toMatchObject({
     kind: "wrong",
-    sentence: "an operation that the client called failed took effect: get returned 7.",
+    message: "an operation that the client called failed took effect: get returned 7.",
     advice: expect.stringMatching(/^answer `info` for `answered 503`/) as unknown,
   });
 });
@@ -236,7 +236,7 @@ test("a write that timed out before it was sent may fail", () => {
 });
 
 test("advice for a compose file and a client command names their settings, and no field of a module", () => {
-  const passedBy = { code: "infrastructure", cause: "answered-while-down", sentence: "n1 answered" } as const;
+  const passedBy = { code: "infrastructure", cause: "answered-while-down", message: "n1 answered" } as const;
   const timedOut: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "timed out", tookS: 0.5 };
   const events = [...[...calls, timedOut].flatMap(operation), ...faults];
   const text = JSON.stringify(

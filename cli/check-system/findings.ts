@@ -28,7 +28,7 @@ import { brokenConnections, describeSuspect, isContinued, isRepeated } from "../
 export interface Finding {
   /** `wrong`: runs would misjudge the system. `risky`: they may. `missing`, `unused`: they would detect less. */
   readonly kind: "wrong" | "risky" | "missing" | "unused";
-  readonly sentence: string;
+  readonly message: string;
   readonly advice: string;
 }
 
@@ -67,7 +67,7 @@ export function findingsOf(tried: TriedDescription): readonly Finding[] {
 
 const finding =
   (kind: Finding["kind"]) =>
-  (sentence: string, advice: string): Finding => ({ kind, sentence, advice });
+  (message: string, advice: string): Finding => ({ kind, message, advice });
 const wrong = finding("wrong");
 const missing = finding("missing");
 const unused = finding("unused");
@@ -163,13 +163,10 @@ function* ofGroups(seen: Observed): Generator<Finding> {
   for (const why of events.map((event) => event.type === "runner" && fieldOf(event.detail, "uncompared_replicas")))
     if (typeof why === "string")
       yield missing(`not all replicas were compared: ${why}`, "let `digest` read the node's own data and position");
-  for (const { checker, sentence } of verdict.violations) {
+  for (const { checker, message } of verdict.violations) {
     const field = { ballots: "ballot", agreement: "logHash", "catch-up": "decidedIndex", digests: "digest" }[checker];
     if (field === undefined) continue;
-    yield wrong(
-      sentence,
-      `if the system is right, \`${field}\` is not what the description takes it for: leave it out`,
-    );
+    yield wrong(message, `if the system is right, \`${field}\` is not what the description takes it for: leave it out`);
   }
 }
 
@@ -186,8 +183,8 @@ function* ofClients(seen: Observed): Generator<Finding> {
         node === null ? "correct the client" : advice.neverAnswered,
       );
   }
-  for (const { cause, sentence } of verdict.unknown)
-    if (cause === "answered-while-down") yield wrong(sentence, advice.passedBy);
+  for (const { cause, message } of verdict.unknown)
+    if (cause === "answered-while-down") yield wrong(message, advice.passedBy);
   for (const { outcome, reason, count } of verdict.errors ?? []) {
     const broken = brokenContractIn(reason);
     if (broken !== null)
@@ -218,7 +215,7 @@ function* ofOutcomes({
     const named = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);
     const failed = named.find((operation) => operation?.outcome === "fail");
     yield wrong(
-      `an operation that the client called failed took effect: ${violation.sentence}`,
+      `an operation that the client called failed took effect: ${violation.message}`,
       `answer \`${advice.unknown}\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
     );
   }
@@ -238,7 +235,7 @@ function* ofOutcomes({
       `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
     );
   const misfit = unknown.find(({ code }) => code === "malformed");
-  if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.sentence}`, advice.answers);
+  if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.message}`, advice.answers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
       `no write was indeterminate (\`${advice.unknown}\`), though nodes were stopped`,
@@ -341,10 +338,10 @@ export function* ofConnections(trial: {
   for (const violation of trial.verdict.violations) {
     const suspect = broken.find(({ operation }) => operation === violation.brokenConnection);
     if (suspect === undefined || (violation.timeNs ?? Infinity) > healthyUntilNs) continue;
-    const { sentence, advice } = describeSuspect(suspect);
+    const { message, advice } = describeSuspect(suspect);
     yield {
       kind: "wrong",
-      sentence: `a broken connection alone led to a violation (${violation.class}). ${sentence}`,
+      message: `a broken connection alone led to a violation (${violation.class}). ${message}`,
       advice,
     };
     return;
@@ -353,10 +350,10 @@ export function* ofConnections(trial: {
   const hidden = broken.filter(({ hit }) => hit.outcome === "ok" && !onlyReads(hit));
   for (const all of [hidden.filter(isRepeated), hidden.filter(isContinued)]) {
     if (all[0] === undefined) continue;
-    const { sentence, advice } = describeSuspect(all[0]);
+    const { message, advice } = describeSuspect(all[0]);
     yield {
       kind: "risky",
-      sentence: `the client hid a broken connection in ${plural(all.length, "write")}. ${sentence}`,
+      message: `the client hid a broken connection in ${plural(all.length, "write")}. ${message}`,
       advice,
     };
   }

@@ -6,7 +6,7 @@ import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { noFloors, readStoredHistory } from "../../run/index.js";
+import { noRequirements, readStoredHistory } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
 import { fittingWorkload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
@@ -76,7 +76,11 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
       },
       faults: [...ofClients, ...faults],
       // The trial run tests the description, so test strength does not matter.
-      floors: { ...noFloors, leaders_deposed: 0, ...(hasTransactions ? { contended_transactions: 0 } : {}) },
+      requirements: {
+        ...noRequirements,
+        leaders_deposed: 0,
+        ...(hasTransactions ? { contended_transactions: 0 } : {}),
+      },
       workloadOptions: {},
     },
   };

@@ -69,9 +69,9 @@ export function registerCheckSystem(command: Command, session: Session): void {
   ]);
 }
 
-function printFinding({ kind, sentence, advice }: Finding, { out, colors }: Terminal): void {
+function printFinding({ kind, message, advice }: Finding, { out, colors }: Terminal): void {
   const colour = { wrong: colors.red, risky: colors.yellow, missing: colors.yellow, unused: colors.dim }[kind];
-  out(`${colour(kind.padEnd(8))} ${sentence}`);
+  out(`${colour(kind.padEnd(8))} ${message}`);
   out(`         → ${advice}`);
 }
 

@@ -116,7 +116,7 @@ function printResult(
 ): void {
   terminal.out(`\n${terminal.colors.dim(`Assumed: ${describeAssumed(assumed).join(", ")}`)}`);
   const isolation = isolationOf(verdict);
-  for (const sentence of isolation?.assumed ?? []) terminal.out(terminal.colors.dim(`  ${sentence}`));
+  for (const message of isolation?.assumed ?? []) terminal.out(terminal.colors.dim(`  ${message}`));
   const [reason] = verdict.unknown;
   printVerdict(verdict, terminal, reason && (reason.advice ?? adviceForFiles[causeOf(reason)]));
   if (isolation?.level !== undefined)

@@ -55,7 +55,7 @@ export async function commandOfExtension(extension: Extension): Promise<Register
   const { register } = await extension.load();
   return (command, session) => {
     const run: CommandHost["run"] = async (options, workloadOptions, rerun) => {
-      const file = { options: {}, faults: null, floors: {}, workloadOptions };
+      const file = { options: {}, faults: null, requirements: {}, workloadOptions };
       const prepared = await prepareRun({ flags: optionsFrom(options), file });
       announce(prepared.plan, session.terminal);
       const repeatable = { ...prepared, rerun: rerun(prepared.plan.seed) };

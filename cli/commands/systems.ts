@@ -52,7 +52,7 @@ function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean)
     ? versions.map(({ version, path }) => `${version}  ${path}`)
     : [versions.map(({ version }) => version).join(", ")];
   return [
-    ...folded("  claims", claim.sentence),
+    ...folded("  claims", claim.message),
     ...details([labelled("", claim.source)]),
     ...Object.entries(settings).flatMap(([name, { values, help }]) => [
       labelled("  --set", `${name}=${values.join("|")}`),

@@ -48,7 +48,7 @@ function printGroup(group: TriageGroup, terminal: Terminal): void {
   const { bold, red, dim } = terminal.colors;
   const label = state === "new" || state === "ongoing" ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
   terminal.out(`${label} ${fingerprint}  in ${subject}, ${count} times`);
-  terminal.out(`  ${cheapest.sentence}`);
+  terminal.out(`  ${cheapest.message}`);
   const counts = `this build ${now.shown} of ${now.runs} runs, earlier ones ${before.shown} of ${before.runs}`;
   terminal.out(dim(`  ${counts}; first ${first}, last ${last}`));
   terminal.out(`  rerun    ${rerunOfStored(cheapest.path)}`);

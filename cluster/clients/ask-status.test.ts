@@ -54,8 +54,8 @@ describe("askStatus", () => {
       { ...good, groups: [{ group: 0, members: nodes, leader: "" }] },
       'status() returned `leader: ""`, which is not a node of this cluster (n1, n2, n3)',
     ],
-  ])("an invalid answer is refused: %j", async (answer, sentence) => {
-    expect(await returned(answer)).toBe(sentence);
+  ])("an invalid answer is refused: %j", async (answer, message) => {
+    expect(await returned(answer)).toBe(message);
   });
 
   test("a description that ignores its signal does not block the caller", async () => {

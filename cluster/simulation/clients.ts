@@ -116,8 +116,8 @@ interface Copied {
 /** The limit of requests whose extra answers are tracked. */
 const maxCopied = 64;
 
-const broken = (sentence: string): SystemFailed =>
-  new SystemFailed(sentence, "this says nothing about the system: correct its client (docs/simulation.md)");
+const broken = (message: string): SystemFailed =>
+  new SystemFailed(message, "this says nothing about the system: correct its client (docs/simulation.md)");
 
 /** Runs a client's code. A simulation cannot go on with a client that is in an unknown state. */
 function asClient<T>(machine: Machine, code: () => T): T {

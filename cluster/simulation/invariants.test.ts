@@ -26,7 +26,7 @@ function nodeAt(at: number, incarnation = 1, image: DiskInspection = whole): Wat
 function watch(steps: (invariants: Invariants) => void): readonly (readonly [string, string])[] {
   const invariants = new Invariants(3, system, () => 42);
   steps(invariants);
-  return invariants.violations.map(({ invariant, sentence }) => [invariant, sentence]);
+  return invariants.violations.map(({ invariant, message }) => [invariant, message]);
 }
 
 test("nothing is violated while nodes do what they may", () => {

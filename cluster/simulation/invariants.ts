@@ -16,7 +16,7 @@ export interface WatchedNode {
 
 export interface InvariantViolation {
   readonly invariant: InvariantName;
-  readonly sentence: string;
+  readonly message: string;
   readonly timeNs: number;
   /** The node that broke the invariant. */
   readonly node: string;
@@ -159,13 +159,13 @@ export class Invariants {
   }
 
   delivered(node: WatchedNode, from: NodeName, isOvertaken: boolean): void {
-    const sentence = (): string => `${node.name} took data of an old connection from ${from} after that of a newer one`;
-    this.#hold(node, "links keep their order", !isOvertaken, sentence);
+    const message = (): string => `${node.name} took data of an old connection from ${from} after that of a newer one`;
+    this.#hold(node, "links keep their order", !isOvertaken, message);
   }
 
   /** Records whether a partitioned group served in time while one node still heard a majority. */
-  serves(node: WatchedNode, holds: boolean, sentence: () => string): void {
-    this.#hold(node, "a connected group serves", holds, sentence);
+  serves(node: WatchedNode, holds: boolean, message: () => string): void {
+    this.#hold(node, "a connected group serves", holds, message);
   }
 
   /** Checks that outgoing messages claim only durable state and break no earlier promise. */
@@ -268,19 +268,19 @@ export class Invariants {
     decided: number,
     hash: string,
     invariant: InvariantName,
-    sentence: () => string,
+    message: () => string,
   ): void {
     const known = hashes.get(decided);
-    if (known !== undefined) return this.#hold(node, invariant, known === hash, sentence);
+    if (known !== undefined) return this.#hold(node, invariant, known === hash, message);
     hashes.set(decided, hash);
     // The oldest goes first; replicas that lag further behind are compared when they have caught up.
     if (hashes.size > keptHashes) for (const oldest of hashes.keys()) return void hashes.delete(oldest);
   }
 
-  #hold(node: WatchedNode, invariant: InvariantName, holds: boolean, sentence: () => string): void {
+  #hold(node: WatchedNode, invariant: InvariantName, holds: boolean, message: () => string): void {
     this.checks[invariant] += 1;
     if (holds || this.violations.length >= maxViolations) return;
-    const violation = { invariant, sentence: sentence(), timeNs: this.nowNs(), node: node.name };
+    const violation = { invariant, message: message(), timeNs: this.nowNs(), node: node.name };
     this.violations.push(violation);
     this.onViolation(violation);
   }
@@ -305,9 +305,9 @@ export function judgeInvariants(
 ): Checker {
   const result: Result = {
     valid: violations.length === 0,
-    violations: violations.map(({ invariant, sentence, timeNs }) => ({
+    violations: violations.map(({ invariant, message, timeNs }) => ({
       class: classes[invariant],
-      sentence: `${sentence} (invariant: ${invariant})`,
+      message: `${message} (invariant: ${invariant})`,
       timeNs,
       fingerprint: `${classes[invariant]}/invariants/${invariant}`,
     })),

@@ -92,9 +92,9 @@ export class WorldCluster extends SimulatedCluster {
     refused: () => this.world.nodes.flatMap(({ name, lost }) => (lost === null ? [] : { node: name, reason: lost })),
     leaderless: ({ group, members: [member] }) => {
       const { invariants } = this.world;
-      const sentence = `group ${group} had no leader that its members agree on ${this.system.timing.bootTimeoutMs} ms after boot, before any fault`;
-      if (invariants === null || member === undefined) throw new Error(sentence);
-      invariants.serves(this.world.nodeNamed(member), false, () => sentence);
+      const message = `group ${group} had no leader that its members agree on ${this.system.timing.bootTimeoutMs} ms after boot, before any fault`;
+      if (invariants === null || member === undefined) throw new Error(message);
+      invariants.serves(this.world.nodeNamed(member), false, () => message);
     },
     logOf: (name) => this.world.log(name),
     trace: () => this.options.trace?.text() ?? "",

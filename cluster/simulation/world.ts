@@ -353,7 +353,7 @@ export class World {
   }
 
   #violated(violation: InvariantViolation): void {
-    this.#trace?.violation(violation.timeNs, violation.invariant, violation.sentence, violation.node);
+    this.#trace?.violation(violation.timeNs, violation.invariant, violation.message, violation.node);
     this.options.onViolation?.(violation);
   }
 

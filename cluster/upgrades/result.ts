@@ -26,7 +26,7 @@ export function resultOfUpgrade(progress: Progress): Result {
   };
   const reason = whyUnknown(progress);
   if (reason !== null) return { ...shown, valid: "unknown", unknown: [{ code: "vacuous", ...reason }] };
-  return { ...shown, valid: true, sentence: `Each node took each step of the upgrade (${detail}).` };
+  return { ...shown, valid: true, message: `Each node took each step of the upgrade (${detail}).` };
 }
 
 function whyUnknown({ steps, completed, given, seen }: Progress) {
@@ -35,7 +35,7 @@ function whyUnknown({ steps, completed, given, seen }: Progress) {
     if (lastOf(node) !== version)
       return {
         cause: "old-version",
-        sentence: `${node} was started in ${version}, but its last known version is ${lastOf(node)}`,
+        message: `${node} was started in ${version}, but its last known version is ${lastOf(node)}`,
       } as const;
   const due = steps[completed]?.version;
   if (due === undefined) return null;
@@ -43,11 +43,11 @@ function whyUnknown({ steps, completed, given, seen }: Progress) {
   if (behind.length === 0)
     return {
       cause: "fault-not-ended",
-      sentence: `all nodes run ${due}, but the system did not complete that step`,
+      message: `all nodes run ${due}, but the system did not complete that step`,
     } as const;
   return {
     cause: "fault-not-begun",
-    sentence: `${behind.join(", ")} never ran ${due}`,
+    message: `${behind.join(", ")} never ran ${due}`,
     advice: "give each node a fault upgrade-node for each step, or use --nemesis upgrade",
   } as const;
 }

@@ -34,9 +34,9 @@ test.each([1_000, 2_000, 5_000])(
 test("a rate that Minos chose for an unknown client asks for fewer operations than one of the user's", async () => {
   const system = { ...tinySystem(), clientCommand: "client", defaults: { rate_per_s: 100, time_limit_ms: 60_000 } };
   const given = { system, on: local(), workload: builtInWorkloads.register, nodes: 3, seed: 1 };
-  const floorsWith = async (load: object) => (await prepare({ ...given, load })).plan.floors;
-  expect(await floorsWith({})).toMatchObject({ completed_operations: 300, completed_share: 0.25 });
-  expect(await floorsWith({ ratePerS: 100 })).toMatchObject({ completed_operations: 1_500 });
+  const requirementsWith = async (load: object) => (await prepare({ ...given, load })).plan.requirements;
+  expect(await requirementsWith({})).toMatchObject({ completed_operations: 300, completed_share: 0.25 });
+  expect(await requirementsWith({ ratePerS: 100 })).toMatchObject({ completed_operations: 1_500 });
 });
 
 test("an admin action that no node would get is refused", () => {

@@ -12,11 +12,11 @@ const soldOnce = {
       const first = sales.get(seat);
       sales.set(seat, sale);
       if (first === undefined) continue;
-      const sentence = `${seat} went to the processes ${first.process} and ${sale.process}.`;
-      return { valid: false, violations: [{ class: "sold twice", sentence, operations: [first.index, sale.index] }] };
+      const message = `${seat} went to the processes ${first.process} and ${sale.process}.`;
+      return { valid: false, violations: [{ class: "sold twice", message, operations: [first.index, sale.index] }] };
     }
-    if (sales.size === 0) return { valid: "unknown", unknown: [{ code: "vacuous", sentence: "no seat was sold" }] };
-    return { valid: true, sentence: `Each of ${sales.size} seats was sold once.` };
+    if (sales.size === 0) return { valid: "unknown", unknown: [{ code: "vacuous", message: "no seat was sold" }] };
+    return { valid: true, message: `Each of ${sales.size} seats was sold once.` };
   },
 };
 

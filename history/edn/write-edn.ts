@@ -2,7 +2,7 @@
 import type { CompleteEvent, HistoryEvent } from "../event.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
-import { hasOne, type Sequence } from "../table/sequence.js";
+import { some, type Sequence } from "../table/sequence.js";
 import { isMicroOperation, transactionFunction } from "../transactions/micro-operation.js";
 import { absent, answering, jsonToEdn } from "./values.js";
 
@@ -25,7 +25,7 @@ export function formatEdn(events: Sequence<HistoryEvent>, valid: boolean | "unkn
 /** The same in pieces, for a history that fits in no string. */
 export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unknown"): Generator<string> {
   const header = events.at(0);
-  const keyed = header?.type === "header" ? header.keyed : hasOne(events, (one) => "key" in one && one.key !== null);
+  const keyed = header?.type === "header" ? header.keyed : some(events, (one) => "key" in one && one.key !== null);
   const inputs = new Map<number, JsonValue>();
   const verdict = valid === true ? "" : `, :minos/verdict :${valid === false ? "violation" : valid}`;
   let index = 0;
@@ -45,7 +45,7 @@ function firstWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
   const header = events.at(0);
   if (header?.type !== "header" || !["register", "cas-register", "kv"].includes(header.model)) return [];
   const { initial } = header;
-  if (initial === null && !hasOne(events, seesAbsent)) return [];
+  if (initial === null && !some(events, seesAbsent)) return [];
   const keys = new Map<string, JsonValue>();
   let process = 1;
   for (const event of events) {

@@ -6,7 +6,7 @@ import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
-import { hasOne, those } from "../table/sequence.js";
+import { some, filter } from "../table/sequence.js";
 import { fieldsIn, idIn, isBlank, isErrorCode, saidBy, type Said } from "./answers.js";
 import { askAbout, carrierIn, deniesSuccess, roleOf } from "./fields.js";
 import { acknowledging, isCounter, nothingIn, takesValue, writing } from "./functions.js";
@@ -120,7 +120,7 @@ export class Interpreter {
   }
 
   get #acquires(): readonly Stated[] {
-    return (this.#acquireList ??= [...those(this.all, ({ function: name }) => name === "acquire")]);
+    return (this.#acquireList ??= [...filter(this.all, ({ function: name }) => name === "acquire")]);
   }
 
   /** The warnings name what was not judged. */
@@ -328,7 +328,7 @@ export class Interpreter {
   /** The first add tells the new value from the old one: it observes its own amount, and not 0. */
   #areTotalsObserved(): boolean {
     const hasAdd = (holds: (total: JsonValue | undefined, input: JsonValue | undefined) => boolean): boolean =>
-      hasOne(
+      some(
         this.all,
         ({ function: name, input, answered }) => name === "add" && holds(valueOf(answered, "observed"), input),
       );

@@ -29,7 +29,7 @@ import { guardLimits } from "../read-file.js";
 import type { Source } from "../source.js";
 import { History } from "../table/history.js";
 import { IntList } from "../table/int-list.js";
-import { itemAt, made } from "../table/sequence.js";
+import { itemAt, lazySequence } from "../table/sequence.js";
 import { askedBy } from "./input.js";
 import { answeredBy } from "./output.js";
 import { inStage, isZero, Names, recordOf, recordsOfEvents, type Recorded } from "./record.js";
@@ -75,7 +75,7 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const statements = new Statements(all, options.writeAnswer === "result");
   const understood = (emptyRead: "absent" | "failed", failed: "fail" | "info") => {
-    const stated = made(all.length, (at) => statements.of(itemAt(all, at), emptyRead, failed));
+    const stated = lazySequence(all.length, (at) => statements.of(itemAt(all, at), emptyRead, failed));
     // What is wrong with an output is named before what is unclear.
     for (let at = 0; at < all.length; at++) stated.at(at);
     const interpreter = new Interpreter(stated, { ...options, model, failedCas: "unknown-reason", readAgain });

@@ -8,7 +8,7 @@ import { Keys, Kinds, type Kind } from "./dictionaries.js";
 import { IntList } from "./int-list.js";
 import { packedNull, PackedValues, type Packed } from "./packed-values.js";
 import { field, Rows, time } from "./rows.js";
-import { itemsOf, listed, Picked, sequenceOf, type Sequence } from "./sequence.js";
+import { itemsOf, toArray, Picked, sequenceOf, type Sequence } from "./sequence.js";
 
 /** The operations on one key, in order of call. */
 export interface KeyPart {
@@ -143,12 +143,12 @@ export class History implements Sequence<Operation> {
 
   /** All operations as objects, which takes much memory. */
   operationList(): readonly Operation[] {
-    return (this.#operations ??= listed(this));
+    return (this.#operations ??= toArray(this));
   }
 
   /** All events as objects, which takes much memory. */
   eventList(): readonly HistoryEvent[] {
-    return (this.#events ??= listed(this.events));
+    return (this.#events ??= toArray(this.events));
   }
 
   /** The time of the last event; 0 if there is none. */

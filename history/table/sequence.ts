@@ -57,7 +57,7 @@ export function itemAt<Item>(items: Sequence<Item>, place: number): Item {
 }
 
 /** All items in memory. An array is not copied. Throws OutOfMemory. */
-export function listed<Item>(items: Sequence<Item>): readonly Item[] {
+export function toArray<Item>(items: Sequence<Item>): readonly Item[] {
   if (Array.isArray(items)) return items as readonly Item[];
   const list: Item[] = [];
   // An iterator would take as long as making the items.
@@ -66,34 +66,34 @@ export function listed<Item>(items: Sequence<Item>): readonly Item[] {
 }
 
 /** Like `filter`, but it keeps no item. */
-export function* those<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): Generator<Item> {
+export function* filter<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): Generator<Item> {
   for (const item of items) if (holds(item)) yield item;
 }
 
 /** Like `find`. */
-export function firstOf<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): Item | undefined {
+export function find<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): Item | undefined {
   for (const item of items) if (holds(item)) return item;
   return undefined;
 }
 
 /** Like `some`. */
-export const hasOne = <Item>(items: Iterable<Item>, holds: (item: Item) => boolean): boolean =>
-  firstOf(items, holds) !== undefined;
+export const some = <Item>(items: Iterable<Item>, holds: (item: Item) => boolean): boolean =>
+  find(items, holds) !== undefined;
 
 /** Like `findLast`. */
-export function lastOf<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Item | undefined {
-  const reversed = made(items.length, (place) => itemAt(items, items.length - 1 - place));
-  return firstOf(reversed, holds);
+export function findLast<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Item | undefined {
+  const reversed = lazySequence(items.length, (place) => itemAt(items, items.length - 1 - place));
+  return find(reversed, holds);
 }
 
 /** A sequence that makes an item anew whenever it is read. */
-export function made<Item>(length: number, make: (place: number) => Item): Sequence<Item> {
+export function lazySequence<Item>(length: number, make: (place: number) => Item): Sequence<Item> {
   const at = (place: number): Item | undefined => (place < length ? make(place) : undefined);
   return sequenceOf(() => length, at);
 }
 
 /** Like `filter`, but it keeps only the places of the items. */
-export function filtered<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Picked<Item> {
+export function pickWhere<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Picked<Item> {
   const places = placesBelow(items.length).filter((place) => holds(itemAt(items, place)));
   return new Picked(items, places);
 }

@@ -51,7 +51,7 @@ export class JepsenPairing {
   /** `warn` is told about the current event. `ranks` has versions by the index of a completion. */
   constructor(
     private readonly builder: TransactionHistoryBuilder,
-    private readonly warn: (sentence: string) => void,
+    private readonly warn: (message: string) => void,
     private readonly ranks: ReadonlyMap<number, Version> | null,
     private readonly order?: "lines",
   ) {}

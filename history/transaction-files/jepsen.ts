@@ -47,7 +47,7 @@ export class JepsenReader {
     this.#forms = new FormReader(source, syntax, true);
     this.#map = new ScannedMap(this.#forms, meanings, true);
     this.#atoms = new CellAtoms(this.#forms.scanner.leaves, builder.atoms);
-    this.#pairing = new JepsenPairing(builder, (sentence) => this.#warn(sentence), ranks, order);
+    this.#pairing = new JepsenPairing(builder, (message) => this.#warn(message), ranks, order);
   }
 
   read(): TransactionsRead {
@@ -62,7 +62,7 @@ export class JepsenReader {
     if (forms.torn !== null) this.#pairing.lose(forms.count + 1);
     const { history, warnings } = this.#pairing.finish();
     const placed = [...this.#warnings].map(
-      ([sentence, { line, count }]) => `line ${line}${count > 1 ? ` and ${count - 1} more` : ""}: ${sentence}`,
+      ([message, { line, count }]) => `line ${line}${count > 1 ? ` and ${count - 1} more` : ""}: ${message}`,
     );
     const unjudged = this.#unjudged.result();
     const all = [...placed, ...warnings, ...forms.warnings, ...unjudged.warnings];
@@ -150,9 +150,9 @@ export class JepsenReader {
     this.#index = index;
   }
 
-  #warn(sentence: string): void {
-    const known = this.#warnings.get(sentence);
-    if (known === undefined) this.#warnings.set(sentence, { line: this.#forms.line, count: 1 });
+  #warn(message: string): void {
+    const known = this.#warnings.get(message);
+    if (known === undefined) this.#warnings.set(message, { line: this.#forms.line, count: 1 });
     else known.count++;
   }
 }

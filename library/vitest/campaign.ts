@@ -79,6 +79,6 @@ export function whyNotValid(run: RunSummary): readonly string[] | null {
   if (valid === undefined)
     return [`${run.exit_code === exitCodes.unknown ? "no verdict" : "minos crashed"}: ${summary}`, String(tail)];
   if (valid === "unknown")
-    return [`unknown: ${summary}`, ...unknown.map(({ code, sentence }) => `  ${code}: ${sentence}`)];
+    return [`unknown: ${summary}`, ...unknown.map(({ code, message }) => `  ${code}: ${message}`)];
   return valid ? null : [`violation: ${classesOf(run).join(", ")}`, summary];
 }

@@ -169,7 +169,7 @@ function troubleOf(event: ClusterEvent): readonly string[] {
     case "error":
       return [event.detail];
     case "protocol-error":
-      return [event.sentence];
+      return [event.message];
     case "assertion":
       return event.state === "failed" ? [`${event.node} failed the assertion ${event.line}`] : [];
     case "output":

@@ -53,7 +53,7 @@ test.each([
 test("what a checker leaves unknown fails both ways", () => {
   const budget: HistoryChecker = {
     name: "slow",
-    check: () => ({ valid: "unknown", violations: [], unknown: [{ code: "budget", sentence: "too slow" }] }),
+    check: () => ({ valid: "unknown", violations: [], unknown: [{ code: "budget", message: "too slow" }] }),
   };
   expect(messageOf(() => expect([put]).toSatisfy(budget))).toMatch(/unknown \(budget\): too slow/);
   expect(messageOf(() => expect([put]).not.toSatisfy(budget))).toMatch(/unknown \(budget\): too slow/);
@@ -75,7 +75,7 @@ test("toSatisfy takes the checker of a workload, with its short results", () => 
     name: "no null",
     check: ({ operations }) =>
       operations.at(-1)?.output === null
-        ? { valid: false, violations: [{ class: "empty", sentence: "A read found nothing.", operations: [1] }] }
+        ? { valid: false, violations: [{ class: "empty", message: "A read found nothing.", operations: [1] }] }
         : { valid: true },
   };
   expect([put, get]).toSatisfy(noNull);
@@ -104,10 +104,10 @@ test("a run counts only when its verdict is true and its exit code says so", () 
     of(1, {
       valid: false,
       summary: "gone",
-      violations: [{ class: "lost write", checker: "", fingerprint: "", sentence: "" }],
+      violations: [{ class: "lost write", checker: "", fingerprint: "", message: "" }],
     }),
   ).toEqual(["violation: lost write", "gone"]);
-  expect(of(2, { valid: "unknown", summary: "weak", unknown: [{ code: "weak", sentence: "few reads" }] })).toEqual([
+  expect(of(2, { valid: "unknown", summary: "weak", unknown: [{ code: "weak", message: "few reads" }] })).toEqual([
     "unknown: weak",
     "  weak: few reads",
   ]);

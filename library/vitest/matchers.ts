@@ -60,8 +60,8 @@ export function matchLinearizable(
   const name = typeof model === "string" ? model : model.name;
   const found = finished(checkInSlices(historyIn(received), model, options));
   // A weaker property is not what this matcher asserts.
-  const sentence = `the search did not end; it is only proved that ${found.proved}`;
-  const result = found.proved === undefined ? found : unknown({ code: "budget", sentence });
+  const message = `the search did not end; it is only proved that ${found.proved}`;
+  const result = found.proved === undefined ? found : unknown({ code: "budget", message });
   return matched(`be linearizable by ${name}`, result, isNot);
 }
 
@@ -82,11 +82,11 @@ function judged(history: GivenHistory, checker: HistoryChecker): Judged {
     operations = operationsIn(history);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    return unknown({ code: "malformed", sentence: error.message });
+    return unknown({ code: "malformed", message: error.message });
   }
   // Every model would accept a history without answers.
   if (!operations.some(({ outcome }) => outcome === "ok"))
-    return unknown({ code: "nothing-to-judge", sentence: "the history holds no answered operation" });
+    return unknown({ code: "nothing-to-judge", message: "the history holds no answered operation" });
   return completed(checker.name, checker.check({ operations: [...operations] }), operations);
 }
 
@@ -107,7 +107,7 @@ function detailLines({ valid, violations, unknown: reasons }: Judged): readonly 
   return [
     ...lines,
     ...(more > 0 ? [`and ${more} more`] : []),
-    ...reasons.map(({ code, sentence }) => `unknown (${code}): ${sentence}`),
+    ...reasons.map(({ code, message }) => `unknown (${code}): ${message}`),
   ];
 }
 

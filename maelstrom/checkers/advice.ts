@@ -1,6 +1,6 @@
 // The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
 // Many mistakes cause the same anomaly, so each cause has a condition on the history.
-import { fieldOf, firstOf, hasOne, those, type JsonValue, type Operation } from "../../history/index.js";
+import { fieldOf, find, some, filter, type JsonValue, type Operation } from "../../history/index.js";
 import { endNs, isRefusedCas, keysWritten, listOf, stepsIn, type Violation } from "../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
@@ -38,12 +38,12 @@ function isStaleRead(run: ProgramRun, read: Operation, write: Operation, key: Js
 function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   const value = valuesOf(write, key).written.at(-1);
   if (value === undefined) return false;
-  const again = firstOf(
+  const again = find(
     operations,
     (one) => one.index !== write.index && endNs(one) > write.callNs && valuesOf(one, key).written.includes(value),
   );
-  const between = those(operations, (one) => one.callNs > read.callNs && endNs(one) < (again?.callNs ?? Infinity));
-  return hasOne(between, (one) => valuesOf(one, key).found.includes(value));
+  const between = filter(operations, (one) => one.callNs > read.callNs && endNs(one) < (again?.callNs ?? Infinity));
+  return some(between, (one) => valuesOf(one, key).found.includes(value));
 }
 
 /**
@@ -55,7 +55,7 @@ function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Op
   const fromNs = fault?.confirmedOn ?? Infinity;
   const toNs = fault?.healRequested ?? Infinity;
   if (fault?.kind !== "partition" || write.callNs < fromNs || endNs(read) > toNs) return false;
-  const during = those(operations, ({ callNs }) => callNs > fromNs && callNs < toNs);
+  const during = filter(operations, ({ callNs }) => callNs > fromNs && callNs < toNs);
   const own = [...during].filter((one) => one.node === read.node && keysWritten(one).length > 0);
   return (
     own.some(({ callNs }) => callNs > write.callNs) && own.every((one) => one.outcome !== "ok" || endNs(one) > toNs)

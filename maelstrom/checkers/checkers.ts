@@ -54,8 +54,8 @@ const maxExplained = 10;
 
 function withTypicalCause(violation: Violation, run: Judged): Violation {
   const cause = typicalCause(violation, run);
-  const parts = [violation.sentence, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
-  return { ...violation, sentence: parts.filter(Boolean).join(" ") };
+  const parts = [violation.message, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
+  return { ...violation, message: parts.filter(Boolean).join(" ") };
 }
 
 const judged = (checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): Judged => ({

@@ -1,5 +1,5 @@
 // What the checkers of Maelstrom's workloads share.
-import { listed, those, type HistoryEvent, type Operation, type Sequence } from "../../history/index.js";
+import { toArray, filter, type HistoryEvent, type Operation, type Sequence } from "../../history/index.js";
 import {
   answered,
   endOf,
@@ -40,8 +40,8 @@ export const mistake = (
   kind: readonly [checker: string, shape: string],
   name: ViolationClass,
   operations: readonly Operation[],
-  sentence: string,
-): Violation => ({ ...violationAt(name, kind, operations, sentence), key: null });
+  message: string,
+): Violation => ({ ...violationAt(name, kind, operations, message), key: null });
 
 /** The operations that a violation names. */
 export const operationsOf = ({ operations, related = [] }: Violation, run: ProgramRun): readonly Operation[] =>
@@ -71,7 +71,7 @@ export const firstOfEachNode = (operations: readonly Operation[]): readonly Oper
 export function finalReadsOf(run: ProgramRun) {
   const { events, operations, nodes } = run;
   const writtenNs = lastWriteNs(operations);
-  const reads = listed(answered(operations, "get")).filter(
+  const reads = toArray(answered(operations, "get")).filter(
     (read) => read.callNs >= writtenNs && isCalledIn(events, read, "final-read"),
   );
   const all = nodes ?? [...new Set(Array.from(operations, nodeOf))];
@@ -92,19 +92,19 @@ export const eachKey =
     if (keys.every(({ key }) => key === null)) return check(run);
     const results = keys.map(({ key, operations }) => {
       const nodes = Array.from(
-        those(operations, (one) => isCalledIn(run.events, one, "final-read")),
+        filter(operations, (one) => isCalledIn(run.events, one, "final-read")),
         nodeOf,
       );
       const result = check({ ...run, operations, ...(nodes.length === 0 ? {} : { nodes: [...new Set(nodes)] }) });
       const violations = result.violations.map((one) => ({ ...one, key }));
-      const unknown = result.unknown.map((one) => ({ ...one, sentence: `key ${show(key)}: ${one.sentence}` }));
+      const unknown = result.unknown.map((one) => ({ ...one, message: `key ${show(key)}: ${one.message}` }));
       return { ...result, violations, unknown };
     });
     const violations = results.flatMap((one) => one.violations);
     const unknown = results.flatMap((one) => one.unknown);
-    const sentence = "In the end, the final reads of each key are right.";
+    const message = "In the end, the final reads of each key are right.";
     const bound = results.every((one) => one.isBoundByTime) ? ({ isBoundByTime: true } as const) : {};
-    return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), sentence, ...bound };
+    return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), message, ...bound };
   };
 
 /** The median of some durations, with the greatest beside it. Empty without any. */

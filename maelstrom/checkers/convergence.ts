@@ -1,6 +1,6 @@
 // Eventual consistency of a set and of a counter. Reads during the load may be stale. After a pause
 // without load and faults, each node must show all that was acknowledged.
-import { lastOf, listed, those, type JsonValue, type Operation } from "../../history/index.js";
+import { findLast, toArray, filter, type JsonValue, type Operation } from "../../history/index.js";
 import {
   canonical,
   checkCounter,
@@ -78,10 +78,10 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   const latencies = required.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
   const isWhole = lost.length === 0 && unknownReasons.length === 0;
   const figures = isWhole ? latencyOf("stable latency", latencies) : [];
-  const sentence = `In the end, every node holds all ${required.length} values.`;
+  const message = `In the end, every node holds all ${required.length} values.`;
   const isWrong = strangers.length > 0 || losses.some(({ fingerprint }) => fingerprint.endsWith("/forgotten"));
   const result = resultOf(checker, [...strangers, ...lost], {}, unknownReasons);
-  return { ...result, sentence, figures, ...boundUnless(isWrong) };
+  return { ...result, message, figures, ...boundUnless(isWrong) };
 }
 
 /** A starved machine explains what is late. An answer that no delay explains remains a violation. */
@@ -103,8 +103,8 @@ function elementsOf(adds: Iterable<Operation>): ReadonlyMap<string | number, Ele
 function strangerIn(read: Operation, value: JsonValue, add: Operation | undefined): Violation {
   const shown = `${nodeOf(read)} shows ${show(value)} at ${endOf(read)}`;
   if (add?.outcome === "fail") {
-    const sentence = `${shown}, although ${nodeOf(add)} refused it with ${add.error ?? "an error"}. That promises that nothing happened.`;
-    return mistake([checker, "refused"], "read of a failed write", [add, read], sentence);
+    const message = `${shown}, although ${nodeOf(add)} refused it with ${add.error ?? "an error"}. That promises that nothing happened.`;
+    return mistake([checker, "refused"], "read of a failed write", [add, read], message);
   }
   const hint = typeof value === "number" ? "" : " Clients send numbers, and must get numbers back.";
   return mistake([checker, "stranger"], "value from nowhere", [read], `${shown}, but no client had sent that.${hint}`);
@@ -113,7 +113,7 @@ function strangerIn(read: Operation, value: JsonValue, add: Operation | undefine
 function lossIn(read: Operation, required: readonly Element[], run: ProgramRun): Violation | null {
   const shown = new Set(listOf(read.output).map(nameOf));
   const missing = required.filter(({ add }) => !shown.has(nameOf(add.input)));
-  const own = [...those(answered(run.operations, "get"), ({ node }) => node === read.node)];
+  const own = [...filter(answered(run.operations, "get"), ({ node }) => node === read.node)];
   const lacked = new Map(missing.map((element) => [nameOf(element.add.input), element]));
   const lackedIn = ({ output }: Operation) => listOf(output).find((value) => lacked.has(nameOf(value)));
   const before = own.find((one) => (one.returnNs ?? Infinity) < read.callNs && lackedIn(one) !== undefined);
@@ -129,8 +129,8 @@ function lossIn(read: Operation, required: readonly Element[], run: ProgramRun):
       : `${nodeOf(known)} ${known.function === "get" ? "showed" : "acknowledged"} at ${endOf(known)}`;
   const others = missing.length === 1 ? "" : ` It lacks ${missing.length} of ${required.length} ${noun}s.`;
   const [shape, why] = whyLost(read, first, { required, missing, noun, before }, run);
-  const sentence = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}, which ${proof}.${others} ${why}`;
-  return mistake([checker, shape], "lost write", [add, read], sentence);
+  const message = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}, which ${proof}.${others} ${why}`;
+  return mistake([checker, shape], "lost write", [add, read], message);
 }
 
 interface Loss {
@@ -147,11 +147,11 @@ function whyLost(
   first: Element,
   { required, missing, noun, before }: Loss,
   { faults, operations }: ProgramRun,
-): readonly [shape: string, sentence: string] {
+): readonly [shape: string, message: string] {
   const node = nodeOf(read);
   if (missing.every(({ times }) => times > 1) && (missing.length > 1 || faults.length === 0))
     return ["added twice", `It lacks only what was added twice. A second addition must change nothing.`];
-  const later = lastOf(answered(operations, "get"), (one) => one.node === read.node && one.callNs > read.callNs);
+  const later = findLast(answered(operations, "get"), (one) => one.node === read.node && one.callNs > read.callNs);
   if (before === undefined && listOf(later?.output ?? []).some((value) => nameOf(value) === nameOf(first.add.input)))
     return ["late", `${node} shows it in a later read. ${firstReadCounts}`];
   if (before !== undefined) {
@@ -186,7 +186,7 @@ const sumOf = (adds: readonly Operation[]): number => adds.reduce((sum, { input 
 /** Judges `add` of a whole number, and `get` of the total. */
 export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const { operations } = run;
-  const adds = listed(selected(operations, (name) => name === "add"));
+  const adds = toArray(selected(operations, (name) => name === "add"));
   const acknowledged = adds.filter(({ outcome }) => outcome === "ok");
   const total = sumOf(acknowledged);
   const open = adds.filter(({ outcome }) => outcome === "info");
@@ -203,17 +203,17 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
     const value = Number(read.output);
     const [shape, why] = whyMiscounted(read, reads, acknowledged, open, isPossible);
     const allowance = unsure === 0 ? "" : ` No choice among the indeterminate additions (${unsure}) explains that.`;
-    const sentence = `${nodeOf(read)} reads ${value} at ${endOf(read)}, but the ${acknowledged.length} acknowledged additions make ${total}.${allowance} ${why}`;
+    const message = `${nodeOf(read)} reads ${value} at ${endOf(read)}, but the ${acknowledged.length} acknowledged additions make ${total}.${allowance} ${why}`;
     const foreign = acknowledged.filter(({ node, input }) => node !== read.node && input !== 0).slice(0, 1);
     const name = shape === "in part" ? "wrong answer" : shape === "twice" ? "resurrected write" : "lost write";
-    return mistake([checker, shape], name, [...foreign, read], sentence);
+    return mistake([checker, shape], name, [...foreign, read], message);
   });
-  const sentence = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
+  const message = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
   // A node that lags shows the sum of some additions. They are many, so they get fewer ranges.
   const amounts = [...acknowledged, ...open].map(({ input }) => Number(input));
   const partial = wrong.length === 0 ? null : subsetSums(amounts, maxRanges / 100);
   const isWrong = partial !== null && reads.some(({ output }) => !isAmong(partial, Number(output)));
-  return { ...resultOf(checker, violations, {}, unknownReasons), sentence, ...boundUnless(isWrong) };
+  return { ...resultOf(checker, violations, {}, unknownReasons), message, ...boundUnless(isWrong) };
 }
 
 const isAmong = (ranges: ReturnType<typeof subsetSums>, sum: number): boolean =>

@@ -11,7 +11,7 @@ function messageOf(workload: string, run: Recorded): string {
   const checker = programWorkloads.get(workload)?.checker;
   const [first] = checker === undefined ? [] : resultsOf(checker, run).flatMap(({ violations }) => violations);
   if (first === undefined) throw new Error("the history has no violation");
-  return first.sentence;
+  return first.message;
 }
 
 const causeOf = (workload: string, run: Recorded) =>

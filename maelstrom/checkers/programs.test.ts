@@ -128,7 +128,7 @@ describe("replies", () => {
     [0, "add", 1, null, "info"],
     [1, "add", 2],
   ];
-  const detail = { mistake: "no-reply", sentence: "n0 did not answer", thread: 0 };
+  const detail = { mistake: "no-reply", message: "n0 did not answer", thread: 0 };
   const complaint = { type: "node", node: "n0", what: "protocol-error", expected: false, time: 5e9, detail } as const;
   test.each([
     ["one that is missing is allowed", [silent, fine], "eventual-set", 0, true],

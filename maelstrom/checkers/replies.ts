@@ -1,9 +1,9 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
 import {
   fieldOf,
-  hasOne,
-  lastOf,
-  listed,
+  some,
+  findLast,
+  toArray,
   noReply,
   transactionFunction,
   transactionModels,
@@ -32,19 +32,19 @@ function textIn(detail: JsonValue, name: string): string {
 }
 
 /** The mistakes that the cluster recorded, each with the operation that it concerns. */
-function mistakesOf({ events, operations, others = listed(events) }: ProgramRun) {
+function mistakesOf({ events, operations, others = toArray(events) }: ProgramRun) {
   if (!others.some((event) => event.type === "node" && event.what === "protocol-error")) return [];
-  return listed(events).flatMap((event, at) => {
+  return toArray(events).flatMap((event, at) => {
     if (event.type !== "node" || event.what !== "protocol-error") return [];
     const { detail, time } = event;
-    const operation = lastOf(operations, ({ callEvent }) => {
+    const operation = findLast(operations, ({ callEvent }) => {
       const call = events.at(callEvent);
       return callEvent < at && call?.type === "invoke" && call.thread === fieldOf(detail, "thread");
     });
     const shape = textIn(detail, "mistake");
-    const sentence = textIn(detail, "sentence");
+    const message = textIn(detail, "message");
     const shown = operation === undefined ? [] : [operation];
-    const violation = { ...mistake(["protocol", shape], "protocol error", shown, sentence), timeNs: time };
+    const violation = { ...mistake(["protocol", shape], "protocol error", shown, message), timeNs: time };
     return [{ shape, node: event.node, operation, violation }];
   });
 }
@@ -102,7 +102,7 @@ export function checkReplies(
   requiredShare: number,
 ): CheckerResult {
   const { faults, model, endedByViolation = false } = run;
-  const operations = listed(run.operations);
+  const operations = toArray(run.operations);
   // Maelstrom fails a run in which one echo does not come back.
   const share = model === "echo" ? 1 : requiredShare;
   const violations: Violation[] = [];
@@ -118,7 +118,7 @@ export function checkReplies(
       unknownReasons.push({
         ...unknownReason(
           "fault-not-ended",
-          `${violation.sentence} A ${fault.kind} may have been in its way.`,
+          `${violation.message} A ${fault.kind} may have been in its way.`,
           "vacuous",
         ),
         advice: "let a node answer init without the other nodes, or ask them again until they answer",
@@ -137,19 +137,19 @@ export function checkReplies(
     if (isFaultFree && isRequired) violations.push(violation);
     else if (same.every(isSilent))
       unknownReasons.push({
-        ...unknownReason("operations-time-out", violation.sentence, "nothing-to-judge"),
+        ...unknownReason("operations-time-out", violation.message, "nothing-to-judge"),
         advice: `let the nodes answer each ${name}; minos trace shows where one gets stuck`,
       });
     else if (isFaultFree)
       warnings.push(
-        `${same.filter(isSilent).length} of ${same.length} requests of one type got no reply. ${violation.sentence}`,
+        `${same.filter(isSilent).length} of ${same.length} requests of one type got no reply. ${violation.message}`,
       );
   }
   for (const [name, same] of byFunction) {
     const refused = same.find((one) => !isSilent(one));
     if (endedByViolation || refused === undefined || same.some(({ outcome }) => outcome === "ok")) continue;
-    const sentence = `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`;
-    unknownReasons.push(unknownReason("function-fails", sentence));
+    const message = `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`;
+    unknownReasons.push(unknownReason("function-fails", message));
   }
   if (!endedByViolation && byFunction.get(transactionFunction)?.some(readsForeignWrite) === false)
     unknownReasons.push({
@@ -162,8 +162,8 @@ export function checkReplies(
   if (first !== undefined && !endedByViolation && required.length - others.length < share * required.length) {
     const fault = faultBetween(faults, first.callNs, first.returnNs ?? first.callNs);
     const during = fault === undefined ? "" : `, during a ${fault.kind}`;
-    const sentence = `${others.length} of ${required.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must${withCommonestError(others)}. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
-    violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
+    const message = `${others.length} of ${required.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must${withCommonestError(others)}. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
+    violations.push(mistake(["replies", "share"], "unavailable", [first], message));
   }
   return { ...resultOf("replies", violations, undefined, unknownReasons), warnings };
 }
@@ -186,13 +186,13 @@ export const messageCountsIn = (events: readonly HistoryEvent[]): JsonValue =>
 
 /** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
 export function measureMessages(
-  { events, operations, others = listed(events), nodes = [], model }: ProgramRun & { readonly model: string },
+  { events, operations, others = toArray(events), nodes = [], model }: ProgramRun & { readonly model: string },
   leftOutLinkFaults = false,
 ): CheckerResult {
   const counts = messageCountsIn(others);
   const sent = numberIn(counts, "sent");
   const dropped = numberIn(counts, "dropped");
-  const waits = listed(operations).flatMap(({ outcome, callNs, returnNs }) =>
+  const waits = toArray(operations).flatMap(({ outcome, callNs, returnNs }) =>
     outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
   );
   const each = sent === null || operations.length === 0 ? 0 : Math.round((100 * sent) / operations.length) / 100;
@@ -215,14 +215,14 @@ export function measureMessages(
 
 /** An echo repeats its request. */
 export function checkEcho({ operations }: ProgramRun): CheckerResult {
-  const echoes = listed(answered(operations, "echo"));
+  const echoes = toArray(answered(operations, "echo"));
   const wrong = echoes.filter(({ input, output }) => canonical(input) !== canonical(output));
   const violations = wrong.slice(0, maxShown).map((one) => {
     const text = canonical(one.output);
-    const earlier = hasOne(operations, ({ index, input }) => index < one.index && canonical(input) === text);
+    const earlier = some(operations, ({ index, input }) => index < one.index && canonical(input) === text);
     const why = earlier ? "That is the text of an earlier request." : 'The field "echo" must come back unchanged.';
-    const sentence = `${nodeOf(one)} was asked to echo ${show(one.input)}, and answered ${show(one.output)} at ${endOf(one)}. ${why}`;
-    return mistake(["echo", "changed"], "wrong answer", [one], sentence);
+    const message = `${nodeOf(one)} was asked to echo ${show(one.input)}, and answered ${show(one.output)} at ${endOf(one)}. ${why}`;
+    return mistake(["echo", "changed"], "wrong answer", [one], message);
   });
   return resultOf("echo", violations, { wrong: wrong.length });
 }

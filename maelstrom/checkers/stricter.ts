@@ -1,6 +1,6 @@
 // Where Minos finds a violation and Maelstrom may not. docs/maelstrom.md lists the same differences.
 // Source: Maelstrom at commit cb7f072, with Jepsen 0.3.7 and Elle.
-import { fieldOf, hasOne, lastOf, type Operation } from "../../history/index.js";
+import { fieldOf, some, findLast, type Operation } from "../../history/index.js";
 import { isRefusedCas, listOf, selected, stepsIn, type Violation } from "../../checker/index.js";
 import { answered, finalReadsOf, operationsOf, pauseBefore, recoveryNs, type ProgramRun } from "./common.js";
 import { overwrittenBy } from "./write-cycles.js";
@@ -38,7 +38,7 @@ const convergence: Difference = (violation, shape, run) => {
   const added = selected(run.operations, (name, outcome) => name !== "get" && outcome === "ok");
   const isComplete = ({ output }: Operation): boolean => {
     const shown = new Set(listOf(output));
-    return !hasOne(added, ({ input }) => !shown.has(input));
+    return !some(added, ({ input }) => !shown.has(input));
   };
   return last.some(isComplete) && "each node must be complete, and Maelstrom looks only at the last read of all";
 };
@@ -50,7 +50,7 @@ const offsetLog: Difference = (violation, shape, run) => {
   if (poll === undefined || typeof key !== "string" || (shape !== "skip" && shape !== "poll start")) return false;
   const offsetsIn = ({ output }: Operation) =>
     listOf(fieldOf(output, key) ?? []).map((pair) => Number(listOf(pair)[0]));
-  const previous = lastOf(
+  const previous = findLast(
     answered(run.operations, "poll"),
     (one) => one.index < poll.index && one.process === poll.process && offsetsIn(one).length > 0,
   );

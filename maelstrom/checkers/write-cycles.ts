@@ -1,6 +1,6 @@
 // Cycles of writes to registers (G0). Read uncommitted alone lets each key's writes have any order.
 // Maelstrom assumes that a write follows what its transaction has read from that key, and so do we.
-import { those, type JsonValue, type Operation } from "../../history/index.js";
+import { filter, type JsonValue, type Operation } from "../../history/index.js";
 import {
   canonical,
   resultOf,
@@ -33,7 +33,7 @@ export function overwrittenBy({ output }: Operation) {
 }
 
 function cycleIn(operations: Iterable<Operation>): readonly Overwrite[] {
-  const committed = [...those(operations, ({ outcome }) => outcome === "ok")];
+  const committed = [...filter(operations, ({ outcome }) => outcome === "ok")];
   const writers = new Map<string, Operation>();
   for (const one of committed) {
     const last = new Map(stepsIn(one.output).flatMap(({ isWrite, key, value }) => (isWrite ? [[key, value]] : [])));
@@ -66,9 +66,9 @@ function violationOf(cycle: readonly Overwrite[]): Violation {
     ({ earlier, later, key, value }) =>
       `${who(later)} read and overwrote the ${show(value)} that ${who(earlier)} wrote to key ${show(key)}`,
   );
-  const sentence = `A cycle of writes: ${steps.join("; ")}. So the keys disagree on which transaction came first, if a write follows what its transaction has read, as Maelstrom assumes. The writes of two transactions must not interleave.`;
+  const message = `A cycle of writes: ${steps.join("; ")}. So the keys disagree on which transaction came first, if a write follows what its transaction has read, as Maelstrom assumes. The writes of two transactions must not interleave.`;
   const transactions = cycle.map(({ later }) => later);
-  return mistake(["write-cycles", "overwritten"], "G0", transactions, sentence);
+  return mistake(["write-cycles", "overwritten"], "G0", transactions, message);
 }
 
 /** From read committed upwards, the checker of isolation finds such a cycle itself, as one of reads. */

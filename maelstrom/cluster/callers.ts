@@ -172,8 +172,8 @@ export class Caller {
     const value = call.expects === null ? "" : `,"${call.expects.field}":${call.expects.shown}`;
     const fields = `"type":"${call.request.type}_ok","in_reply_to":${id}${value}`;
     const expected = `{"src":"${node}","dest":"${this.name}","body":{${fields}}}`;
-    const sentence = `${node} ${what} Expected: ${expected}`;
-    this.options.complain({ node, mistake, sentence, thread: operation?.thread ?? null, request: call.request.type });
+    const message = `${node} ${what} Expected: ${expected}`;
+    this.options.complain({ node, mistake, message, thread: operation?.thread ?? null, request: call.request.type });
   }
 
   #note(way: "ask" | "answer", { node, id, operation }: Open, text: () => string, by = node): void {

@@ -275,8 +275,8 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
         if (!this.#isOver) this.router.route(node, line);
       },
       onEndlessLine: (begun) => {
-        const sentence = `${node} wrote more than ${maxLineBytes / 2 ** 20} MiB without a line break: ${shortened(begun)} Expected: one message on each line.`;
-        this.#complain({ node, mistake: "not-json", sentence, thread: null, request: null });
+        const message = `${node} wrote more than ${maxLineBytes / 2 ** 20} MiB without a line break: ${shortened(begun)} Expected: one message on each line.`;
+        this.#complain({ node, mistake: "not-json", message, thread: null, request: null });
       },
       onError: settings["log-stderr"] || this.router.journal.isKept ? onError : () => undefined,
     };
@@ -297,7 +297,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   #complain(mistake: ProtocolMistake): void {
     const event = { type: "protocol-error", ...mistake } as const;
     if (mistake.mistake !== "no-reply") {
-      const { node, sentence: text } = mistake;
+      const { node, message: text } = mistake;
       if (!this.#isOver) this.router.journal.note({ what: "violation", node, invariant: "protocol", text });
       return this.end({ ...event, endsRun: true });
     }

@@ -120,7 +120,7 @@ export interface ProtocolMistake {
     | "no-setup"
     | "no-reply";
   /** Shows the line, and the message that was expected. */
-  readonly sentence: string;
+  readonly message: string;
   /** The client's thread and the type of its request, if the mistake concerns one. */
   readonly thread: number | null;
   readonly request: string | null;

@@ -27,7 +27,7 @@ function routerWith(settings = "") {
     clock: new RealClock(),
     isTraced: true,
     complain: (mistake) => void mistakes.push(mistake),
-    onFlood: (sentence) => void floods.push(sentence),
+    onFlood: (message) => void floods.push(message),
     show: () => undefined,
   });
   const write = (dest: string, body: string, src = "n0"): void =>
@@ -135,8 +135,8 @@ test.each([
 ])("the line %s is shown with what was expected", (line, mistake, expected) => {
   const { router, mistakes } = routerWith();
   router.route(n0, line);
-  expect(mistakes).toMatchObject([{ mistake, sentence: expect.stringContaining(line) }]);
-  expect(mistakes[0]?.sentence.split("Expected")[1]).toContain(expected);
+  expect(mistakes).toMatchObject([{ mistake, message: expect.stringContaining(line) }]);
+  expect(mistakes[0]?.message.split("Expected")[1]).toContain(expected);
 });
 
 test.each([
@@ -152,8 +152,8 @@ test.each([
 ])("the replies %j are a mistake of the kind %s", async (bodies, mistake, message) => {
   const { ask, mistakes } = routerWith();
   expect((await ask("broadcast", "get", ...bodies)).outcome).toBe("info");
-  expect(mistakes).toMatchObject([{ mistake, sentence: expect.stringContaining(message) }]);
-  expect(mistakes[0]?.sentence).toContain(
+  expect(mistakes).toMatchObject([{ mistake, message: expect.stringContaining(message) }]);
+  expect(mistakes[0]?.message).toContain(
     'Expected: {"src":"n0","dest":"c0","body":{"type":"read_ok","in_reply_to":1,"messages":',
   );
 });
@@ -213,13 +213,13 @@ test("a reply with the addresses of its request is named at once, but a request 
   write("n0", '{"type":"add","msg_id":1}', caller.name);
   expect(mistakes).toEqual([]);
   write("n0", '{"type":"add_ok","in_reply_to":1}', caller.name);
-  expect(mistakes).toMatchObject([{ sentence: expect.stringContaining('swaps the "src"') }]);
+  expect(mistakes).toMatchObject([{ message: expect.stringContaining('swaps the "src"') }]);
 });
 
 test("a value that would exhaust the stack is a mistake, and only nodes may get it", () => {
   const { write, lines, mistakes } = routerWith();
   for (const dest of ["n1", "lin-kv"]) write(dest, `{"type":"write","value":${"[".repeat(9e3)}${"]".repeat(9e3)}}`);
-  expect([lines.length, mistakes]).toMatchObject([1, [{ sentence: expect.stringContaining("levels deep") }]]);
+  expect([lines.length, mistakes]).toMatchObject([1, [{ message: expect.stringContaining("levels deep") }]]);
 });
 
 test("a node that starts again hears no other node before its setup, unless it speaks first", () => {

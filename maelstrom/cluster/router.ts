@@ -33,7 +33,7 @@ export interface RouterOptions {
   readonly isTraced: boolean;
   complain(mistake: ProtocolMistake): void;
   /** The nodes send more than they, the network or the services can take. */
-  onFlood(sentence: string): void;
+  onFlood(message: string): void;
   /** Shows a line to the user at once. */
   show(line: string): void;
 }
@@ -141,7 +141,7 @@ export class Router {
   #checkAndRoute(from: NodeName, line: string): void {
     const message = parseMessage(line);
     const complain = (mistake: ProtocolMistake["mistake"], what: string): void =>
-      this.options.complain({ node: from, mistake, sentence: `${from} ${what}`, thread: null, request: null });
+      this.options.complain({ node: from, mistake, message: `${from} ${what}`, thread: null, request: null });
     if (message === "not-json")
       return complain(
         message,

@@ -67,8 +67,8 @@ export class ProgramHost implements FaultHost {
       const unknownReasons = required
         .filter((kind) => !this.#injectedKinds.has(kind))
         .map((kind) => `--nemesis asks for ${JSON.stringify(kind)}, but no such fault was injected`)
-        .map((sentence) => ({
-          ...unknownReason("fault-not-begun", sentence, "vacuous"),
+        .map((message) => ({
+          ...unknownReason("fault-not-begun", message, "vacuous"),
           advice: "raise --time-limit",
         }));
       const warnings = this.#hasSkippedKills ? [noKillsWarning] : [];

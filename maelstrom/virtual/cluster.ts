@@ -169,9 +169,9 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     for (const node of this.programs.values()) node.halt();
   }
 
-  #giveUp(sentence: string): void {
-    this.#notSimulated ??= sentence;
-    this.end({ type: "error", detail: sentence, endsRun: true });
+  #giveUp(message: string): void {
+    this.#notSimulated ??= message;
+    this.end({ type: "error", detail: message, endsRun: true });
   }
 
   #client(node: NodeName, thread: number): DrivenClient {

@@ -70,10 +70,10 @@ export function programWorkload(
   }: About,
   begin: (beginning: Beginning) => ProgramLoad,
 ): ProgramWorkload {
-  const floors = (asked: WorkloadOptions) => ({ completedOperations: minCompleted(asked), operationsPerNode: 0 });
+  const requirements = (asked: WorkloadOptions) => ({ completedOperations: minCompleted(asked), operationsPerNode: 0 });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
   const signatures = new Map(Object.entries(effects).map(([name, effect]) => [name, { effect }]));
-  const head = { ...about, functions: Object.keys(calls), signatures, checker: explained(about.checker), floors };
+  const head = { ...about, functions: Object.keys(calls), signatures, checker: explained(about.checker), requirements };
   const workload = generatedWorkload(head, table, (beginning) => {
     const { source, readShare, endsWith, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
     const allWrite = { ...beginning, options: { ...beginning.options, allThreadsWrite: true } };

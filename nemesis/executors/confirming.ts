@@ -350,11 +350,11 @@ class ConfirmingExecutor implements Executor {
     this.#claims.delete(open.fault);
     this.#record(open, seen.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, seen.evidence));
     if (seen.confirmed) return null;
-    const sentence = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
+    const message = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
     const why = open.problem ?? problem ?? seen.evidence;
     if (action.outlastsFinalHeal?.() === true)
-      this.#stillOn.push(`${sentence}, and may still be on: ${typeof why === "string" ? why : JSON.stringify(why)}`);
-    return sentence;
+      this.#stillOn.push(`${message}, and may still be on: ${typeof why === "string" ? why : JSON.stringify(why)}`);
+    return message;
   }
 
   async finalHeal(signal: AbortSignal): Promise<HealReport> {

@@ -127,7 +127,7 @@ export class OverlappingExecutor implements Executor {
     const injection = this.host.injectionOf(trigger, node, { nowMs: this.#nowMs, forMs }, this.#open);
     if (injection === null) return;
     const cause = {
-      triggered_by: `${message} ${trigger.what}, ${trigger.delay_ms} ms before; strikes its ${trigger.strikes}`,
+      triggered_by: `${message} ${trigger.what}, ${trigger.delay_ms} ms before; strikes its ${trigger.target}`,
     };
     if (trigger.until_next !== true) return this.#carryOut(injection, signal, cause);
     const early = new AbortController();

@@ -33,7 +33,7 @@ export async function keepPace(
   let next = 0;
   for (const [index, fault] of faults.entries()) {
     if (index < next) continue;
-    await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.calm_ms ?? 0)));
+    await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.quiet_before_ms ?? 0)));
     if (isDropped(index)) return;
     if (fault.idle_ms !== undefined) {
       pace.holdLoad?.(fault.idle_ms + beginMs);

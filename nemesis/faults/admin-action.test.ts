@@ -22,8 +22,8 @@ test("a seed draws each admin action, at a node that takes it", () => {
 test.each([
   ["compcat", 'there is no admin action "compcat": choose one of compact, move'],
   ["move", 'only the leader takes "move": aim at it by "leader"'],
-])("%s at a follower is refused", (name, sentence) => {
-  expect(problemsOf(atFollower(name), limits)).toEqual([`faults[0] (operation): ${sentence}`]);
+])("%s at a follower is refused", (name, message) => {
+  expect(problemsOf(atFollower(name), limits)).toEqual([`faults[0] (operation): ${message}`]);
 });
 
 test.each([

@@ -104,7 +104,7 @@ test("files take turns, and the history names each point so that a plan can repe
   const { confirmed, result } = await play([{ how: "hang" }, { how: "hang" }, { how: "hang" }]);
   const specs = confirmed.map(({ spec }) => spec);
   expect(parseBuiltIn(specs)).toMatchObject([{ point: "write wal" }, { point: "write db" }, { point: "sync wal" }]);
-  expect(result).toMatchObject({ valid: true, sentence: "3 faults were injected at 3 of 3 observed crash points." });
+  expect(result).toMatchObject({ valid: true, message: "3 faults were injected at 3 of 3 observed crash points." });
 });
 
 test("a fault of any way cannot name what its cut leaves, because it may take a way without a cut", () => {
@@ -212,7 +212,7 @@ test("a run waits only once for a point that does not come, and that fault still
     points: ["write wal"],
     pointMemory,
   });
-  expect([pointMemory.misses.length, played.result?.sentence]).toEqual([
+  expect([pointMemory.misses.length, played.result?.message]).toEqual([
     1,
     "3 faults were injected at 1 of 1 observed crash points.",
   ]);

@@ -19,7 +19,7 @@ export const timed = {
     flag,
     "It begins when the system has served after the fault before it in the list, but not before `at_ms`. All faults of a plan are paced, or none.",
   ),
-  calm_ms: optional(number(0, 600_000), "The system serves for this long before this paced fault begins."),
+  quiet_before_ms: optional(number(0, 600_000), "The system serves for this long before this paced fault begins."),
   idle_ms: optional(
     number(1, 60_000),
     "The load rests for this long before this paced fault. Only the readers at each node go on.",

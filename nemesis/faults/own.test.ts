@@ -108,13 +108,13 @@ describe("the verdict is unknown, and says why, if", () => {
     ["heal throws, though it is seen off", except({ heal: fails, seenOff: () => true }), "heal failed: no luck"],
     ["heal hangs", except({ heal: never }), "heal failed: it took longer than 10000 ms"],
     ["it is never seen off", except({ seenOff: () => false }), "may still be on: seenOff gave false"],
-  ] as const)("%s", async ([, start, sentence]) => {
+  ] as const)("%s", async ([, start, message]) => {
     const { verdict } = await run(
       { ...short, nemesis: schedule(once, defineFault({ kind: "odd", start })) },
       options(),
     );
     expect(verdict.valid).toBe("unknown");
-    expect(verdict.unknown.map((reason) => reason.sentence).join("\n")).toContain(sentence);
+    expect(verdict.unknown.map((reason) => reason.message).join("\n")).toContain(message);
   });
 
   test("it stays on and keeps the system from serving", async () => {

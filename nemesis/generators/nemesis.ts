@@ -5,7 +5,7 @@ import { type JsonValue } from "../../history/index.js";
 import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
 import type { Fault, FaultDefinition } from "../faults/index.js";
 import { parseFaults } from "../parse.js";
-import type { FloorsBeyond } from "../../checker/index.js";
+import type { RequirementsBeyond } from "../../checker/index.js";
 import { timings, type Schedule } from "../schedule.js";
 
 /** Draws the faults of a run. `faults` and `schedule` make the common ones. */
@@ -23,7 +23,7 @@ export interface Nemesis<Limits = ScheduleLimits> {
   /** The same seed and limits must give the same schedule. Throws an Error if there can be none. */
   draw(seed: number, limits: Limits): Schedule;
   /** The further test-strength requirements that its faults cannot meet. Absent: it promises none. */
-  readonly floorsBeyond?: FloorsBeyond;
+  readonly requirementsBeyond?: RequirementsBeyond;
   /** The seed also draws a value for each of the system's `thresholds`. Default: false. */
   readonly drawsThresholds?: boolean;
   /** Its times count from the start of the load. Default: on real nodes, from the first acknowledged write. */

@@ -237,7 +237,7 @@ describe("a field", () => {
   test("that may explain a violation makes the library's verdict unknown", async () => {
     const put = { process: 0, function: "put", input: 1, output: null, callNs: 1, returnNs: 2, ttl: 1 };
     const get = { process: 0, function: "get", input: null, output: null, callNs: 3, returnNs: 4 };
-    expect((await check([put, get], "register")).unknown[0]?.sentence).toContain('"ttl"');
+    expect((await check([put, get], "register")).unknown[0]?.message).toContain('"ttl"');
   });
 
   test("of a transaction is named too", async () => {

@@ -3,7 +3,7 @@ import { addTo, valueObserved } from "../../checker/index.js";
 import {
   canonical,
   fieldOf,
-  firstOf,
+  find,
   same,
   type History,
   type JsonValue,
@@ -25,7 +25,7 @@ function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, mod
 
 /** The indices of the reads of one key that end before its first write, and differ from most such reads. */
 function outvoted(own: Sequence<Operation>): ReadonlySet<number> {
-  const writeNs = firstOf(own, ({ function: name }) => name !== "get")?.callNs ?? Infinity;
+  const writeNs = find(own, ({ function: name }) => name !== "get")?.callNs ?? Infinity;
   const votes = new Map<string, number[]>();
   for (const { index, callNs, returnNs, outcome, output } of own) {
     if (callNs >= writeNs) break;

@@ -98,15 +98,15 @@ function judgedAs(document: HistoryDocument, by: JudgedBy | null, verdict: Verdi
 
 const isOutOfBudget = ({ verdict }: JudgedDocument) => verdict.valid !== false && verdict.unknown[0]?.code === "budget";
 
-function refusal(document: HistoryDocument, { why: sentence, advice }: NotJudged): JudgedDocument {
-  return judgedAs(document, null, notJudged({ code: "not-applicable", sentence }, document), advice);
+function refusal(document: HistoryDocument, { why: message, advice }: NotJudged): JudgedDocument {
+  return judgedAs(document, null, notJudged({ code: "not-applicable", message }, document), advice);
 }
 
 /** A run's history.edn lacks its phases, statuses and logs, so it cannot be more valid than the run. */
 export function withVerdictOfRun(judged: JudgedDocument, file: Pick<HistoryDocument, "isRunNotValid">): JudgedDocument {
   if (file.isRunNotValid !== true || judged.verdict.valid !== true) return judged;
-  const sentence = `the run that wrote this file was not valid, for a reason that this format cannot hold: check its history.jsonl, or say --field minos/verdict=ignored to judge only the operations`;
-  return { ...judged, verdict: madeUnknown(judged.verdict, sentence) };
+  const message = `the run that wrote this file was not valid, for a reason that this format cannot hold: check its history.jsonl, or say --field minos/verdict=ignored to judge only the operations`;
+  return { ...judged, verdict: madeUnknown(judged.verdict, message) };
 }
 
 /** Minos cannot know whether an ignored function wrote. */
@@ -287,7 +287,7 @@ function withAdds(document: HistoryDocument): HistoryDocument {
   return historyDocument(document, { packed });
 }
 
-function madeUnknown(verdict: Verdict, sentence: string): Verdict {
-  const unknown = [{ code: "not-applicable", sentence } as const, ...verdict.unknown];
-  return { ...verdict, valid: "unknown", summary: `Unknown: ${sentence}.`, unknown };
+function madeUnknown(verdict: Verdict, message: string): Verdict {
+  const unknown = [{ code: "not-applicable", message } as const, ...verdict.unknown];
+  return { ...verdict, valid: "unknown", summary: `Unknown: ${message}.`, unknown };
 }

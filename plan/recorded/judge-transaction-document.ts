@@ -15,7 +15,7 @@ export function judgeTransactionDocument(
   { format, history, leftOut, warnings, ambiguity, ...file }: TransactionDocument,
   { asked: { consistency }, budget }: DocumentSettings,
 ): JudgedDocument {
-  const refusal = (sentence: string) => notJudged({ code: "not-applicable", sentence }, { warnings });
+  const refusal = (message: string) => notJudged({ code: "not-applicable", message }, { warnings });
   const level = consistency && isolationLevelNamed(consistency);
   const question = level ? { level, onlyLevel: history.count > maxForOtherLevels } : {};
   const found =

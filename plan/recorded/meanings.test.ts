@@ -10,7 +10,7 @@ function expectRow([, text, expected, asked = {}]: Row): void {
   const document = readHistory(text, asked);
   const how = { asked, budget: { timeMs: 10_000 } };
   const verdict = document instanceof Error ? null : judgeDocument(document, how).verdict;
-  const said = document instanceof Error ? document.message : verdict?.unknown[0]?.sentence;
+  const said = document instanceof Error ? document.message : verdict?.unknown[0]?.message;
   if (typeof expected === "boolean") expect(verdict?.valid, said).toBe(expected);
   else expect([verdict?.valid ?? "unknown", said]).toEqual(["unknown", expect.stringMatching(expected)]);
 }

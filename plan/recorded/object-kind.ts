@@ -1,12 +1,5 @@
 // Detects which kind of object a history records, because a wrong model gives wrong verdicts.
-import {
-  hasOne,
-  those,
-  transactionModelOf,
-  type History,
-  type JsonValue,
-  type Operation,
-} from "../../history/index.js";
+import { some, filter, transactionModelOf, type History, type JsonValue, type Operation } from "../../history/index.js";
 import {
   isCompound,
   isPart,
@@ -196,7 +189,7 @@ function addedTo(facts: HistoryFacts): ObjectKind | null {
 /** Whether every read returns a set, or a list of distinct values shaped like written ones. */
 function showParts(reads: Iterable<Operation>, written: readonly JsonValue[]): boolean {
   const shapes = shapesOf(written);
-  return !hasOne(reads, ({ output }) => {
+  return !some(reads, ({ output }) => {
     const items = listOf(output);
     if (items === null) return shapeOf(output) !== "sets";
     const distinct = new Set(items.map((item) => JSON.stringify(item)));
@@ -232,11 +225,11 @@ function registers(facts: HistoryFacts): ObjectKind | null {
   const found = `the reads return ${[...read].join(" and ")}`;
   if (shapes.size > 0) {
     const both = `${found}, but ${[...shapes].join(" and ")} are written`;
-    return showParts(those(facts.history, isRead), written) ? open(both, example, set) : unjudged(both, example);
+    return showParts(filter(facts.history, isRead), written) ? open(both, example, set) : unjudged(both, example);
   }
   const unwritten = `${found} that no operation wrote`;
   const first = JSON.stringify(example.output);
-  if (hasOne(facts.history, (one) => isRead(one) && JSON.stringify(one.output) !== first))
+  if (some(facts.history, (one) => isRead(one) && JSON.stringify(one.output) !== first))
     return unjudged(unwritten, example);
   const when = "a register held this from the start";
   return open(unwritten, example, { model: "cas-register", when, initial: example.output });

@@ -50,7 +50,7 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): OfRun {
     ...(isOwn ? { others: [notRepeated] } : {}),
     cannotSee: [
       `Statuses, logs, test strength and your own checkers were not judged again. The file's last line has what the run found with: ${names}.`,
-      ...(lists.notTested ?? []).map(({ sentence }) => sentence),
+      ...(lists.notTested ?? []).map(({ message }) => message),
     ],
   };
 }
@@ -62,7 +62,7 @@ const notRepeated: Checker = {
 
 const changed = unknownChecker({
   code: "not-applicable",
-  sentence:
+  message:
     "the operations differ from those that the run has judged, so its findings do not apply; name the model with --model to judge the operations alone",
 });
 
@@ -79,6 +79,6 @@ function withoutFindings({ packed }: HistoryDocument, others: NonNullable<OfRun[
   const answered = new Set(finalReads.flatMap((one) => (one.outcome === "ok" ? keysOf(one).map(canonical) : [])));
   const unread = finalReads.flatMap(keysOf).find((key) => !answered.has(canonical(key)));
   if (unread === undefined) return {};
-  const sentence = `no final read of key ${show(unread)} was answered`;
-  return { others: [...others, unknownChecker({ code: "vacuous", cause: "final-reads-missing", sentence })] };
+  const message = `no final read of key ${show(unread)} was answered`;
+  return { others: [...others, unknownChecker({ code: "vacuous", cause: "final-reads-missing", message })] };
 }

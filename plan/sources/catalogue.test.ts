@@ -14,7 +14,7 @@ import { systemNamed } from "../systems.js";
 const entry: CatalogueEntry = {
   name: "toy",
   title: "Toy",
-  claim: { sentence: "", source: "" },
+  claim: { message: "", source: "" },
   settings: { reads: { help: "", values: ["fresh", "old"] }, fsync: { help: "", values: ["yes", "no"] } },
   packages: ["yaml"],
   errors: [],

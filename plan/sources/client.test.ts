@@ -8,9 +8,9 @@ test.each([
   [["--nemesis", "none", "--on", "local"], "--client names no system to start there"],
   [["--system", "store", "--on", "simulation"], "a simulation has no addresses"],
   [["--program", "node.py"], "the clients of --program speak Maelstrom's protocol"],
-])("--client with %j is refused before it starts", async (args, sentence) => {
+])("--client with %j is refused before it starts", async (args, message) => {
   const { code, err } = await folderWith({}).minos("run", "--client", "never-started", ...args);
-  expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining(sentence)]);
+  expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining(message)]);
 });
 
 test.each(["client", "compose"])("the %s of a stored plan is code", async (field) => {

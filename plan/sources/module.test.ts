@@ -36,8 +36,8 @@ test.each([
   ['export const faults = [{ kind: "kill", plan() {} }];', "two kinds of fault are named kill"],
   ["export const workloads = {};", 'its export "workloads" is not a list'],
   ['export const backends = ["cloud"];', 'backends[0] has no function "create"'],
-])("%s is refused", async (exports, sentence) => {
-  await expect(testWith(exports)).rejects.toThrow(sentence);
+])("%s is refused", async (exports, message) => {
+  await expect(testWith(exports)).rejects.toThrow(message);
 });
 
 const declared = 'export const settings = { reads: ["local", "primary"], image: "db:1" };';
@@ -56,6 +56,6 @@ test.each([
   [declared, "reads=local", undefined, /must be a function that takes them/],
   ["export const settings = { reads: 1 };", "reads=1", ofSettings, /must give each name a text/],
   ["", "reads=local", undefined, /has no settings/],
-])("with %j, --set %s is refused", async (exports, settings, made, sentence) => {
-  await expect(testWith(exports, { settings }, made)).rejects.toThrow(sentence);
+])("with %j, --set %s is refused", async (exports, settings, made, message) => {
+  await expect(testWith(exports, { settings }, made)).rejects.toThrow(message);
 });

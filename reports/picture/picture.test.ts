@@ -37,7 +37,7 @@ test("a violation is drawn with its class, its sentence, its operations, the fau
   elementsOf(svg);
   const said = textIn(svg);
   expect(said).toContain("Violation: stale read");
-  expect(said).toContain(run.verdict.violations[0]?.sentence ?? "a sentence");
+  expect(said).toContain(run.verdict.violations[0]?.message ?? "a sentence");
   expect(said).toContain("Operations on key");
   expect(svg.match(/<circle [^>]*r="10"/g)).toHaveLength(3);
   expect(said).toContain("8 of 8 faults confirmed");
@@ -66,7 +66,7 @@ test("a hostile value, sentence, name and command stay text, and what XML forbid
     rerun: `${run.rerun} ${hostile}`,
     verdict: {
       ...run.verdict,
-      violations: run.verdict.violations.map((one) => ({ ...one, sentence: hostile, key: hostile })),
+      violations: run.verdict.violations.map((one) => ({ ...one, message: hostile, key: hostile })),
     },
   };
   const { svg } = drawPicture(input);

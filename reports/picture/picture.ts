@@ -48,9 +48,9 @@ function messagesOf({ verdict }: ReportInput): readonly string[] {
   const [first] = verdict.violations;
   if (first !== undefined) {
     const more = verdict.violations.length - 1;
-    return [first.sentence, ...(more > 0 ? [`This is the first of ${plural(more + 1, "violation")}.`] : [])];
+    return [first.message, ...(more > 0 ? [`This is the first of ${plural(more + 1, "violation")}.`] : [])];
   }
-  const reasons = verdict.unknown.map(({ code, sentence }) => `${code}: ${sentence}`);
+  const reasons = verdict.unknown.map(({ code, message }) => `${code}: ${message}`);
   const shown = reasons.slice(0, reasonsShown);
   const rest = reasons.length - shown.length;
   return [meaningOf(verdict), ...shown, ...(rest > 0 ? [`and ${plural(rest, "more reason")}`] : [])];
@@ -97,7 +97,7 @@ function draw(input: ReportInput): Picture {
   y += density.height + 16;
   const foot = drawFoot(input, y);
   const height = Math.ceil(y + foot.height);
-  const label = safeText(`${title}. ${verdict.violations[0]?.sentence ?? verdict.summary}`);
+  const label = safeText(`${title}. ${verdict.violations[0]?.message ?? verdict.summary}`);
   const svg = [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-label="${label}" font-family="${sans}">`,
     `<title>${safeText(`${title} · ${plan.name} · Minos`)}</title><desc>${label}</desc>`,
@@ -117,8 +117,8 @@ function drawHead(input: ReportInput, title: string): Drawn {
   const ink = inks[`${input.verdict.valid}`];
   const sign = signPaths[`${input.verdict.valid}`];
   const size = 18;
-  const lines = messagesOf(input).flatMap((sentence, place) =>
-    wrapped(sentence, width - 160, { size }, place === 0 ? 4 : 2),
+  const lines = messagesOf(input).flatMap((message, place) =>
+    wrapped(message, width - 160, { size }, place === 0 ? 4 : 2),
   );
   const height = 92 + lines.length * 25 + 40;
   const origin = `Minos · ${fitted(input.plan.name, 240, { size: 14 })}`;

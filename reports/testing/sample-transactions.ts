@@ -10,7 +10,7 @@ export function ring(length: number, prefix = "k"): Counterexample {
   return {
     class: "G2-item",
     name: "write skew",
-    sentence: "Each client missed the append of the next one.",
+    message: "Each client missed the append of the next one.",
     verified: true,
     transactions: places.map(({ from, to }) => ({
       index: from,

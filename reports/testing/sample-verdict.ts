@@ -32,7 +32,7 @@ export function injectStaleRead(byCall: readonly Draft[], loadNs: number): Viola
     return {
       class: "stale read",
       checker: "linearizability",
-      sentence: `get by process ${get.process} returned ${JSON.stringify(older.input)} at ${seconds(get.endNs)}, but put ${JSON.stringify(newer.input)} by process ${newer.process} had replaced ${JSON.stringify(older.input)} by ${seconds(newer.endNs)}, before the get began at ${seconds(get.callNs)}.`,
+      message: `get by process ${get.process} returned ${JSON.stringify(older.input)} at ${seconds(get.endNs)}, but put ${JSON.stringify(newer.input)} by process ${newer.process} had replaced ${JSON.stringify(older.input)} by ${seconds(newer.endNs)}, before the get began at ${seconds(get.callNs)}.`,
       key: get.key,
       operations: [older.index, newer.index, get.index],
       timeNs: get.endNs,
@@ -94,10 +94,10 @@ export function verdictOf(
       ? [
           {
             code: "vacuous" as const,
-            sentence: "Fault 3 (partition halves, drop) was never confirmed: bytes still came out of n4>n5.",
+            message: "Fault 3 (partition halves, drop) was never confirmed: bytes still came out of n4>n5.",
           },
-          { code: "weak" as const, sentence: "Confirmed faults: 5, below the minimum of 6." },
-          { code: "budget" as const, sentence: "Key k3: the budget of 30 s ran out after 41 % of its events." },
+          { code: "weak" as const, message: "Confirmed faults: 5, below the minimum of 6." },
+          { code: "budget" as const, message: "Key k3: the budget of 30 s ran out after 41 % of its events." },
         ]
       : [];
   const valid = violation !== null ? false : options.outcome === "unknown" ? "unknown" : true;

@@ -92,7 +92,7 @@ export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
 
 /** In a small run, each fault and request is likely to matter. The causal trace ends at `toNs`, with the violation. */
 function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTraceInput): CausalTrace {
-  const { operations: core, culprit, sentence } = violation;
+  const { operations: core, culprit, message } = violation;
   const events = input.events.filter(({ time_ns: ns }) => ns <= toNs);
   const faults = faultSteps(input.faults, 0, toNs, small.faults);
   // How the nodes began is not worth telling.
@@ -118,7 +118,7 @@ function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTrace
   });
   const lost = rareMessages.length > 0 ? [] : lostSteps(askedFor(core, input), events);
   // A crash has no wrong answer.
-  const end = core.length > 0 ? [] : [{ ...step(toNs, null, sentence), kind: "wrong" } as const];
+  const end = core.length > 0 ? [] : [{ ...step(toNs, null, message), kind: "wrong" } as const];
   const ofNodes = [...logSteps(events), ...rareMessages, ...lateSteps(events, told), ...lost];
   const steps = unique([...faults, ...clients, ...ofNodes, ...end]);
   const threads = [...new Set(clients.flatMap(({ thread }) => thread ?? []))];

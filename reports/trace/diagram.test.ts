@@ -12,7 +12,7 @@ import { traceText } from "./text.js";
 const violation = (operations: readonly number[]): Violation => ({
   class: "replica divergence",
   checker: "agreement",
-  sentence: "they differ",
+  message: "they differ",
   key: null,
   operations,
   timeNs: null,

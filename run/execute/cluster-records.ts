@@ -44,8 +44,8 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       return { type: "node", node, what: "panic", expected: false, detail: { line, ...(unknown && { unknown }) } };
     }
     case "protocol-error": {
-      const { node, mistake, sentence, thread } = event;
-      return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, sentence, thread } };
+      const { node, mistake, message, thread } = event;
+      return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, message, thread } };
     }
     case "assertion":
       return { type: "node", node: event.node, what: "assertion", expected: event.state !== "failed", detail: event };

@@ -26,7 +26,7 @@ async function compare(digest?: (node: string, atS: number) => unknown, more: ob
     ...more,
   } as unknown as ComparisonInput);
   const result = checker?.check({} as never) as CheckerResult | undefined;
-  const violations = result?.violations.map((one) => `${one.class}: ${one.sentence}`);
+  const violations = result?.violations.map((one) => `${one.class}: ${one.message}`);
   return {
     violations,
     isBoundByTime: result?.isBoundByTime,

@@ -59,8 +59,8 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
     if (compared.length < sets.flat().length) open.push("the digests are empty");
     const detail = { compared_replicas: compared, ...(open.length > 0 && { uncompared_replicas: open.join("; ") }) };
     if (compared.length + open.length > 0) recording.record({ type: "runner", what: "note", detail });
-    const violations = lasting.map(({ sentence }) =>
-      systemViolation("replica divergence", "digests", "data", history.endNs, sentence),
+    const violations = lasting.map(({ message }) =>
+      systemViolation("replica divergence", "digests", "data", history.endNs, message),
     );
     // Without a position, a replica that a busy machine has slowed down looks like one that differs.
     const bound = lasting.every(({ position }) => position === null) && ({ isBoundByTime: true } as const);
@@ -117,6 +117,6 @@ function differenceIn(set: readonly Replica[], boundMs: number) {
   const what = `\`${key}\` is ${held.join(", but ")}`;
   const position = set[0]?.position ?? null;
   const [forMs, at] = position === null ? [boundMs, ""] : [confirmMs, ` at position ${position}`];
-  const sentence = `Replicas differ in ${plural(keys.length, "key")}${at}, and still did after ${forMs / 1000} s without faults and load: ${what}.`;
-  return { what, position, forMs, sentence };
+  const message = `Replicas differ in ${plural(keys.length, "key")}${at}, and still did after ${forMs / 1000} s without faults and load: ${what}.`;
+  return { what, position, forMs, message };
 }

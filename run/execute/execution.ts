@@ -110,8 +110,8 @@ export class Execution {
         ? null
         : new Freeze({ cluster, directory, waitMs, signal, statusOf: this.#watch.latest, note });
     recording.follow(cluster, isFullNow);
-    runtime.inside?.onViolation?.(({ invariant, sentence }) => {
-      recording.record({ type: "runner", what: "note", detail: { violated_invariant: invariant, sentence } });
+    runtime.inside?.onViolation?.(({ invariant, message }) => {
+      recording.record({ type: "runner", what: "note", detail: { violated_invariant: invariant, message } });
       this.#endByViolation();
     });
   }
@@ -328,9 +328,9 @@ export class Execution {
 
   #sawViolation(seen: Violation, driver: Driver): void {
     if (this.#seenLive !== null) return;
-    const { key, sentence } = (this.#seenLive = seen);
-    this.#recording.note(`a violation was seen: ${sentence}`);
-    this.#recording.record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });
+    const { key, message } = (this.#seenLive = seen);
+    this.#recording.note(`a violation was seen: ${message}`);
+    this.#recording.record({ type: "runner", what: "note", detail: { live_violation: { key, message } } });
     if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
     else if (this.#isVirtual) this.#endByViolation();
     else driver.at(driver.now() + evidenceNs, () => this.#endByViolation());
@@ -373,7 +373,8 @@ export class Execution {
   #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
     // A paced fault may last a millisecond, so it waits until it has met an operation.
-    const { in_flight_at_fault: inFlight, called_during_fault: minCalled = pace === undefined ? 0 : 1 } = plan.floors;
+    const { in_flight_at_fault: inFlight, called_during_fault: minCalled = pace === undefined ? 0 : 1 } =
+      plan.requirements;
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, minCalled };
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
     const options: ExecutorRun = {

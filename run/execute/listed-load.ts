@@ -70,7 +70,7 @@ export function createLoad(
   const { ratePerS, nodes } = options;
   const { clientsRoute, onlyLeaderServes } = servingIn(test);
   // A script counts on its threads. The errors of a client that routes are not those of one node.
-  const backsOff = workload.floors === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
+  const backsOff = workload.requirements === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
   if (operations === null) {
     const load = backsOff ? withBackOff(drawn.load, { nodes, ratePerS }) : drawn.load;
     const room = { timeLimitMs: plan.time_limit_ms, onSlowed: note };

@@ -113,7 +113,7 @@ export class StatusWatch {
     const [violation] = this.#agreement.result().violations;
     if (violation === undefined) return;
     this.#agreement = null;
-    this.options.recording.note(`a violation was seen: ${violation.sentence}`);
+    this.options.recording.note(`a violation was seen: ${violation.message}`);
     this.options.onDivergence();
   }
 }

@@ -80,8 +80,8 @@ test("the same holds for a read of an open transaction", () => {
 test("a user's checker ends a run only with a violation, and not after the checks were stopped", () => {
   const checker = early(({ operations }) =>
     operations.some(({ output }) => output === -1)
-      ? { valid: false, violations: [{ class: "debt", sentence: "a balance is negative" }] }
-      : { valid: "unknown", unknown: [{ code: "vacuous", sentence: "no final read yet" }] },
+      ? { valid: false, violations: [{ class: "debt", message: "a balance is negative" }] }
+      : { valid: "unknown", unknown: [{ code: "vacuous", message: "no final read yet" }] },
   );
   const going = watched(checker);
   const stopped = watched(checker);

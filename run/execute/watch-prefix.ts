@@ -101,7 +101,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
       if (results === null) return `a check did not end within ${timeout / 1000} s, and was stopped`;
       const [violation] = results.flatMap(({ violations }) => violations);
       const failure = results.flatMap(({ unknown }) => unknown).find(({ code }) => code === "checker-threw");
-      if (violation !== undefined || failure !== undefined) return violation ?? failure?.sentence ?? null;
+      if (violation !== undefined || failure !== undefined) return violation ?? failure?.message ?? null;
     } catch (error) {
       return messageOf(error);
     }

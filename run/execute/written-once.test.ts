@@ -87,7 +87,7 @@ test("a replica that has skipped writes is found by the next sweep, and named", 
   expect(run.live[0]?.class).toBe("stale read");
   await run.end();
   expect(run.found()).toMatchObject([{ class: "lost write", fingerprint: "lost write/written-once/get" }]);
-  expect(run.found()[0]?.sentence).toMatch(
+  expect(run.found()[0]?.message).toMatch(
     /^n3 lacks once3, which was written once and acknowledged at 0\.030 s: a get at 0\.060 s returned null instead of 3\. Its last get, at 1\.\d+ s, lacked it\. The same holds for 1 more key\.$/,
   );
   expect(run.found(true)).toMatchObject([{ class: "stale read" }]);
@@ -163,7 +163,7 @@ test("a silent node delays one sweep, is listed as not tested, and is read when 
   expect(run.notTested()).toContain("skipped-writes");
   Object.assign(run, { outcomeOf: () => "ok", outputOf: lacking("n3", "once1") });
   await vi.advanceTimersByTimeAsync(100);
-  expect(run.live[0]?.sentence).toMatch(/^n3 lacks once1/);
+  expect(run.live[0]?.message).toMatch(/^n3 lacks once1/);
 });
 
 test("followers that refuse delay nothing if only the leader serves", async () => {
@@ -179,7 +179,7 @@ test("no node is named if the clients route", async () => {
   await run.load(16);
   run.outputOf = lacking("n1", "once2");
   await run.sweep();
-  expect(run.found()[0]?.sentence).toMatch(/^The system lacks once2/);
+  expect(run.found()[0]?.message).toMatch(/^The system lacks once2/);
 });
 
 test("a system whose get never shows such a key is not accused, and not tested", async () => {

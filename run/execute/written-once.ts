@@ -60,7 +60,7 @@ export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): Writ
   const { system, on, workload, plan } = test;
   const { checker, functions, notTested = {} } = workload;
   // Further clients would alter a simulated, a wrapped or a scripted run.
-  if (on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined) return undefined;
+  if (on.isVirtual === true || system.wrapDriver !== undefined || workload.requirements !== undefined) return undefined;
   if (!system.functions.includes("get") || !system.functions.includes("put")) return undefined;
   // A system with one register may ignore the key, and a further put would then overwrite that register.
   if (plan.keys === 1) return undefined;
@@ -250,8 +250,8 @@ class Evidence {
       same.slice(0, 1).map(({ kind, reader, written: { key, value, acknowledgedNs }, output, callNs, lastNs }) => {
         const end = lastNs === null ? "A later get returned it" : `Its last get, at ${seconds(lastNs)}, lacked it`;
         const more = same.length === 1 ? "" : ` The same holds for ${plural(same.length - 1, "more key")}.`;
-        const sentence = `${reader} lacks ${key}, which was written once and acknowledged at ${seconds(acknowledgedNs)}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${more}`;
-        return systemViolation(kind, this.name, "get", callNs, sentence);
+        const message = `${reader} lacks ${key}, which was written once and acknowledged at ${seconds(acknowledgedNs)}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${more}`;
+        return systemViolation(kind, this.name, "get", callNs, message);
       }),
     );
     const figures = [{ name: "keys written once and read", value: this.shown.size }];

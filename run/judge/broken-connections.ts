@@ -41,7 +41,7 @@ export function notTestedIfBypassed(events: readonly HistoryEvent[]): readonly N
   const topic = "broken connections, because the client did not get through its relay";
   return why === undefined
     ? []
-    : [{ id: "bypassed-relays", topic, sentence: `A fault of connections had no effect: ${why}.` }];
+    : [{ id: "bypassed-relays", topic, message: `A fault of connections had no effect: ${why}.` }];
 }
 
 /** A break explains only what follows soon. A system's own bug would otherwise find an old break to hide behind. */
@@ -141,9 +141,9 @@ function whatFollowed(one: Suspect): readonly [seen: string, advice: string] {
 }
 
 /** Which connection broke during which operation and what became of it, in two sentences; and the advice, as a clause. */
-export function describeSuspect(one: Suspect): { readonly sentence: string; readonly advice: string } {
+export function describeSuspect(one: Suspect): { readonly message: string; readonly advice: string } {
   const { function: name, process, node, callNs } = one.hit;
   const operation = `the ${name} of process ${process}${node === null ? "" : ` through ${node}`} at ${(callNs / 1e9).toFixed(3)} s`;
   const [seen, advice] = whatFollowed(one);
-  return { sentence: `In ${operation}, Minos ${whatMinosDid(one)}. The client ${seen}.`, advice };
+  return { message: `In ${operation}, Minos ${whatMinosDid(one)}. The client ${seen}.`, advice };
 }

@@ -50,7 +50,7 @@ function messageOf(
   );
   const history = History.of([...[...events, ...kills].toSorted((one, other) => one.time - other.time), ...breaks]);
   const verdict = judge({ mode: "history", events: history, checker: linearizable("cas-register"), initial: null });
-  return advise(verdict, history).violations[0]?.sentence;
+  return advise(verdict, history).violations[0]?.message;
 }
 
 test("a value that returns may be a resent write only if that write was still under way", () => {

@@ -1,7 +1,7 @@
 // A violation may be the client's doing. Minos names the broken connection that fits, or says how to find out.
 import type { Verdict, Violation } from "../../checker/index.js";
 import type { LibraryFlaw } from "../../cluster/index.js";
-import { canonical, fieldOf, hasOne, type History, type JsonValue, type Operation } from "../../history/index.js";
+import { canonical, fieldOf, some, type History, type JsonValue, type Operation } from "../../history/index.js";
 import { brokenConnections, describeSuspect, suspectOf } from "./broken-connections.js";
 
 /** A second copy of a write can cause each of these. A copy that is refused hides the first one's effect. */
@@ -31,7 +31,7 @@ function mayBeWrittenAgain({ claims = [], key, timeNs }: Violation, history: His
 
 function sawNoValue(history: History): boolean {
   const gets = () => history.where((index) => history.function(index) === "get" && history.outcome(index) === "ok");
-  return hasOne(gets(), () => true) && !hasOne(gets(), ({ output }) => output !== null);
+  return some(gets(), () => true) && !some(gets(), ({ output }) => output !== null);
 }
 
 /** Adds the advice to the first violations, where it fits. Only a client command gets advice without evidence. */
@@ -41,14 +41,14 @@ export function withClientCauses(verdict: Verdict, history: History, isCommand =
     if (at >= maxAdvised) return one;
     const suspect = suspectOf(one, broken, history);
     if (suspect !== undefined) {
-      const { sentence, advice } = describeSuspect(suspect);
-      const hint = `Possible cause: a broken connection. ${sentence} Advice: ${advice}.`;
-      return { ...one, sentence: `${one.sentence} ${hint}`, brokenConnection: suspect.operation };
+      const { message, advice } = describeSuspect(suspect);
+      const hint = `Possible cause: a broken connection. ${message} Advice: ${advice}.`;
+      return { ...one, message: `${one.message} ${hint}`, brokenConnection: suspect.operation };
     }
     if (!isCommand) return one;
-    if (one.key !== null && sawNoValue(history)) return { ...one, sentence: `${one.sentence} ${ifNeverSeen}` };
+    if (one.key !== null && sawNoValue(history)) return { ...one, message: `${one.message} ${ifNeverSeen}` };
     const fits = ofCopies.includes(one.class) || mayBeWrittenAgain(one, history);
-    return fits ? { ...one, sentence: `${one.sentence} ${ifResent}` } : one;
+    return fits ? { ...one, message: `${one.message} ${ifResent}` } : one;
   });
   return { ...verdict, violations };
 }
@@ -58,7 +58,7 @@ export function withLibraryFlaws(verdict: Verdict, flaws: readonly LibraryFlaw[]
   const violations = verdict.violations.map((one) => {
     const flaw = flaws.find(({ functions }) => one.operations.some((at) => functions.includes(history.function(at))));
     if (flaw === undefined) return one;
-    return { ...one, sentence: `${one.sentence} Possible cause: the client's library. ${flaw.advice}` };
+    return { ...one, message: `${one.message} Possible cause: the client's library. ${flaw.advice}` };
   });
   return { ...verdict, violations };
 }

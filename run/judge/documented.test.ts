@@ -3,7 +3,7 @@ import type { Verdict } from "../../checker/index.js";
 import type { FaultStage, HistoryEvent } from "../../history/index.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 
-const documented = { sentence: "Writes are synced later.", source: "https://example.org/durability" };
+const documented = { message: "Writes are synced later.", source: "https://example.org/durability" };
 const weaknesses = [{ classes: ["lost write"], afterFaults: ["power-cut"], withinMs: 20, ...documented }];
 const stages: readonly FaultStage[] = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
 

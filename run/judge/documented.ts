@@ -28,7 +28,7 @@ export function withDocumentation(
     if (weakness === undefined) return violation;
     // If the documentation allows a stale read, it is no sign of a loss.
     const { name: _, ...unnamed } = violation;
-    return { ...unnamed, documented: { sentence: weakness.sentence, source: weakness.source } };
+    return { ...unnamed, documented: { message: weakness.message, source: weakness.source } };
   });
   return { ...verdict, violations };
 }

@@ -27,7 +27,7 @@ const put = (atS: number): readonly HistoryEvent[] => {
 function causeIn(events: readonly HistoryEvent[], more: Partial<Violation> = {}): string | undefined {
   const violations = [{ ...systemViolation("lost write", "any", "get", 5.5e9, "Lost."), ...more }];
   const [explained] = withFileCauses({ violations } as unknown as Verdict, History.of(events)).violations;
-  return explained?.sentence.slice("Lost. ".length);
+  return explained?.message.slice("Lost. ".length);
 }
 
 test("a violation names the last cut before it, the file, its unsynced bytes and their fate", () => {

@@ -68,7 +68,7 @@ export function withFileCauses(verdict: Verdict, history: History): Verdict {
       ...(changes.length > maxNamed ? [`The report lists all ${changes.length} changes.`] : []),
       ...(changes.some(({ what }) => what === "name-undone") ? [ofNames] : []),
     ];
-    return { ...one, sentence: [one.sentence.replace(/\.?$/, "."), ...sentences].join(" ") };
+    return { ...one, message: [one.message.replace(/\.?$/, "."), ...sentences].join(" ") };
   });
   return { ...verdict, violations };
 }

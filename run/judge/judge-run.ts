@@ -71,7 +71,7 @@ function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   if (sink?.hasFailed === false && stored.copy().digest("hex") !== sink.sha256())
     throw new DamagedFile(directory.historyFile, "was changed while the run wrote it");
   const verdict = verdictOf(recorded, input, history, {
-    ...(plan.floors_not_asked === undefined ? {} : { waivedFloors: plan.floors_not_asked }),
+    ...(plan.requirements_not_asked === undefined ? {} : { waivedRequirements: plan.requirements_not_asked }),
     corruptions: { seed: plan.seed },
     nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
   });

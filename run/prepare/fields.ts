@@ -48,8 +48,8 @@ const workloadSchema = {
   ...optional(text, "needsIsolation"),
   ...optional(list, "reads", "overwrites", "ownOptions"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
-  ...optional(object, "signatures", "native", "prefers", "floorsBeyond"),
-  ...optional(method, "readsOf", "ownFaults", "floors", "problemOfOperation"),
+  ...optional(object, "signatures", "native", "prefers", "requirementsBeyond"),
+  ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation"),
 } satisfies SchemaOf<Workload>;
 
 const schemas = { system: systemSchema, workload: workloadSchema, on: {}, nemesis: {} };

@@ -13,7 +13,7 @@ interface Room {
   /** Default: `maxPlannedOperations`. */
   readonly operations?: number;
   /** Called once, when the load first has to wait. */
-  onSlowed(sentence: string): void;
+  onSlowed(message: string): void;
 }
 
 /** The same load, which starts at most `operations` until the time limit. */

@@ -36,7 +36,7 @@ test.each<readonly [object, string]>([
   [{ load: { ratePerS: "most" } }, 'test.load.ratePerS: expected a number from 0.1 to 100000, or "max"'],
   [{ load: { ratePerS: "max" } }, "--rate max: in virtual time, no processor sets a limit"],
   [{ load: { ratePerS: 50_000, timeLimitMs: 600_000 } }, "ask for 30000000 operations, and one run holds 22500000"],
-  [{ floors: { operations: 1 } }, "test.floors.operations: expected only the fields"],
+  [{ requirements: { operations: 1 } }, "test.requirements.operations: expected only the fields"],
   [{ nodes: 2.5 }, "test.nodes: expected a whole number from 1 to 30"],
   [{ name: "../elsewhere" }, "test.name: expected lower-case letters"],
   [{ on: "local" }, "test.on: expected a backend, such as local()"],
@@ -69,5 +69,5 @@ test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would s
 test("a single node is a group of one, which gets faults and needs no new leader", async () => {
   const { plan } = await prepare({ ...baseTest, on: local(), nodes: 1 });
   expect(plan).toMatchObject({ replication: 1, nemesis: { name: "kill" } });
-  expect(plan.floors).not.toHaveProperty("leaders_deposed");
+  expect(plan.requirements).not.toHaveProperty("leaders_deposed");
 });

@@ -33,7 +33,7 @@ import {
 } from "../../nemesis/index.js";
 import { formOf, type Workload, type WorkloadOptions } from "../../workloads/index.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
-import { floorsOf } from "./floors.js";
+import { requirementsOf } from "./requirements.js";
 import { knownBugsOf } from "./known-bugs.js";
 import { optionTable } from "./options/table.js";
 import { checkTest, type PreparedTest, type Test } from "./test.js";
@@ -91,9 +91,9 @@ export async function prepare(given: Test): Promise<PreparedTest> {
     test.nemesis ?? (test.upgradeTo === undefined ? defaultNemesis(system, nodes, own) : faults("upgrade"));
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
   assertHasFaults(test, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
-  const { needsBursts, ...floors } = floorsOf({ ...test, system, nemesis }, options, replication, drawn);
+  const { needsBursts, ...requirements } = requirementsOf({ ...test, system, nemesis }, options, replication, drawn);
   const burst = needsBursts ? { burst: 3 } : {};
-  const decided = { numbers, upgrade, options: { ...burst, ...options.own }, drawn, floors };
+  const decided = { numbers, upgrade, options: { ...burst, ...options.own }, drawn, requirements };
   const plan = planOf({ ...test, system, nemesis }, decided);
   return { system, on, workload, plan, bugs: knownBugsOf({ system, plan }, test.knownBugs) };
 }
@@ -105,12 +105,12 @@ interface Decided {
   /** The workload's own options. */
   readonly options: Plan["workload"]["options"];
   readonly drawn: Schedule;
-  readonly floors: Pick<Plan, "floors" | "floors_not_asked">;
+  readonly requirements: Pick<Plan, "requirements" | "requirements_not_asked">;
 }
 
 function planOf(
   test: Test & { readonly nemesis: Nemesis },
-  { numbers, upgrade, options, drawn, floors }: Decided,
+  { numbers, upgrade, options, drawn, requirements }: Decided,
 ): Plan {
   const { system, on, workload, nemesis, labels = {} } = test;
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
@@ -137,7 +137,7 @@ function planOf(
       nemesis.name,
       waits ? { ...drawn, options: { ...drawn.options, [afterFirstWrite]: true } } : drawn,
     ),
-    ...floors,
+    ...requirements,
     checker: {
       time_ms: test.budget?.timeMs ?? optionTable.checker_time_ms.default,
       memory_mb: test.budget?.memoryMb ?? optionTable.checker_memory_mb.default,
@@ -148,7 +148,7 @@ function planOf(
 /** A test that a hunt has drawn from a seed. */
 export interface HuntTest extends Omit<Test, "on"> {
   readonly nemesis: HuntNemesis;
-  readonly floors: Plan["floors"];
+  readonly requirements: Plan["requirements"];
 }
 
 /** The fields of a hunt's plan, in the order that replay files have. */
@@ -156,13 +156,13 @@ export interface HuntTest extends Omit<Test, "on"> {
 const fieldsOfHunt = [
   "version", "name", "system", "program", "settings", "build", "on", "nodes", "replication", "seed", "workload",
   "consistency", "nemesis", "time_limit_ms", "rate_per_s", "concurrency", "keys", "operation_timeout_ms",
-  "recovery_bound_ms", "floors", "checker",
+  "recovery_bound_ms", "requirements", "checker",
 ] as const satisfies readonly (keyof Plan)[];
 
 /** Completes the plan of a hunt's seed. A hunt makes hundreds in a second, so this skips the checks of `prepare`. */
 export function planOfHunt(given: HuntTest): Plan {
   const test = { ...given, name: "hunt", on: simulation(), budget: { timeMs: 20_000, memoryMb: 512 } };
-  const { system, nemesis, floors, labels, load } = test;
+  const { system, nemesis, requirements, labels, load } = test;
   const numbers = numbersOf(test);
   const drawn = nemesis.draw(numbers.seed, {
     system,
@@ -171,7 +171,7 @@ export function planOfHunt(given: HuntTest): Plan {
   });
   // The seed has drawn the settings, whatever the system was loaded with.
   const plan = {
-    ...planOf(test, { numbers, options: load?.options ?? {}, drawn, floors: { floors } }),
+    ...planOf(test, { numbers, options: load?.options ?? {}, drawn, requirements: { requirements } }),
     settings: labels?.settings,
   };
   const fields = fieldsOfHunt.filter((field) => plan[field] !== undefined);

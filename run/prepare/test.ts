@@ -1,6 +1,6 @@
 // A test is a value: a system, where it runs, what its clients do, and what goes wrong meanwhile.
 import * as v from "valibot";
-import { consistencyModels, type Consistency, floorNames, type Floors } from "../../checker/index.js";
+import { consistencyModels, type Consistency, requirementNames, type Requirements } from "../../checker/index.js";
 import { thresholdsPattern, versionsPattern, type Backend, type System, type Plan } from "../../cluster/index.js";
 import type { Nemesis } from "../../nemesis/index.js";
 import type { Workload } from "../../workloads/index.js";
@@ -40,7 +40,7 @@ export interface Test {
   /** With "off", the replicas need not agree after recovery. Default: "on". */
   readonly convergence?: "on" | "off" | undefined;
   /** Replaces minimums and limits of test strength. A run that misses one is unknown (docs/test-strength.md). */
-  readonly floors?: Partial<Floors> | undefined;
+  readonly requirements?: Partial<Requirements> | undefined;
   /** What the run does when it sees a violation. One of `end` (the default), `continue` and `freeze`. */
   readonly onViolation?: "end" | "continue" | "freeze";
   /** The checker's limits, beyond which the verdict is unknown. Default: `timeMs` 60,000 and `memoryMb` 2,048. */
@@ -125,7 +125,7 @@ const testSchema = fields({
   thresholds: v.optional(v.pipe(v.string(), v.regex(thresholdsPattern, "expected NAME=NUMBER,NAME=NUMBER"))),
   consistency: v.optional(v.picklist(consistencyModels)),
   convergence: v.optional(optionTable.convergence.type.schema),
-  floors: v.optional(fields(v.entriesFromList(floorNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
+  requirements: v.optional(fields(v.entriesFromList(requirementNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
   onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
   budget: v.optional(
     fields({ timeMs: within(optionTable.checker_time_ms, false), memoryMb: within(optionTable.checker_memory_mb) }),

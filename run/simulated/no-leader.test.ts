@@ -31,7 +31,7 @@ test("a group without a leader before the first fault is a violation: unavailabl
   const { system, silent, plan } = await leaderless();
   const { verdict, run } = await simulateAndJudge(plan, system, silent);
   expect(run.violations.map(({ invariant }) => invariant)).toEqual(["a connected group serves"]);
-  expect(run.violations[0]?.sentence).toContain("had no leader that its members agree on 15000 ms after boot");
+  expect(run.violations[0]?.message).toContain("had no leader that its members agree on 15000 ms after boot");
   expect(verdict.valid).toBe(false);
   expect(verdict.violations.map((violation) => violation.class)).toContain("unavailable");
   expect(run.events.filter(({ type }) => type === "fault")).toEqual([]);

@@ -64,7 +64,7 @@ const tally = defineModel<number>({
     name === "raise" ? { state: state + 1 } : outcome !== "ok" || output === state ? { state } : "illegal",
   isRead: ({ function: name }) => name === "look",
 });
-const fine: Checker = { name: "fine", check: () => ({ valid: true, sentence: "All is well." }) };
+const fine: Checker = { name: "fine", check: () => ({ valid: true, message: "All is well." }) };
 const own = { ...mixOf("raise", "look"), checker: fine };
 
 async function runOf(definition: WorkloadDefinition, more: Partial<Test> = {}) {
@@ -120,7 +120,7 @@ test("a workload without reads is not vacuous, but one with a function that neve
 });
 
 test("the checkers of the workload and of the system join the mandatory ones", async () => {
-  const wrong: Result = { valid: false, violations: [{ class: "odd", sentence: "It is odd.", operations: [0] }] };
+  const wrong: Result = { valid: false, violations: [{ class: "odd", message: "It is odd.", operations: [0] }] };
   const system = { ...(await counters()), checker: { name: "promise", check: () => wrong } };
   const { verdict } = await runOf(own, { system });
   expect(verdict.violations).toMatchObject([{ checker: "promise", fingerprint: "odd/promise", key: "k0" }]);
@@ -132,12 +132,12 @@ test("the checkers of the workload and of the system join the mandatory ones", a
 test.each(["end", "continue"] as const)(
   "a checker that finds a violation only in a prefix gives unknown, if the run is to %s at a violation",
   async (onViolation) => {
-    const wrong: Result = { valid: false, violations: [{ class: "odd", sentence: "It is odd." }] };
+    const wrong: Result = { valid: false, violations: [{ class: "odd", message: "It is odd." }] };
     const checker = { ...fine, checkPrefix: () => wrong };
     const load = { timeLimitMs: 2_000, ratePerS: 30, keys: 2 };
     const { verdict } = await runOf({ ...own, checker }, { onViolation, load });
     expect(verdict.valid).toBe("unknown");
-    expect(verdict.unknown.map(({ sentence }) => sentence)).toContain(
+    expect(verdict.unknown.map(({ message }) => message)).toContain(
       "the fine checker saw a violation during the run, but none in the whole history: It is odd.",
     );
   },

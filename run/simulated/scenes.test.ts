@@ -37,12 +37,12 @@ test("scenes come back from a plan as they were, and what is wrong is named", ()
     expect(parseScenes(JSON.parse(JSON.stringify(scenes)))).toEqual(scenes);
   const twice = { scene: "leads-twice", group: 0, at_ms: 0, for_ms: 1 };
   expect(() => parseScenes([{ ...twice, scene: "opera" }])).toThrow("scenes[0].scene: expected one of quorum-loss");
-  expect(() => parseScenes([{ ...twice, steps: [{ strikes: "audience" }] }])).toThrow("scenes[0].steps[0].strikes");
+  expect(() => parseScenes([{ ...twice, steps: [{ target: "audience" }] }])).toThrow("scenes[0].steps[0].target");
 });
 
 if (isNightly)
   test("a node leads twice: the others get faults until it does", async () => {
-    const step = { strikes: "leader", do: "cut", mode: "drop", decides: 2, overlap_ms: 0 } as const;
+    const step = { target: "leader", do: "cut", mode: "drop", decides: 2, overlap_ms: 0 } as const;
     const steps = Array.from({ length: 8 }, () => step);
     const { run, verdict } = await play(null, 3, 11, [
       { scene: "leads-twice", group: 0, at_ms: 500, for_ms: 3_000, steps },
@@ -75,7 +75,7 @@ test.each(["quorum-loss", "constrained-election", "chained"] as const)(
 if (isNightly)
   test("candidates that hear no majority outbid the one that does, and the group is seen not to serve in time", async () => {
     const { verdict } = await play("M48", 5, 2, [cut("constrained-election")]);
-    const sentences = verdict.violations.map((violation) => `${violation.class}: ${violation.sentence}`);
+    const sentences = verdict.violations.map((violation) => `${violation.class}: ${violation.message}`);
     expect(sentences[0]).toMatch(
       /^unavailable: group 0 served nothing for \d+ ms in which a node of it heard a majority/,
     );
@@ -109,7 +109,7 @@ test.each([1_003_143, ...(isNightly ? [1_000_279, 1_001_714] : [])])(
     const deterministic = await deterministicOf(system);
     const plan = huntPlan(seed, { system, deterministic, timeLimitMs: 60_000, ratePerS: 20 });
     const { verdict } = await simulateAndJudge(plan, system, deterministic);
-    expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);
+    expect(verdict.violations.map(({ message }) => message)).toEqual([]);
     expect(verdict.valid).toBe(true);
   },
 );

@@ -114,7 +114,7 @@ test("clients that route must still make a final read of each key", async () => 
 test.each<[Partial<System>, Partial<Test>, string]>([
   [{ servers: [] }, {}, "one or more different names"],
   [twoOfThree, { load: { ...load, concurrency: 1 } }, "less than the 2 nodes that get clients"],
-  [{ clientsRoute: true }, { floors: { node_share: 0.1 } }, "floors.node_share cannot be measured"],
+  [{ clientsRoute: true }, { requirements: { node_share: 0.1 } }, "requirements.node_share cannot be measured"],
 ])("a test of %j with %j is refused", async (roles, more, why) => {
   await expect(prepared(roles, more)).rejects.toThrow(why);
 });

@@ -24,7 +24,7 @@ test.each(builds.slice(0, cases(builds.length, 1)))(
     for (let seed = 1; seed <= seeds; seed += 1) {
       const plan = huntPlan(seed, { system, deterministic, timeLimitMs: 6_000, ratePerS: 40 });
       const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
-      expect(`seed ${seed}: ${verdict.violations.map(({ sentence }) => sentence).join("; ")}`).toBe(`seed ${seed}: `);
+      expect(`seed ${seed}: ${verdict.violations.map(({ message }) => message).join("; ")}`).toBe(`seed ${seed}: `);
       faults += run.faults;
       if (verdict.valid === true) valid += 1;
     }
@@ -50,7 +50,7 @@ test("a stale read is seen live, ends the load at once, and the check of the who
   const deterministic = await deterministicOf(system);
   const plan = huntPlan(1000, { system, deterministic, timeLimitMs: 10_000, ratePerS: 50 });
   const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
-  expect(run.seenLive?.sentence).toMatch(/returned|read/);
+  expect(run.seenLive?.message).toMatch(/returned|read/);
   expect(run.endedByViolation).toBe(true);
   expect(run.simulatedMs).toBeLessThan(plan.time_limit_ms / 2);
   expect(verdict.violations.map((violation) => violation.class)).toContain("stale read");

@@ -27,7 +27,7 @@ test("an acceptor is killed the moment that its promise leaves, and the run goes
   const system = await systemNamed("store");
   const deterministic = await deterministicOf(system);
   const drawn = huntPlan(4, { system, deterministic, timeLimitMs: 5_000, ratePerS: 40 });
-  const condition = { on: "Promise", what: "sent", strikes: "sender", from_ms: 0, skips: 0, delay_ms: 0 } as const;
+  const condition = { on: "Promise", what: "sent", target: "sender", from_ms: 0, skips: 0, delay_ms: 0 } as const;
   const trigger = { ...condition, do: "kill", mode: "drop", for_ms: 300, times: 2 } as const;
   const kill = { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 500, for_ms: 1_500, glitch: true } as const;
   const nemesis = { ...drawn.nemesis, faults: [kill], options: { triggers: [trigger] } };
@@ -49,7 +49,7 @@ test.each(["fail-fsync", "fill-disk", "slow-disk"] as const)(
     const condition = {
       on: "Accept",
       what: "received",
-      strikes: "receiver",
+      target: "receiver",
       from_ms: 500,
       skips: 20,
       delay_ms: 0,

@@ -22,8 +22,8 @@ export const planSchema = v.object({
   build: v.nullable(text),
   workload: v.object(named),
   nemesis: v.object({ ...named, faults: v.array(v.object({})) }),
-  floors: v.record(text, number),
-  floors_not_asked: v.optional(v.record(text, text)),
+  requirements: v.record(text, number),
+  requirements_not_asked: v.optional(v.record(text, text)),
   checker: v.object({ time_ms: number, memory_mb: number }),
 });
 
@@ -52,13 +52,13 @@ const keySchema = v.object({ linearization: v.nullable(v.array(number)) });
 const verdictFields = {
   valid: validitySchema,
   summary: text,
-  violations: v.array(v.object({ class: text, fingerprint: text, sentence: text, operations: v.array(number) })),
-  unknown: v.array(v.object({ code: text, sentence: text })),
+  violations: v.array(v.object({ class: text, fingerprint: text, message: text, operations: v.array(number) })),
+  unknown: v.array(v.object({ code: text, message: text })),
   warnings: v.array(text),
   checkers: v.array(v.object({ checker: text, keys: v.optional(v.array(keySchema)) })),
   cannotSee: v.array(text),
-  notTested: v.optional(v.array(v.object({ id: text, sentence: text }))),
-  tested: v.optional(v.array(v.object({ id: text, sentence: text }))),
+  notTested: v.optional(v.array(v.object({ id: text, message: text }))),
+  tested: v.optional(v.array(v.object({ id: text, message: text }))),
   counts: v.object({ operations: number, ok: number, fail: number, info: number }),
   historySha256: v.optional(text),
 };

@@ -60,7 +60,7 @@ test("a node counts only if its sync ends before the answer", () => {
 test("a value that is written after its answer has no copy, and that is no violation", () => {
   expect(resultOfCopies(copiesIn(traceOf(sync, sync, write(), sync)))).toMatchObject({
     valid: true,
-    sentence: "At their answer, 1 of 1 traced writes were synced on no disk.",
+    message: "At their answer, 1 of 1 traced writes were synced on no disk.",
   });
 });
 

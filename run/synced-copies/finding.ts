@@ -59,7 +59,7 @@ export function resultOfCopies(details: SyncedCopies): Result {
     fewest.copies === 0 ? [fewest.writes, "no disk"] : [total, `at least ${plural(fewest.copies, "disk")}`];
   return {
     valid: true,
-    sentence: `At their answer, ${who} of ${total} traced writes were synced on ${where}.`,
+    message: `At their answer, ${who} of ${total} traced writes were synced on ${where}.`,
     figures: [
       ...counted.map(({ copies, writes }) => ({ name: `writes synced on ${plural(copies, "disk")}`, value: writes })),
       ...(notUnique === 0 ? [] : [{ name: "writes not traced", value: notUnique, detail: "their values repeat" }]),

@@ -97,9 +97,9 @@ async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: n
 /** No checker has seen an answer with a foreign value, so the run cannot be valid. */
 function withUnknownReason(result: Result, foreign: string | null): Result {
   if (foreign === null) return result;
-  const sentence = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
+  const message = `--synced-copies sends texts as values, and the system returned ${foreign.slice(0, 80)}, which no client sent`;
   const advice = "run without --synced-copies, to see whether the system only cannot store such texts";
-  return { ...result, valid: "unknown", unknown: [{ code: "vacuous", sentence, advice }] };
+  return { ...result, valid: "unknown", unknown: [{ code: "vacuous", message, advice }] };
 }
 
 /**

@@ -26,7 +26,7 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   readonly name: string;
   readonly title: string;
   /** What its documentation promises, in one sentence, and the address of that page. */
-  readonly claim: { readonly sentence: string; readonly source: string };
+  readonly claim: { readonly message: string; readonly source: string };
   readonly settings: S;
   /** The npm packages of its client. They are optional peers, so only `describe` may load them. */
   readonly packages: readonly string[];

@@ -53,7 +53,7 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     libraryFlaws: settings.client === "etcd3" ? [skippedEvents] : [],
     dataFiles: ["etcd/member/wal/*.wal", "etcd/member/snap/db", "etcd/member/snap/*.snap"],
     damagePromise: {
-      sentence: "etcd detects a corrupt member by checks that flags turn on. Minos sets none of these flags.",
+      message: "etcd detects a corrupt member by checks that flags turn on. Minos sets none of these flags.",
       source: "https://etcd.io/docs/v3.5/op-guide/data_corruption/",
     },
     crashPatterns: [/^(?:panic|fatal error):/, /"level":"(?:panic|fatal)"/],
@@ -89,14 +89,14 @@ function argsOf(context: NodeContext, { version }: Release, { fsync }: EtcdSetti
 
 const staleReads: DocumentedWeakness = {
   classes: ["stale read"],
-  sentence: "A serializable read does not ask a majority, so it may return old data.",
+  message: "A serializable read does not ask a majority, so it may return old data.",
   source: "https://etcd.io/docs/v3.5/learning/api_guarantees/",
 };
 
 const lostData: DocumentedWeakness = {
   classes: [...lossClasses, "replica divergence"],
   afterFaults: ["power-cut"],
-  sentence: "With --unsafe-no-fsync, etcd does not wait for its disk and can lose data.",
+  message: "With --unsafe-no-fsync, etcd does not wait for its disk and can lose data.",
   source: "https://etcd.io/docs/v3.5/op-guide/configuration/",
 };
 

@@ -21,7 +21,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "etcd",
   title: "etcd",
   claim: {
-    sentence: "Operations on keys are linearizable, and a completed write is durable.",
+    message: "Operations on keys are linearizable, and a completed write is durable.",
     source: "https://etcd.io/docs/v3.5/learning/api_guarantees/",
   },
   settings,

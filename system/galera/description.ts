@@ -84,12 +84,12 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
 
 const readSkew: DocumentedWeakness = {
   classes: ["wrong total"],
-  sentence: "At READ COMMITTED, each read of a transaction sees a new snapshot.",
+  message: "At READ COMMITTED, each read of a transaction sees a new snapshot.",
   source: "https://mariadb.com/kb/en/set-transaction/",
 };
 
 const writeSkew: DocumentedWeakness = {
   classes: ["G2-item"],
-  sentence: "SERIALIZABLE holds only among the transactions of one node.",
+  message: "SERIALIZABLE holds only among the transactions of one node.",
   source: "https://galeracluster.com/library/documentation/isolation-levels.html",
 };

@@ -20,7 +20,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "galera",
   title: "MariaDB with Galera",
   claim: {
-    sentence: "Transactions on different nodes get snapshot isolation, so they lose no update.",
+    message: "Transactions on different nodes get snapshot isolation, so they lose no update.",
     source: "https://galeracluster.com/2015/09/support-for-mysql-transaction-isolation-levels-in-galera-cluster",
   },
   settings,

@@ -56,7 +56,7 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
     crashPatterns: [javaCrash, /Encountered fatal fault/],
     filesToCollect: [configurationFile],
     damagePromise: {
-      sentence: "A start checks the records of the newest segment of a log, and cuts the log at the first corrupt one.",
+      message: "A start checks the records of the newest segment of a log, and cuts the log at the first corrupt one.",
       source: "https://kafka.apache.org/43/implementation/log/",
     },
     electsLeaders: true,
@@ -118,13 +118,13 @@ const reusedSequence: LibraryFlaw = {
 function weaknessesOf({ claim }: CatalogueEntry, { acks, flush }: KafkaSettings): readonly DocumentedWeakness[] {
   const unreplicated = {
     afterFaults: [...failoverFaults, "operation move-leader"],
-    sentence: "With acks=1, a record is lost if the leader fails before its followers have copied it.",
+    message: "With acks=1, a record is lost if the leader fails before its followers have copied it.",
     source: claim.source,
   };
   const unsynced = {
     classes: [...lostMessageClasses, "replica divergence"],
     afterFaults: ["power-cut"],
-    sentence: "By default Kafka does not sync its log, so a record is lost if all its replicas lose power.",
+    message: "By default Kafka does not sync its log, so a record is lost if all its replicas lose power.",
     source: "https://kafka.apache.org/43/operations/hardware-and-os/",
   };
   const weaknesses = [...(acks === "1" ? [unreplicated] : []), ...(flush === "never" ? [unsynced] : [])];

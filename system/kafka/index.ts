@@ -19,7 +19,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "kafka",
   title: "Apache Kafka",
   claim: {
-    sentence: "With acks=all, Kafka keeps an acknowledged record as long as one in-sync replica survives.",
+    message: "With acks=all, Kafka keeps an acknowledged record as long as one in-sync replica survives.",
     source: "https://kafka.apache.org/documentation/#producerconfigs_acks",
   },
   settings,

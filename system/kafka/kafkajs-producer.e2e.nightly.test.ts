@@ -13,8 +13,8 @@ const runWith = (producer: string) =>
 await describeInstalled(entry, "the producer of kafkajs, while a follower pauses", () => {
   test("loses a record if it is idempotent, and the verdict names the library", async () => {
     const { violations } = documentOf(await runWith("kafkajs-idempotent"));
-    const sentence: unknown = expect.stringContaining("kafkajs 2.2.4");
-    expect(violations).toContainEqual(expect.objectContaining({ class: "lost write", sentence }));
+    const message: unknown = expect.stringContaining("kafkajs 2.2.4");
+    expect(violations).toContainEqual(expect.objectContaining({ class: "lost write", message }));
   });
 
   test("is valid without retries", async () => expectValid(await runWith("kafkajs"), 1));

@@ -83,7 +83,7 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
     // The severity "fatal".
     crashPatterns: [/"s":"F"/],
     damagePromise: {
-      sentence:
+      message:
         "Corrupt files may keep a server from starting. A member of a replica set then needs a backup or a resync.",
       source: "https://mongodb.com/docs/manual/tutorial/recover-data-following-unexpected-shutdown/",
     },
@@ -153,18 +153,18 @@ function weaknessesOf({ w, reads }: MongoDbSettings): readonly DocumentedWeaknes
   const rollback = {
     classes: lossClasses,
     afterFaults: failoverFaults,
-    sentence: "With w: 1, MongoDB rolls a write back if its primary steps down before a secondary has it.",
+    message: "With w: 1, MongoDB rolls a write back if its primary steps down before a secondary has it.",
     source: "https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/",
   };
   const source = `https://www.mongodb.com/docs/manual/reference/read-concern-${reads}/`;
   const stale = {
     classes: ["stale read"],
-    sentence: "A member answers a majority read from its own copy, which may be old.",
+    message: "A member answers a majority read from its own copy, which may be old.",
     source,
   };
   const dirty = {
     classes: ["stale read", "dirty read"],
-    sentence: "A local read may return old data, or data that is rolled back later.",
+    message: "A local read may return old data, or data that is rolled back later.",
     source,
   };
   const ofReads = { linearizable: [], majority: [stale], local: [dirty] };

@@ -20,7 +20,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "mongodb",
   title: "MongoDB replica set",
   claim: {
-    sentence: "With majority writes and linearizable reads, the operations on one document are linearizable.",
+    message: "With majority writes and linearizable reads, the operations on one document are linearizable.",
     source: "https://www.mongodb.com/docs/manual/reference/read-concern-linearizable/",
   },
   settings,

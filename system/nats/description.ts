@@ -46,7 +46,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       "*/_js_/S-*/snapshots/*",
     ],
     damagePromise: {
-      sentence:
+      message:
         "JetStream aims to heal itself. Three replicas tolerate the loss of one server, and five the loss of two.",
       source: "https://docs.nats.io/nats-concepts/jetstream",
     },

@@ -8,7 +8,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "nats",
   title: "NATS JetStream key-value store",
   claim: {
-    sentence: "Writes are linearizable, and an update with a revision is atomic. A plain read may be stale.",
+    message: "Writes are linearizable, and an update with a revision is atomic. A plain read may be stale.",
     source: manual,
   },
   settings,

@@ -33,14 +33,14 @@ const staleReads: Readonly<Record<Reads, readonly DocumentedWeakness[]>> = {
       classes: ["stale read"],
       afterFaults: [...failoverFaults, "operation step-down"],
       withinMs: 10_000,
-      sentence: "A maintainer of NATS explains that a replaced leader may still answer a get with an old value.",
+      message: "A maintainer of NATS explains that a replaced leader may still answer a get with an old value.",
       source: "https://github.com/nats-io/nats-server/pull/7146",
     },
   ],
   replica: [
     {
       classes: ["stale read"],
-      sentence: "A follower may answer a direct get, so a client may miss even its own write.",
+      message: "A follower may answer a direct get, so a client may miss even its own write.",
       source: manual,
     },
   ],
@@ -49,7 +49,7 @@ const staleReads: Readonly<Record<Reads, readonly DocumentedWeakness[]>> = {
 const unsyncedWrites: DocumentedWeakness = {
   classes: [...lossClasses, ...lostMessageClasses, "replica divergence"],
   afterFaults: ["power-cut"],
-  sentence: "By default NATS acknowledges writes before it syncs them, so failures of machines can lose them.",
+  message: "By default NATS acknowledges writes before it syncs them, so failures of machines can lose them.",
   source: manual,
 };
 

@@ -75,7 +75,7 @@ export async function describePatroni(
     },
     documentedWeaknesses: [...allowedAnomalies[isolation], ...(standby === "asynchronous" ? [lostCommits(entry)] : [])],
     damagePromise: {
-      sentence:
+      message:
         "PostgreSQL has a checksum for each record of its log. Those of data pages are optional, and files such as pg_xact have none.",
       source: "https://www.postgresql.org/docs/16/wal-reliability.html",
     },
@@ -134,6 +134,6 @@ async function createAtPrimary(
 const lostCommits = ({ claim }: CatalogueEntry): DocumentedWeakness => ({
   classes: lostTransactionClasses,
   afterFaults: failoverFaults,
-  sentence: "In asynchronous mode, a failover loses the transactions that the new primary has not received.",
+  message: "In asynchronous mode, a failover loses the transactions that the new primary has not received.",
   source: claim.source,
 });

@@ -25,7 +25,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "patroni",
   title: "PostgreSQL with standbys and Patroni",
   claim: {
-    sentence: "In synchronous mode, Patroni promotes only a standby that has all acknowledged transactions.",
+    message: "In synchronous mode, Patroni promotes only a standby that has all acknowledged transactions.",
     source: "https://patroni.readthedocs.io/en/latest/replication_modes.html",
   },
   settings,

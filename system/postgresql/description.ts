@@ -87,6 +87,6 @@ function launch(server: string, { synchronous_commit }: PostgresqlSettings, cont
 const lostCommits: DocumentedWeakness = {
   classes: lostTransactionClasses,
   afterFaults: ["kill", "power-cut"],
-  sentence: "With synchronous_commit=off, a crash loses the latest transactions.",
+  message: "With synchronous_commit=off, a crash loses the latest transactions.",
   source: "https://www.postgresql.org/docs/15/wal-async-commit.html",
 };

@@ -18,7 +18,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "postgresql",
   title: "PostgreSQL on one node",
   claim: {
-    sentence:
+    message:
       "SERIALIZABLE is serializable, REPEATABLE READ is snapshot isolation, and no level reads uncommitted data.",
     source: isolationPage,
   },

@@ -22,14 +22,14 @@ export const allowedAnomalies: Readonly<Record<Isolation, readonly DocumentedWea
   "repeatable-read": [
     {
       classes: ["G2-item"],
-      sentence: "REPEATABLE READ is snapshot isolation, which allows write skew.",
+      message: "REPEATABLE READ is snapshot isolation, which allows write skew.",
       source: `${isolationPage}#XACT-REPEATABLE-READ`,
     },
   ],
   "read-committed": [
     {
       classes: ["lost update", "internal", "G-single", "G-nonadjacent", "G2-item", "wrong total"],
-      sentence: "At READ COMMITTED, each statement of a transaction sees a new snapshot.",
+      message: "At READ COMMITTED, each statement of a transaction sees a new snapshot.",
       source: `${isolationPage}#XACT-READ-COMMITTED`,
     },
   ],

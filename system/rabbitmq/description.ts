@@ -46,7 +46,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       recovery_bound_ms: 90_000,
     },
     damagePromise: {
-      sentence: "A quorum queue should keep each confirmed message unless a majority of its nodes is lost for good.",
+      message: "A quorum queue should keep each confirmed message unless a majority of its nodes is lost for good.",
       source: "https://www.rabbitmq.com/docs/quorum-queues#data-safety",
     },
     crashPatterns: [/^BOOT FAILED/],

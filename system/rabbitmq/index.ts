@@ -7,7 +7,7 @@ export const entry: CatalogueEntry = {
   name: "rabbitmq",
   title: "RabbitMQ quorum queue",
   claim: {
-    sentence: "A quorum queue keeps each confirmed message, unless a majority of its nodes is gone for good.",
+    message: "A quorum queue keeps each confirmed message, unless a majority of its nodes is gone for good.",
     source: "https://www.rabbitmq.com/docs/quorum-queues#data-safety",
   },
   settings: {},

@@ -54,7 +54,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     documentedWeaknesses: weaknessesOf(entry, settings),
     dataFiles: ["*.aof", "*.rdb"],
     damagePromise: {
-      sentence: "Redis loads an append-only file that has lost its end, and aborts at invalid bytes in the middle.",
+      message: "Redis loads an append-only file that has lost its end, and aborts at invalid bytes in the middle.",
       source: "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/",
     },
     crashPatterns: [/REDIS BUG REPORT START/],
@@ -159,24 +159,24 @@ async function untilReplicating(clients: ReadonlyMap<NodeName, Address>, signal:
 function weaknessesOf({ claim }: CatalogueEntry, { wait, appendfsync }: RedisSettings): readonly DocumentedWeakness[] {
   const unsynced = {
     afterFaults: ["power-cut"],
-    sentence: "Without appendfsync always, a server loses its last writes when its machine fails.",
+    message: "Without appendfsync always, a server loses its last writes when its machine fails.",
     source: "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/",
   };
   const failover = {
     afterFaults: [...failoverFaults, "operation failover"],
-    sentence: "A deposed primary serves its clients until it becomes a replica, and then discards their writes.",
+    message: "A deposed primary serves its clients until it becomes a replica, and then discards their writes.",
     source: claim.source,
   };
   const despiteWait = {
     ...failover,
-    sentence: "WAIT makes a loss less likely, but Redis is not strongly consistent with it either.",
+    message: "WAIT makes a loss less likely, but Redis is not strongly consistent with it either.",
     source: "https://redis.io/docs/latest/commands/wait/",
   };
   const weaknesses = [...(appendfsync === "always" ? [] : [unsynced]), wait === "0" ? failover : despiteWait];
   const expiry = {
     classes: ["lock held twice", "lease ended early"],
     afterFaults: ["clock-jump", "clock-strobe", "clock-drift"],
-    sentence: "Keys expire by the time of day, so a change of it may give a lock to two clients.",
+    message: "Keys expire by the time of day, so a change of it may give a lock to two clients.",
     source: "https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/",
   };
   return [expiry, ...weaknesses.map((weakness) => ({ ...weakness, classes: lossClasses }))];

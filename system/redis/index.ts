@@ -18,7 +18,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "redis",
   title: "Redis with Sentinel",
   claim: {
-    sentence: "Sentinel replaces a failed primary, and may lose acknowledged writes when it does.",
+    message: "Sentinel replaces a failed primary, and may lose acknowledged writes when it does.",
     source: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
   },
   settings,

@@ -60,7 +60,7 @@ export async function storeSystem(
     rejectsWipedNodes: true,
     dataFiles: ["*.wal", "*.snapshot", "*durable", "node.json"],
     damagePromise: {
-      sentence: "A node with a damaged file loses nothing, or refuses to start.",
+      message: "A node with a damaged file loses nothing, or refuses to start.",
       source: "docs/store.md#on-the-disk",
     },
     electsLeaders: true,

@@ -47,7 +47,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     crashPatterns: [javaCrash],
     dataFiles: ["version-2/log.*", "version-2/snapshot.*", "version-2/*Epoch"],
     damagePromise: {
-      sentence:
+      message:
         "A server with a corrupt transaction log may fail to start. An operator then deletes its files, if all others work.",
       source: "https://zookeeper.apache.org/doc/current/zookeeperAdmin.html#sc_troubleshooting",
     },
@@ -82,20 +82,20 @@ function weaknessesOf({ claim }: Entry, { reads, forceSync }: ZooKeeperSettings)
   const weaknesses: DocumentedWeakness[] = [];
   const stale = { classes: ["stale read"], source: claim.source };
   if (reads === "plain")
-    weaknesses.push({ ...stale, sentence: "A server answers a read from its own copy, which may be old." });
+    weaknesses.push({ ...stale, message: "A server answers a read from its own copy, which may be old." });
   if (reads === "sync")
     weaknesses.push({
       ...stale,
       // A lost write can look like a stale read, so this covers only the case that we know.
       afterFaults: ["pause", "pause-program"],
       withinMs: 3_000,
-      sentence: "A sync does not ask a majority, so a deposed leader may answer it and then serve an old value.",
+      message: "A sync does not ask a majority, so a deposed leader may answer it and then serve an old value.",
     });
   if (forceSync === "no")
     weaknesses.push({
       classes: [...lossClasses, "replica divergence"],
       afterFaults: ["power-cut"],
-      sentence: "With the unsafe option forceSync=no, a server acknowledges writes that are not yet on its disk.",
+      message: "With the unsafe option forceSync=no, a server acknowledges writes that are not yet on its disk.",
       source: "https://zookeeper.apache.org/doc/current/zookeeperAdmin.html#Unsafe+Options",
     });
   return weaknesses;

@@ -18,7 +18,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   name: "zookeeper",
   title: "ZooKeeper",
   claim: {
-    sentence: "Writes are linearizable, and so is a read after a write; a read after a sync is rarely stale.",
+    message: "Writes are linearizable, and so is a read after a write; a read after a sync is rarely stale.",
     source: "https://zookeeper.apache.org/doc/current/zookeeperInternals.html#sc_consistency",
   },
   settings,

@@ -2,10 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { lenientFloors, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
+import { lenientRequirements, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 
 /** Under a lease only the leader serves, and one node may never lead. */
-const floors = { ...lenientFloors, operations_per_node: 0 };
+const requirements = { ...lenientRequirements, operations_per_node: 0 };
 
 async function run(settings: string, timeLimit: string) {
   const program = join(temporaryFolder(), "store");
@@ -19,7 +19,7 @@ async function run(settings: string, timeLimit: string) {
     "clocks",
     "--time-limit",
     timeLimit,
-    ...lenientPlan({ seed: 1, floors }),
+    ...lenientPlan({ seed: 1, requirements }),
   ];
   return minos(args, { cwd: temporaryFolder(), environment: { CLOCK_STORE: program } });
 }

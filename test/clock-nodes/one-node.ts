@@ -8,7 +8,7 @@ import type { Address, Backend, Executable, JsonValue, System } from "../../clus
 import { schedule } from "../../nemesis/index.js";
 import { run } from "../../run/index.js";
 import { builtInWorkloads } from "../../workloads/index.js";
-import { lenientFloors, temporaryFolder } from "../testing/minos.js";
+import { lenientRequirements, temporaryFolder } from "../testing/minos.js";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 
@@ -98,12 +98,12 @@ export async function changeClock(command: Command, on: Backend, fields: Readonl
         operationTimeoutMs: 5_000,
         options: { cas_share: 0, small_domain_share: 0 },
       },
-      floors: lenientFloors,
+      requirements: lenientRequirements,
     },
     { results: join(temporaryFolder(), "my runs") },
   );
   const stages = readFileSync(directory.historyFile, "utf8").match(/confirmed-o(?:n|ff)/g);
-  return { valid: verdict.valid, unknown: verdict.unknown.map(({ sentence }) => sentence), stages };
+  return { valid: verdict.valid, unknown: verdict.unknown.map(({ message }) => message), stages };
 }
 
 export const validAndConfirmed = {

@@ -27,7 +27,7 @@ test.each(allModels)("%s gives a packed history the verdict of its events, and m
     const judged = (events: History): string => {
       const checker = checkerOfModel(model) ?? expect.unreachable();
       const verdict = judge({ mode: "history", events, checker, initial: null, corruptions: { count: 0 } });
-      return JSON.stringify([verdict.summary, verdict.violations.map(({ sentence }) => sentence), verdict.unknown]);
+      return JSON.stringify([verdict.summary, verdict.violations.map(({ message }) => message), verdict.unknown]);
     };
     const expected = judged(given);
     const packed = given.mapped((event) => event);

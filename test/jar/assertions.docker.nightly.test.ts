@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
-import { lenientFloors, minos, temporaryFolder } from "../testing/minos.js";
+import { lenientRequirements, minos, temporaryFolder } from "../testing/minos.js";
 import { jarClient, jarFile, jarModule, jarProgram } from "./jar.js";
 
 /** The old one empties the file at each start. The new one appends, and fails an assertion about cgo by itself. */
@@ -39,7 +39,7 @@ afterAll(() => rmSync(programs, { recursive: true }));
 
 /** Runs a plan, and checks that `minos check` of the stored run says the same of its assertions. */
 async function judged(cwd: string, plan: object, args: readonly string[], sdk = oldGo): Promise<Verdict> {
-  writeFileSync(join(cwd, "plan.json"), JSON.stringify({ seed: 1, floors: lenientFloors, ...plan }));
+  writeFileSync(join(cwd, "plan.json"), JSON.stringify({ seed: 1, requirements: lenientRequirements, ...plan }));
   const options = { cwd, environment: { JARS: join(programs, sdk) } };
   const ended = await minos(["run", "--json", "--plan", "plan.json", ...args], options);
   expect([0, 1], ended.out).toContain(ended.code);

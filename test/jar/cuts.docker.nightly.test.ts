@@ -27,7 +27,7 @@ await describeWithCompose("the harsher power cuts of Jar", () => {
       ["no-folder-sync", names, /had not synced the folder of (log\.\d+|snapshot)/],
     ])("%s is found, and the violation names the file", async (variant, fault, cause) => {
       const { violations, summary } = verdictOf(await run(variant, planOf(fault, fault)));
-      expect(violations[0]?.sentence, summary).toMatch(cause);
+      expect(violations[0]?.message, summary).toMatch(cause);
     });
 
     test("the right variant survives them, and the verdict has their witnesses", async () => {

@@ -7,7 +7,7 @@ import { runJar } from "./jar.js";
 
 async function violationsOf(variant: string, ...options: readonly string[]): Promise<string> {
   const ended = await runJar(variant, [...options, "--time-limit", "120s", "--seed", "1", ...lenientPlan()]);
-  return (documentOf(ended) as unknown as Verdict).violations.map(({ sentence }) => sentence).join("\n");
+  return (documentOf(ended) as unknown as Verdict).violations.map(({ message }) => message).join("\n");
 }
 
 describeWithPowerCuts("the ways of failing", () => {
@@ -16,8 +16,8 @@ describeWithPowerCuts("the ways of failing", () => {
     ["removes-log-first", /Possible cause: fault \d+/],
     ["snapshot-in-place", /Possible cause: .* snapshot/],
     ["stale-temporary-file", /snapshot\.tmp: file exists/],
-  ])("deep finds %s", async (variant, sentence) => {
-    expect(await violationsOf(variant, "--nemesis", "deep")).toMatch(sentence);
+  ])("deep finds %s", async (variant, message) => {
+    expect(await violationsOf(variant, "--nemesis", "deep")).toMatch(message);
   });
 
   test("damage finds no-checksum", async () => {

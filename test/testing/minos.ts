@@ -125,7 +125,7 @@ export function processesWith(text: string): readonly number[] {
 /**
  * Low minimums, so that a run gets a verdict on a busy machine. For tests that ignore test strength.
  */
-export const lenientFloors = {
+export const lenientRequirements = {
   max_info_share: 1,
   completed_operations: 1,
   operations_per_node: 1,
@@ -135,6 +135,6 @@ export const lenientFloors = {
 /** The options that give a run or a campaign these fields of a plan. The requirements are lenient by default. */
 export function lenientPlan(fields: Readonly<Record<string, unknown>> = {}): readonly string[] {
   const file = join(temporaryFolder(), "lenient.json");
-  writeFileSync(file, JSON.stringify({ floors: lenientFloors, ...fields }));
+  writeFileSync(file, JSON.stringify({ requirements: lenientRequirements, ...fields }));
   return ["--plan", file];
 }

@@ -49,9 +49,9 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
       const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
-      const [first, sentence, fault, replay, report, bisect] = ended.out.split("\n");
+      const [first, message, fault, replay, report, bisect] = ended.out.split("\n");
       expect(first).toMatch(new RegExp(`^VIOLATION {2}${violationClass} \\(.+\\) in ${name}: .*\\.$`));
-      expect(sentence).toMatch(/\w+ .*\./);
+      expect(message).toMatch(/\w+ .*\./);
       expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations on \d nodes/);
       expect(replay).toBe(`replay   minos replay store/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace("report   ", "") ?? ""))).toBe(true);

@@ -24,7 +24,7 @@ export function defaultCampaign(): readonly string[] {
   ];
   const short = { nodes: 3, keys: 1, rate_per_s: 40, time_limit_ms: "6s", operation_timeout_ms: "2s", faults };
   const anyLag = { max_runner_lag_ms: 10_000, max_runner_lag_p99_ms: 10_000 };
-  return ["campaign", "--json", ...lenientPlan(isNightly ? { floors: anyLag } : short)];
+  return ["campaign", "--json", ...lenientPlan(isNightly ? { requirements: anyLag } : short)];
 }
 
 /** The least number of faults that `defaultCampaign` confirms. */

@@ -104,7 +104,7 @@ async function measureRun(args: readonly string[]): Promise<RunFigures> {
     operations: counts.operations,
     confirmedFaults: strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0,
     found: [...new Map(found.map((one) => [JSON.stringify(one), one])).values()],
-    sentence: violations[0]?.sentence ?? unknown[0]?.sentence ?? null,
+    message: violations[0]?.message ?? unknown[0]?.message ?? null,
     copies: synced_copies,
   };
 }
@@ -113,8 +113,8 @@ async function measureRun(args: readonly string[]): Promise<RunFigures> {
 function crashedRun(error: unknown): RunFigures {
   console.error(messageOf(error));
   process.exitCode = 1;
-  const sentence = "Minos ended with an error, without a verdict";
-  return { valid: "unknown", tookS: 0, loadS: 0, operations: 0, confirmedFaults: 0, found: [], sentence };
+  const message = "Minos ended with an error, without a verdict";
+  return { valid: "unknown", tookS: 0, loadS: 0, operations: 0, confirmedFaults: 0, found: [], message };
 }
 
 async function measure(subject: Subject, seed: number): Promise<void> {

@@ -9,7 +9,7 @@ const clean: RunFigures = {
   operations: 9,
   confirmedFaults: 5,
   found: [],
-  sentence: null,
+  message: null,
 };
 const unknown: RunFigures = { ...clean, valid: "unknown" };
 

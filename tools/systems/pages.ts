@@ -79,7 +79,7 @@ export function resultsPage(): string {
   const results = readResults();
   const of = (name: Subject["table"]) => results.filter((one) => one.table === name);
   const unknown = results.flatMap((one) =>
-    one.run?.valid === "unknown" ? [[commandOf(one), String(one.seed), one.run.sentence ?? ""]] : [],
+    one.run?.valid === "unknown" ? [[commandOf(one), String(one.seed), one.run.message ?? ""]] : [],
   );
   const dates = results.map(({ date }) => date).toSorted();
   const machines = results.map(({ machine }) => machine);

@@ -29,7 +29,7 @@ export interface RunFigures {
   /** Each class of violation, with the page that allows it, if there is one. */
   readonly found: readonly { readonly class: string; readonly source: string | null }[];
   /** The first violation, or the first reason for unknown. */
-  readonly sentence: string | null;
+  readonly message: string | null;
   readonly copies?: SyncedCopies | undefined;
 }
 

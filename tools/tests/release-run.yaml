@@ -8,4 +8,4 @@ operation_timeout_ms: 5s
 faults:
   - { kind: kill, target: { by: name, nodes: [n2] }, at_ms: 5000, for_ms: 1500, glitch: true }
   - { kind: pause, target: { by: name, nodes: [n3] }, at_ms: 12000, for_ms: 1500, glitch: true }
-floors: { max_runner_lag_ms: 10000 }
+requirements: { max_runner_lag_ms: 10000 }

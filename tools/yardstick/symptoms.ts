@@ -105,7 +105,7 @@ export const twoUpdates: Symptom = {
 export const streamGone: Symptom = {
   description: 'after kills, the servers answer "stream not found" until the end',
   isReproduced: ({ verdict }) =>
-    verdict.violations.some((one) => one.class === "unavailable" && one.sentence.includes("stream not found")),
+    verdict.violations.some((one) => one.class === "unavailable" && one.message.includes("stream not found")),
 };
 
 export const epochBeforeLog: Symptom = {
@@ -171,8 +171,8 @@ const onlyStaleReads = ({ verdict: { violations } }: Evidence): readonly Violati
     : [];
 
 /** The node that gave the wrong answer. A read that is not in the history is known only by its sentence. */
-const readerOf = ({ askedNodes }: Evidence, { culprit, sentence }: Violation): string | undefined =>
-  culprit === undefined ? /^\w+/.exec(sentence)?.[0] : (askedNodes[culprit] ?? undefined);
+const readerOf = ({ askedNodes }: Evidence, { culprit, message }: Violation): string | undefined =>
+  culprit === undefined ? /^\w+/.exec(message)?.[0] : (askedNodes[culprit] ?? undefined);
 
 export const readConfirmedLate: Symptom = {
   description:

@@ -11,7 +11,7 @@ import {
   type Recorded,
 } from "../../checker/index.js";
 import { countWhile, plural } from "../../common/index.js";
-import { itemAt, those } from "../../history/index.js";
+import { itemAt, filter } from "../../history/index.js";
 import { judgeCoverage } from "./coverage.js";
 import { isPolled } from "./log.js";
 import { Logs } from "./logs.js";
@@ -37,7 +37,7 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
     unknownReasons.push(unknownReason("no-observation", "no send was acknowledged"));
   return {
     ...resultOf(name, logs.violations, undefined, isConsistent ? unknownReasons : []),
-    sentence: `Polls showed ${plural(total, "acknowledged message")} in ${plural(read, "log")}.`,
+    message: `Polls showed ${plural(total, "acknowledged message")} in ${plural(read, "log")}.`,
     ...(warnings.length === 0 ? {} : { warnings }),
     // Without a contradiction, the violation rests on a time limit.
     ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true } : {}),
@@ -72,7 +72,7 @@ function judgeCommits(logs: Logs): void {
       own.push({ callNs, highest: Math.max(Number(offset), own.at(-1)?.highest ?? -Infinity) });
     }
   }
-  for (const list of those(logs.ofKind("commit"), (one) => one.function === "list-committed" && one.outcome === "ok"))
+  for (const list of filter(logs.ofKind("commit"), (one) => one.function === "list-committed" && one.outcome === "ok"))
     for (const [key, listed] of entriesOf(list.output)) {
       const own = commits.get(key) ?? [];
       const begun = countWhile(own.length, (at) => itemAt(own, at).callNs <= (list.returnNs ?? Infinity));
@@ -81,7 +81,7 @@ function judgeCommits(logs: Logs): void {
       // Some programs list the first offset that is not committed, so the listed one is not skipped.
       if (next === undefined || typeof listed !== "number" || listed <= next.offset) continue;
       const committed = highest < 0 ? "no client had committed any" : `clients had committed at most ${highest}`;
-      const sentence = `${nodeOf(list)} lists offset ${listed} as committed (${endOf(list)}), but ${committed}. A new consumer would skip offset ${next.offset}.`;
-      logs.mistakes.commit(logs.logOf(key), list, sentence);
+      const message = `${nodeOf(list)} lists offset ${listed} as committed (${endOf(list)}), but ${committed}. A new consumer would skip offset ${next.offset}.`;
+      logs.mistakes.commit(logs.logOf(key), list, message);
     }
 }

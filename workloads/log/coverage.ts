@@ -64,8 +64,8 @@ function throughAnyPoll(ending: Ending): readonly UnknownReason[] {
   const node = ending.operations.at(record.by)?.node;
   const own = ending.stretches.get(log)?.filter(({ poll }) => poll.node === node && poll.outcome === "ok");
   judgeUnseen(ending.logs, record, own ?? [], ending.beganNs);
-  const sentence = `no poll shows ${unseen.length} of the acknowledged messages, such as ${named(log, record)}: they are lost, or very late`;
-  return [{ code: "not-settled", sentence }];
+  const message = `no poll shows ${unseen.length} of the acknowledged messages, such as ${named(log, record)}: they are lost, or very late`;
+  return [{ code: "not-settled", message }];
 }
 
 /** The final polls through each node must show each message that was acknowledged, or polled before them. */

@@ -1,7 +1,7 @@
 // Finds the answers that contradict each other. No later event can undo such a contradiction, so the
 // same code judges a growing history. It takes each answer once.
 import { addTo, ByValue, listOf, show, type Violation } from "../../checker/index.js";
-import { guardLimits, itemAt, logTransaction, made } from "../../history/index.js";
+import { guardLimits, itemAt, logTransaction, lazySequence } from "../../history/index.js";
 import type { JsonValue, LogBatch, Operation, Sequence } from "../../history/index.js";
 import type { Dependency } from "./cycles.js";
 import { Log, type LogRecord, type Send, type Observation } from "./log.js";
@@ -64,7 +64,7 @@ export class Logs {
 
   ofKind(kind: Kind): Sequence<Operation> {
     const places = this.#places.get(kind) ?? [];
-    return made(places.length, (at) => this.at(itemAt(places, at)));
+    return lazySequence(places.length, (at) => this.at(itemAt(places, at)));
   }
 
   /** Takes what has happened since the last call. Throws OutOfMemory. */

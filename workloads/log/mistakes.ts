@@ -43,8 +43,8 @@ export class Mistakes {
   }
 
   stranger(log: Log, seen: Observation): void {
-    const sentence = (): string => `${this.#said(log, seen)}, but no client had sent that to this key.`;
-    this.#add("stranger", log, [seen.by], [seen.offset], sentence);
+    const message = (): string => `${this.#said(log, seen)}, but no client had sent that to this key.`;
+    this.#add("stranger", log, [seen.by], [seen.offset], message);
   }
 
   refused(log: Log, index: number, seen: Observation): void {
@@ -70,9 +70,9 @@ export class Mistakes {
   }
 
   sendOrder(log: Log, one: Observation, other: Observation): void {
-    const sentence = (first: string, second: string) =>
+    const message = (first: string, second: string) =>
       `${first}. Then, for the same client, ${second}. Offsets must grow.`;
-    this.#ofTwo("send order", log, [one, other], sentence);
+    this.#ofTwo("send order", log, [one, other], message);
   }
 
   /** Counts only if the poll began after the acknowledgement. */
@@ -88,8 +88,8 @@ export class Mistakes {
   }
 
   pollStart(log: Log, poll: number, offset: number): void {
-    const sentence = (): string => `${this.#answered(log, poll, 0)}. A poll must not go back before its offset.`;
-    this.#add("poll start", log, [poll], [offset], sentence);
+    const message = (): string => `${this.#answered(log, poll, 0)}. A poll must not go back before its offset.`;
+    this.#add("poll start", log, [poll], [offset], message);
   }
 
   /** A poll that skips an older message is the plainer example, so it replaces any other. */
@@ -118,8 +118,8 @@ export class Mistakes {
   }
 
   unplaced(log: Log, { send, value }: Unplaced, poll: Operation, why: string): void {
-    const sentence = `${nodeOf(send)} sent ${show(value)} in a transaction that was committed (${endOf(send)}), but no poll shows it: ${why}.`;
-    this.#add("unplaced", log, [send.index, poll.index], [], () => sentence);
+    const message = `${nodeOf(send)} sent ${show(value)} in a transaction that was committed (${endOf(send)}), but no poll shows it: ${why}.`;
+    this.#add("unplaced", log, [send.index, poll.index], [], () => message);
   }
 
   /** Each transaction of the chain polled a message of the one before it. */
@@ -133,32 +133,32 @@ export class Mistakes {
         `${named(to)} polled ${show(value)} of key ${show(log.key)} from ${from === to ? "its own transaction" : named(from)}`,
     );
     const late = first.from === last.to ? "" : `, but ${named(last.to)} had ended before ${named(first.from)} began`;
-    const sentence = `${polls.slice(0, 6).join(", and ")}${polls.length > 6 ? ", and so on" : ""}${late}. So a poll showed a message before its commit.`;
+    const message = `${polls.slice(0, 6).join(", and ")}${polls.length > 6 ? ", and so on" : ""}${late}. So a poll showed a message before its commit.`;
     const indices = [first.from, ...chain.map(({ to }) => to)];
-    this.#add(first.from === first.to ? "own send" : "cycle", first.log, indices, [], () => sentence);
+    this.#add(first.from === first.to ? "own send" : "cycle", first.log, indices, [], () => message);
   }
 
-  commit(log: Log, list: Operation, sentence: string): void {
-    this.#add("commit", log, [list.index], [], () => sentence);
+  commit(log: Log, list: Operation, message: string): void {
+    this.#add("commit", log, [list.index], [], () => message);
   }
 
   #ofTwo(
     shape: keyof typeof classes,
     log: Log,
     [one, other]: readonly [Observation, Observation],
-    sentence: (first: string, second: string) => string,
+    message: (first: string, second: string) => string,
   ): void {
     this.#add(shape, log, [one.by, other.by], [one.offset, other.offset], () =>
-      sentence(this.#said(log, one), this.#said(log, other)),
+      message(this.#said(log, one), this.#said(log, other)),
     );
   }
 
-  #add(shape: keyof typeof classes, log: Log, indices: readonly number[], marks: Marks, sentence: () => string): void {
+  #add(shape: keyof typeof classes, log: Log, indices: readonly number[], marks: Marks, message: () => string): void {
     if (this.#found.has(shape)) return;
     const shown = [...new Set(indices)].map((index) => this.at(index));
     const sideBySide = typeof marks === "function" ? marks() : byOffset(log, shown, marks);
     this.#found.set(shape, {
-      ...violationAt(classes[shape], [offsetLogName, shape], shown, sentence()),
+      ...violationAt(classes[shape], [offsetLogName, shape], shown, message()),
       key: log.key,
       timeNs: Math.max(...shown.map(({ returnNs, callNs }) => returnNs ?? callNs)),
       ...(sideBySide.rows.length === 0 ? {} : { sideBySide }),

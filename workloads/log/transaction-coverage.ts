@@ -3,7 +3,7 @@
 import { endOf, grouped, nodeOf, sequencesOf, show, unhealedFault } from "../../checker/index.js";
 import type { Recorded, UnknownReason } from "../../checker/index.js";
 import { countWhile, plural } from "../../common/index.js";
-import { itemAt, listed, made, type Operation } from "../../history/index.js";
+import { itemAt, toArray, lazySequence, type Operation } from "../../history/index.js";
 import { patienceNs } from "./coverage.js";
 import { isPolled, type Log } from "./log.js";
 import type { Logs } from "./logs.js";
@@ -66,9 +66,11 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     (empty?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
   const polls = logs.ofKind("polling");
   const begun = countWhile(polls.length, (at) => itemAt(polls, at).callNs <= quietNs);
-  const latePolls = listed(made(polls.length - begun, (at) => endsOfBatches(itemAt(polls, begun + at)))).flat();
+  const latePolls = toArray(
+    lazySequence(polls.length - begun, (at) => endsOfBatches(itemAt(polls, begun + at))),
+  ).flat();
   const late = grouped(latePolls, ({ key }) => logs.logOf(key));
-  const undecided = grouped(listed(logs.ofKind("undecided")).flatMap(undecidedIn(logs)), ({ key }) => logs.logOf(key));
+  const undecided = grouped(toArray(logs.ofKind("undecided")).flatMap(undecidedIn(logs)), ({ key }) => logs.logOf(key));
   const hasSeek = readers.some((one) => one.isAfterSeek);
   const unknown: UnknownReason[] = [];
   let unread = 0;
@@ -103,7 +105,7 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
     const early = `the file does not show that they went on for ${neededNs(reader) / 1e9} s after the load and the faults`;
     const whyEarly = unhealed ?? early;
     if (!reader.isAfterSeek || waitedNs(reader) < neededNs(reader) || unhealed !== null)
-      unknown.push({ code: "not-settled", sentence: `${empty}, but ${reader.isAfterSeek ? whyEarly : lacksSeeks}` });
+      unknown.push({ code: "not-settled", message: `${empty}, but ${reader.isAfterSeek ? whyEarly : lacksSeeks}` });
     else if (record !== undefined) logs.mistakes.unseen(log, record, reader.empty);
     else if (unplaced !== undefined) {
       const why = `the final polls of ${nodeOf(reader.empty)} have read to the end of the log (${endOf(reader.empty)})`;
@@ -113,8 +115,8 @@ export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   const unseen = logs.all.flatMap(({ key, unplaced }) =>
     unplaced.flatMap(({ send, value }) => (send.outcome === "ok" ? `${show(value)} of key ${show(key)}` : [])),
   );
-  const sentence = `no poll shows ${unseen.length} of the messages that were acknowledged without an offset, such as ${unseen[0]}: they are lost, or very late`;
-  if (unseen.length > 0) unknown.push({ code: "not-settled", sentence });
+  const message = `no poll shows ${unseen.length} of the messages that were acknowledged without an offset, such as ${unseen[0]}: they are lost, or very late`;
+  if (unseen.length > 0) unknown.push({ code: "not-settled", message });
   const warning = `not judged: the last polls do not reach ${plural(unread, "message")} that only other polls prove to be committed`;
   return { warnings: unread === 0 ? [] : [warning], unknown: unknown.slice(0, 1) };
 }

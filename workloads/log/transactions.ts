@@ -2,7 +2,7 @@
 // The anomalies, and what Kafka allows, are those of "Jepsen: Redpanda 21.10.1" and "Bufstream 0.1.0".
 import { endOf, nodeOf, show, type UnknownReason } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
-import { listed, type Operation } from "../../history/index.js";
+import { toArray, type Operation } from "../../history/index.js";
 import { cycleOf, type Dependency } from "./cycles.js";
 import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";
@@ -20,7 +20,7 @@ export function judgeTransactions(logs: Logs): Remarks {
   if (logs.maxSteps < 0) return { warnings: [], unknown: [] };
   for (const transaction of logs.ofKind("sending")) settle(logs, transaction);
   if (logs.hasMembers) judgeGroup(logs);
-  const moves = listed(logs.ofKind("moving")).flatMap((poll) =>
+  const moves = toArray(logs.ofKind("moving")).flatMap((poll) =>
     answerOf(poll).batches.flatMap(({ key, from, pairs, position, isUnclear }) => {
       if (position === undefined) return [];
       const first = pairs[0]?.[0] ?? position;
@@ -35,7 +35,7 @@ export function judgeTransactions(logs: Logs): Remarks {
   const moved = `not judged: ${plural(allowed.length, "poll")} skipped messages or went back, as Kafka allows in a consumer group and after an abort, such as that of ${allowed[0]?.example}`;
   const lacking = `a poll of ${unclear?.example} skips messages or goes back, and ${lacksSeeks}`;
   // Maelstrom's history.edn has `[:poll]` in place of some answers.
-  const unanswered = listed(logs.ofKind("partial")).filter(({ outcome }) => outcome === "ok");
+  const unanswered = toArray(logs.ofKind("partial")).filter(({ outcome }) => outcome === "ok");
   const unlisted = `not judged: the file lacks the answers of ${plural(unanswered.length, "poll")} with the outcome ok; the history.txt of the same test may have them`;
   return {
     warnings: [
@@ -43,7 +43,7 @@ export function judgeTransactions(logs: Logs): Remarks {
       ...(allowed.length === 0 || logs.violations.length > 0 ? [] : [moved]),
       ...judgeCycles(logs),
     ],
-    unknown: unclear === undefined ? [] : [{ code: "not-applicable", sentence: lacking }],
+    unknown: unclear === undefined ? [] : [{ code: "not-applicable", message: lacking }],
   };
 }
 

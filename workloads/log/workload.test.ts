@@ -67,7 +67,7 @@ test("a lost tail shows at once if its offsets are given out again", () => {
 
 test("a message that one node lacks is lost, and the picture shows the gap", () => {
   const [violation] = play(shows([1], (offset) => offset !== 120)).violations;
-  expect(violation?.sentence).toMatch(/^n2 answered a poll .* at offset 120 /);
+  expect(violation?.message).toMatch(/^n2 answered a poll .* at offset 120 /);
   expect(violation?.sideBySide?.rows[1]?.cells).toContainEqual({
     title: "offset 120",
     text: "missing",

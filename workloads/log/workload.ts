@@ -95,7 +95,7 @@ export const log: Workload = generatedWorkload(
     hasOwnFinalReads: true,
     notTested: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },
     prefers: { keys: 4 },
-    floorsBeyond: {
+    requirementsBeyond: {
       mean_concurrency: "a lost message shows without concurrent operations",
       ...withoutStaleReads("a poll may be stale, and the final polls expose every lost message"),
     },

@@ -21,7 +21,7 @@ export function formOf(
 }
 
 /** Adds a sentence about the form to the verdict. A violation ends with it, because only a valid verdict quotes results. */
-export const sayingForm = (checker: Checker, sentence: string): Checker => ({
+export const sayingForm = (checker: Checker, message: string): Checker => ({
   ...checker,
   model: checker.model,
   check: (run) =>
@@ -29,9 +29,9 @@ export const sayingForm = (checker: Checker, sentence: string): Checker => ({
       ...resultsOf(checker, run).map((result) => ({
         ...result,
         violations: result.violations.map((one, at) =>
-          at > 0 ? one : { ...one, sentence: `${one.sentence} ${sentence}` },
+          at > 0 ? one : { ...one, message: `${one.message} ${message}` },
         ),
       })),
-      { ...resultOf("form", []), sentence },
+      { ...resultOf("form", []), message },
     ]),
 });

@@ -47,12 +47,12 @@ export function nativeWorkload(specification: Specification): Workload {
   });
   const readsOf: Workload["readsOf"] = (keys, { own }) =>
     keys.map((key) => probeOf(key, (name) => Number(valueOf(table, own, name))));
-  const floorsBeyond = {
+  const requirementsBeyond = {
     mean_concurrency: "whether tasks overlap on a key depends on the speed of the system",
     ...withoutStaleReads(),
     ...(reads.length === 0 ? { reads_after_fault: "it has no reads, because each write shows the state" } : {}),
   };
-  return generatedWorkload({ ...about, readsOf, floorsBeyond }, table, (beginning) => {
+  return generatedWorkload({ ...about, readsOf, requirementsBeyond }, table, (beginning) => {
     const { keys, options, own } = beginning;
     const inUse = [...keys];
     const finalKeys = new Set(keys);
@@ -81,7 +81,7 @@ export function nativeWorkload(specification: Specification): Workload {
 export function nativeForm(specification: Specification): Workload {
   const { options, checker, functions, optional = [] } = specification;
   const required = Object.keys(functions).filter((name) => !optional.includes(name));
-  const sentence = `The workload used the system's own ${required.join(", ")}.`;
-  const withForm = { options: [...options, formOption], checker: sayingForm(checker, sentence) };
+  const message = `The workload used the system's own ${required.join(", ")}.`;
+  const withForm = { options: [...options, formOption], checker: sayingForm(checker, message) };
   return nativeWorkload({ ...specification, ...withForm });
 }

@@ -76,7 +76,7 @@ class Reading {
       .flatMap(({ changeLog }) => (changeLog.mistake === null ? [] : explain(changeLog.mistake, this.operations)));
     if (violations.length > 0) return { valid: false, violations };
     if (this.problem === null) return null;
-    return { valid: "unknown", unknown: [{ code: "malformed", sentence: this.problem }] };
+    return { valid: "unknown", unknown: [{ code: "malformed", message: this.problem }] };
   }
 }
 
@@ -109,8 +109,8 @@ function unknownReasonOf(key: JsonValue, { changes, watchers, oldest }: ChangeLo
     return unknownReason("no-observation", `no watcher received an acknowledged change${ofKey}`, "vacuous");
   const replayedFrom = Math.max(oldest, (changes.at(-1)?.revision ?? 0) - reach.final);
   const unseen = underLoad.find((one) => !isDelivered(one) && one.revision >= replayedFrom && isRequired(one));
-  const sentence = `no watcher covered revision ${unseen?.revision}${ofKey}, so its loss could not show`;
-  return unseen === undefined ? null : unknownReason("final-reads-missing", sentence);
+  const message = `no watcher covered revision ${unseen?.revision}${ofKey}, so its loss could not show`;
+  return unseen === undefined ? null : unknownReason("final-reads-missing", message);
 }
 
 function check(run: Recorded): Result {
@@ -128,14 +128,14 @@ function check(run: Recorded): Result {
     keys.reduce((all, { changeLog }) => all + of(changeLog), 0);
   const counted = (of: (changeLog: ChangeLog) => number, noun: string): string => plural(sum(of), noun);
   const delivered = sum(({ changes }) => changes.filter(isDelivered).length);
-  const sentence =
+  const message =
     `${counted(({ watchers }) => watchers.size, "watcher")} received ${counted(({ counts }) => counts.events, "event")}, ` +
     `which show ${delivered} of ${counted(({ changes }) => changes.length, "change")}; ` +
     `a compaction ended ${counted(({ counts }) => counts.compacted, "watcher")}.`;
   const unseen = sum(({ changes }) => changes.filter((one) => one.isAcknowledged && !isDelivered(one)).length);
   const isPartial = unseen > 0 && unknown.length === 0 && (run.nodes ?? []).length === 0;
   const warnings = [`not judged: no watcher received ${unseen} of the acknowledged changes`];
-  return { valid: unknown.length === 0 || "unknown", unknown, sentence, ...(isPartial ? { warnings } : {}) };
+  return { valid: unknown.length === 0 || "unknown", unknown, message, ...(isPartial ? { warnings } : {}) };
 }
 
 const growing = new WeakMap<object, Reading>();

@@ -19,7 +19,7 @@ type Row = SideBySide["rows"][number];
 interface Description {
   /** Default: the kind of the mistake. */
   readonly kind?: string;
-  readonly sentence: string;
+  readonly message: string;
   readonly operations: readonly number[];
   readonly rows: readonly Row[];
 }
@@ -57,7 +57,7 @@ class Narrator {
           : "no client had asked for that put";
       const why = refused.length > 0 ? "that put was refused" : uncalled;
       return {
-        sentence: `${this.#fact(event)}, but ${why}.`,
+        message: `${this.#fact(event)}, but ${why}.`,
         operations: [...refused, event.by],
         rows: [this.#row(event, 0, "wrong")],
       };
@@ -66,7 +66,7 @@ class Narrator {
     const late = "write" in mistake ? [mistake.write] : [];
     const though = late.map((write) => `, though that write began later (${seconds(this.at(write).callNs)})`).join("");
     return {
-      sentence: `${this.#fact(first)}, and ${this.#fact(second)}${though}.`,
+      message: `${this.#fact(first)}, and ${this.#fact(second)}${though}.`,
       operations: [first.by, ...late, second.by],
       rows: [this.#row(first, 0), this.#row(second, kind === "revision conflict" ? 0 : 1, "wrong")],
     };
@@ -81,7 +81,7 @@ class Narrator {
     if (part?.revision === missed.revision)
       return {
         kind: "split revision",
-        sentence: `${this.#fact(part)}, in an answer without the ${changeOf(missed)} of the same revision.`,
+        message: `${this.#fact(part)}, in an answer without the ${changeOf(missed)} of the same revision.`,
         operations: [opened, missed.by, by],
         rows: [this.#row(missed, 0), { label: this.#who(part), cells: [cellOf(part), missingCell(missed)] }],
       };
@@ -99,9 +99,9 @@ class Narrator {
     const earlier = before === null ? [] : [cellOf(before)];
     const operations = [opened, before?.by ?? [], missed?.by ?? [], event.by].flat();
     if (missed === null)
-      return { sentence: `${received}.`, operations, rows: [{ label, cells: [...earlier, cellOf(event, "wrong")] }] };
+      return { message: `${received}.`, operations, rows: [{ label, cells: [...earlier, cellOf(event, "wrong")] }] };
     return {
-      sentence: `${received}, but ${this.#fact(missed)}.`,
+      message: `${received}, but ${this.#fact(missed)}.`,
       operations,
       rows: [this.#row(missed, earlier.length), { label, cells: [...earlier, missingCell(missed), cellOf(event)] }],
     };
@@ -115,7 +115,7 @@ class Narrator {
     const truth =
       against === null ? "no earlier put explains that" : `the change before it was another: ${this.#fact(against)}`;
     return {
-      sentence: `${this.#fact(event)}, and was told that it ${claims.join(" and ")}, but ${truth}.`,
+      message: `${this.#fact(event)}, and was told that it ${claims.join(" and ")}, but ${truth}.`,
       operations: [against?.by ?? [], event.by].flat(),
       rows: [...(against === null ? [] : [this.#row(against, 0)]), this.#row(event, 1, "wrong")],
     };
@@ -136,12 +136,12 @@ class Narrator {
 
 export function explain(mistake: Mistake, history: Sequence<Operation>): Violation {
   const narrator = new Narrator(history);
-  const { kind = mistake.kind, sentence, operations, rows } = narrator.tell(mistake);
+  const { kind = mistake.kind, message, operations, rows } = narrator.tell(mistake);
   const shown = operations
     .map((index) => narrator.at(index))
     .toSorted((one, other) => (one.returnNs ?? 0) - (other.returnNs ?? 0));
   return {
-    ...violationAt(kind, ["watch", "events"], shown, sentence.charAt(0).toUpperCase() + sentence.slice(1)),
+    ...violationAt(kind, ["watch", "events"], shown, message.charAt(0).toUpperCase() + message.slice(1)),
     sideBySide: { caption: "What each client saw, from left to right", rows },
   };
 }

@@ -55,7 +55,7 @@ const generated = generatedWorkload(
     signatures,
     problemOfOperation: validateWatchOperation,
     prefers: { keys: 1 },
-    floorsBeyond: {
+    requirementsBeyond: {
       mean_concurrency: "a watcher stays open between its operations",
       ...withoutStaleReads("a watcher sees each change, so no later write hides one"),
     },

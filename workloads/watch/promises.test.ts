@@ -129,7 +129,7 @@ test("a previous value that the client has not decoded is no violation", () => {
 });
 
 test("the sentences name the notification and the previous value", () => {
-  const sentenceOf = (...steps: Step[]) => verdictOfSteps([...puts, watch(), ...steps]).violations[0]?.sentence;
+  const sentenceOf = (...steps: Step[]) => verdictOfSteps([...puts, watch(), ...steps]).violations[0]?.message;
   expect(sentenceOf(got(x), progress(3))).toMatch(
     /a progress notification for revision 3 .* after revision 2, but .* put of y = 8/,
   );

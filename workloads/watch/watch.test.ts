@@ -39,7 +39,7 @@ test.each<readonly [string, string, (server: Server) => unknown]>([
     history.append(event);
     if (place % 20 === 0) orderedWatches.checkPrefix?.(run);
   }
-  expect(orderedWatches.checkPrefix?.(run).violations?.[0]?.sentence).toBe(violations[0]?.sentence);
+  expect(orderedWatches.checkPrefix?.(run).violations?.[0]?.message).toBe(violations[0]?.message);
 });
 
 test.each([

@@ -13,7 +13,7 @@ import {
   nemesisNamed,
   type Build,
 } from "../../../plan/index.js";
-import { exitCodes, writeJson, noFloors, scheduleLimits, type Plan } from "../../../run/index.js";
+import { exitCodes, writeJson, noRequirements, scheduleLimits, type Plan } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { huntPlan, loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
@@ -77,7 +77,7 @@ const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInp
       }
     };
     try {
-      writeJson(planFile, { ...plan, ...paths, floors: lenientFloors, on_violation: "end" });
+      writeJson(planFile, { ...plan, ...paths, requirements: lenientRequirements, on_violation: "end" });
       for await (const [{ seed }, run] of batch(requests(), { workers: 1, executable, signal })) {
         rmSync(results, { recursive: true, force: true });
         if (run.exit_code === exitCodes.usage) throw new Untestable(run.summary);
@@ -89,7 +89,7 @@ const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInp
   };
 
 /** Runs on busy machines count despite their lag. */
-const lenientFloors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
+const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runner_lag_ms: 600_000 };
 
 /**
  * Gives the plan of a seed on this system, or for null the recorded plan itself, without a mutant.
@@ -98,8 +98,8 @@ const lenientFloors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 
 export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
   const problem = system.refuses(plan.nodes, plan.replication);
   if (problem !== null) throw new Error(problem);
-  const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
-  const same = { ...rest, system: system.name, build: system.buildHash, floors: lenientFloors };
+  const { requirements_not_asked: _, ...rest } = withKnownBad(plan, null);
+  const same = { ...rest, system: system.name, build: system.buildHash, requirements: lenientRequirements };
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
   if (deterministic !== null && plan.nemesis.name === huntNemesisName && plan.rate_per_s !== "max") {
     // A replay file was shrunk, so other seeds use full hunt plans again.

@@ -24,7 +24,7 @@ export interface Check {
 }
 
 /** A reported violation. `minos ci` adds its own classes, such as "slower". */
-export type FoundViolation = Pick<Violation, "sentence" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
+export type FoundViolation = Pick<Violation, "message" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
 
 export type Outcome =
   /** `leftOut`: what there was no time for. */
@@ -56,7 +56,7 @@ export type Outcome =
 
 /** The violation's sentence, or the reason for another outcome. */
 export const reasonOf = (outcome: Outcome): string =>
-  outcome.kind === "violated" ? outcome.violation.sentence : outcome.why;
+  outcome.kind === "violated" ? outcome.violation.message : outcome.why;
 
 export interface CheckResult {
   readonly check: Check;

@@ -135,7 +135,7 @@ function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated"
   const bisect = bisectOf(result);
   return [
     `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${check.name}: ${check.title}`,
-    violation.sentence,
+    violation.message,
     ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs ?? null, good)}`]),
     `${result.replayFile === null ? "rerun   " : "replay  "} ${againOf(result) ?? ""}`,
     ...(reportFile === null && good === null

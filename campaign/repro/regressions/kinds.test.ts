@@ -49,11 +49,11 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
     executable,
     `const valueOf = (flag) => process.argv[process.argv.indexOf(flag) + 1];
     const end = ${JSON.stringify(answers)}[valueOf("--seed") + " " + process.argv.includes("--mutant")];
-    const violation = { class: "stale read", fingerprint: "f", sentence: "It was stale.", timeNs: null };
+    const violation = { class: "stale read", fingerprint: "f", message: "It was stale.", timeNs: null };
     console.log(JSON.stringify({
       valid: end === "valid" ? true : end === "violated" ? false : "unknown",
       violations: end === "violated" ? [violation] : [],
-      unknown: end === "starved" ? [{ code: "starved", sentence: "no time" }] : [],
+      unknown: end === "starved" ? [{ code: "starved", message: "no time" }] : [],
       report: "report.html",
     }));
     process.exitCode = { valid: 0, violated: 1, starved: 2 }[end];`,
@@ -119,7 +119,7 @@ if (isNightly)
     const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);
     const slower = await kindAt(0.1);
     expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });
-    const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.sentence : "") ?? [];
+    const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.message : "") ?? [];
     expect(await kindAt(Number(now))).toMatchObject({ kind: "passed" });
     expect(await kindAt(Number(now) / 1.07)).toMatchObject({ kind: "undecided" });
     expect(await kindAt(Number(now) * 3)).toMatchObject({ kind: "ineffective" });

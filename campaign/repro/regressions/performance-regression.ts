@@ -101,7 +101,7 @@ export async function performPerformance(
   if (change === "slower")
     return {
       kind: "violated",
-      violation: { class: "slower", fingerprint: `slower/${measure}`, sentence: `It is ${comparison}.` },
+      violation: { class: "slower", fingerprint: `slower/${measure}`, message: `It is ${comparison}.` },
       good: null,
       remarks: [`the band is ${percent(band)}, and ${percent(2 * band)} or more is slower`],
       runs: seeds.length,

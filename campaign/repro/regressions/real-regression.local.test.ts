@@ -9,7 +9,7 @@ import type { CampaignRegression } from "./regressions.js";
 
 const failing = (assertion: string): string => `
   const isBad = process.argv.join().includes("M14");
-  const violation = { class: "assertion", checker: "assertions", fingerprint: "assertion/assertions/${assertion}", sentence: "" };
+  const violation = { class: "assertion", checker: "assertions", fingerprint: "assertion/assertions/${assertion}", message: "" };
   console.log(JSON.stringify({ valid: !isBad, summary: "", violations: isBad ? [violation] : [] }));
   process.exitCode = Number(isBad);`;
 

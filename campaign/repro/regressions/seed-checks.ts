@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../../../plan/index.js";
-import { noFloors } from "../../../run/index.js";
+import { noRequirements } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import { smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
 import type { Hunt } from "../../hunt/hunt.js";
@@ -66,7 +66,7 @@ export async function findViolation(
   let spentMs = 0;
   const requests = function* () {
     for (let at = 0; at < count && performance.now() + (2 * spentMs) / Math.max(1, ended) < untilMs; at += 1)
-      yield { plan: { ...hunt.planOf(first + at), floors: noFloors }, build };
+      yield { plan: { ...hunt.planOf(first + at), requirements: noRequirements }, build };
   };
   for await (const [{ plan }, run] of batch(requests(), { workers: availableParallelism(), signal, hangMs })) {
     ended += 1;

@@ -44,7 +44,7 @@ test("faults move to the start, but overlaps and series keep their distances", (
 });
 
 test("a paced plan keeps its time limit while it has a fault", () => {
-  const plan = { time_limit_ms: 180_000, floors: {}, nemesis: { options: {}, faults: [] } } as unknown as Plan;
+  const plan = { time_limit_ms: 180_000, requirements: {}, nemesis: { options: {}, faults: [] } } as unknown as Plan;
   const injected = injectedOf([pause(0, { paced: true }), pause(0, { paced: true })]);
   const candidate = early(limits)(injected);
   expect(planFileFor(plan, candidate).time_limit_ms).toBe(180_000);
@@ -64,8 +64,8 @@ test("each end of a drawn schedule is a plan that runs, with requirements of its
     expect(checkSchedule(readSchedule(nemesis), { ...limits, timeLimitMs })).toEqual([]);
   for (const count of [0, 1]) {
     const { plan } = await prepareRun({ flags: {}, file: planFileOf(fileFrom(injected.length - count), "plan.json") });
-    expect(plan).toMatchObject({ seed: 1, floors: { confirmed_faults: count } });
-    expect(plan.floors.completed_operations).toBeLessThan(prepared.plan.floors.completed_operations / 4);
+    expect(plan).toMatchObject({ seed: 1, requirements: { confirmed_faults: count } });
+    expect(plan.requirements.completed_operations).toBeLessThan(prepared.plan.requirements.completed_operations / 4);
   }
 });
 

@@ -93,8 +93,8 @@ export const asRecorded =
  * limits, and those that were turned off. `minos run` computes the others anew.
  */
 export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
-  const { floors, floors_not_asked: _waived, nemesis, upgrade_to, ...rest } = plan;
-  const kept = Object.entries(floors).filter(
+  const { requirements, requirements_not_asked: _waived, nemesis, upgrade_to, ...rest } = plan;
+  const kept = Object.entries(requirements).filter(
     ([name, value]) => name.startsWith("max_") || (value === 0 && name !== "confirmed_faults"),
   );
   return {
@@ -110,6 +110,6 @@ export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
       // Each fault that is left may be needed, so the time limit must not drop it.
       faults: injected.map(({ fault: { droppable: _droppable, ...fault } }): Fault => fault),
     },
-    floors: Object.fromEntries(kept),
+    requirements: Object.fromEntries(kept),
   };
 }

@@ -3,7 +3,7 @@
 import type { NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { builtInKinds, renamed, type Fault } from "../../../nemesis/index.js";
-import { noFloors, type Plan } from "../../../run/index.js";
+import { noRequirements, type Plan } from "../../../run/index.js";
 import { injectedFaults } from "../injected-faults.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
@@ -26,7 +26,12 @@ export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nod
   });
   // A load goes on while the nodes settle. A few operations can meet no minimum.
   const endMs = operationsIn.of(plan).reduce((max, one) => Math.max(max, Math.ceil(one.at_ms)), plan.time_limit_ms);
-  return { ...plan, time_limit_ms: endMs, floors: noFloors, nemesis: { name: plan.nemesis.name, options: {}, faults } };
+  return {
+    ...plan,
+    time_limit_ms: endMs,
+    requirements: noRequirements,
+    nemesis: { name: plan.nemesis.name, options: {}, faults },
+  };
 }
 
 /** The plan on the `kept` ones of its nodes, which take the first names. Its operations must be listed. */

@@ -6,7 +6,7 @@ import type { Candidate } from "./candidate.js";
 import { signatureOf } from "../signature.js";
 import { searchFaults, type SearchOptions } from "./search.js";
 
-const violation = (name: string) => ({ class: name, checker: "", fingerprint: name, sentence: "" });
+const violation = (name: string) => ({ class: name, checker: "", fingerprint: name, message: "" });
 const valid: RunSummary = { exit_code: 0, duration_ms: 1, summary: "", valid: true };
 const unknown: RunSummary = { ...valid, exit_code: 2, valid: "unknown" };
 const broken = (name: string): RunSummary => ({ ...valid, exit_code: 1, valid: false, violations: [violation(name)] });

@@ -4,7 +4,7 @@
 //
 // With equal amounts this choice is never wrong: any other choice can be exchanged for it. With
 // other amounts, a dead end takes back some of the last choices, for a limited amount of work.
-import { filtered, itemAt, made, those, type Sequence } from "../../../history/index.js";
+import { pickWhere, itemAt, lazySequence, filter, type Sequence } from "../../../history/index.js";
 import { addTo, grouped } from "../../common/values.js";
 import { byCall, byEnd, type Step } from "./answer.js";
 import { showsTotal } from "./counter-bounds.js";
@@ -115,9 +115,9 @@ class Moves {
     private readonly sign: number,
     private readonly areEqual: boolean,
   ) {
-    this.#answers = filtered(steps, ({ operation }) => showsTotal(operation));
-    this.#adds = filtered(steps, ({ operation, endNs }) => endNs < Infinity && !showsTotal(operation));
-    const unknown = those(steps, (step) => step.endNs === Infinity && amountOf(step) !== 0);
+    this.#answers = pickWhere(steps, ({ operation }) => showsTotal(operation));
+    this.#adds = pickWhere(steps, ({ operation, endNs }) => endNs < Infinity && !showsTotal(operation));
+    const unknown = filter(steps, (step) => step.endNs === Infinity && amountOf(step) !== 0);
     this.#unknown = [...grouped(unknown, amountOf)]
       .slice(0, maxAmounts)
       .sort(([one], [other]) => Math.abs(other) - Math.abs(one));
@@ -126,7 +126,9 @@ class Moves {
   /** The remaining additions, if no answer remains. */
   restAfter({ answers, adds, nextAnswer, nextAdd }: Point): readonly Step[] | null {
     if (answers.length > 0 || nextAnswer < this.#answers.length) return null;
-    return [...adds, ...made(this.#adds.length - nextAdd, (at) => itemAt(this.#adds, nextAdd + at))].sort(byCall);
+    return [...adds, ...lazySequence(this.#adds.length - nextAdd, (at) => itemAt(this.#adds, nextAdd + at))].sort(
+      byCall,
+    );
   }
 
   /** Takes in all that is called before the first remaining answer ends. */

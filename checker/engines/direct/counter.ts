@@ -1,6 +1,6 @@
 // Judges a counter. If all additions are equal, the answer is exact. With other amounts the question
 // contains the subset-sum problem, so an order may stay undiscovered although all bounds hold.
-import { filtered, itemAt, lastOf, listed, made, those } from "../../../history/index.js";
+import { pickWhere, itemAt, findLast, toArray, lazySequence, filter } from "../../../history/index.js";
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
 import { byEnd, maxShown, refuted, stepAt, unexplained } from "./answer.js";
@@ -13,12 +13,12 @@ const withinBounds =
 
 export function judgeCounter(operations: Sequence<Operation>, initial: JsonValue): DirectAnswer {
   const start = typeof initial === "number" ? initial : 0;
-  const happened = filtered(operations, ({ outcome }) => outcome !== "fail").places;
+  const happened = pickWhere(operations, ({ outcome }) => outcome !== "fail").places;
   const callNs = (position: number): number => itemAt(operations, position).callNs;
   // Only an array may be out of order.
   if (Array.isArray(operations)) happened.sort((one, other) => callNs(one) - callNs(other) || one - other);
-  const steps = made(happened.length, (at) => stepAt(operations, happened[at] ?? -1));
-  const amounts = new Set(made(steps.length, (at) => amountOf(itemAt(steps, at))));
+  const steps = lazySequence(happened.length, (at) => stepAt(operations, happened[at] ?? -1));
+  const amounts = new Set(lazySequence(steps.length, (at) => amountOf(itemAt(steps, at))));
   amounts.delete(0);
   const signs = new Set([...amounts].map(Math.sign));
   const [sign = 1] = signs.size > 1 ? [0] : signs;
@@ -27,7 +27,7 @@ export function judgeCounter(operations: Sequence<Operation>, initial: JsonValue
   if ("order" in tried) return { kind: "linearizable", order: tried.order };
   const [beyond] = outOfBounds(operations, start);
   if (beyond !== undefined) return { kind: "violation", found: [named(beyond, operations, start)] };
-  const all = listed(steps);
+  const all = toArray(steps);
   const seen = all.filter(({ operation }) => showsTotal(operation));
   const found =
     (sign === 0 ? null : (fellBehind(all, seen, sign) ?? overlap(seen, sign))) ??
@@ -42,7 +42,7 @@ function named(found: Found, operations: Sequence<Operation>, start: number): Fo
   const [wrong] = found.operations;
   if (wrong === undefined) return found;
   const total = Number(wrong.output);
-  const begun = [...those(operations, (one) => one.function === "add" && one.callNs <= (wrong.returnNs ?? Infinity))];
+  const begun = [...filter(operations, (one) => one.function === "add" && one.callNs <= (wrong.returnNs ?? Infinity))];
   const sumOf = (adds: readonly Operation[], side: number): number =>
     adds.reduce((sum, { input }) => sum + Math.max(0, side * Number(input)), 0);
   const side = found.kind === "below" ? -1 : 1;
@@ -54,7 +54,7 @@ function named(found: Found, operations: Sequence<Operation>, start: number): Fo
     // No repetition of all additions so far reaches it.
     return { ...found, name: excess > sumOf(possible, side) ? "value from nowhere" : "resurrected write" };
   }
-  const last = lastOf(operations, showsTotal);
+  const last = findLast(operations, showsTotal);
   const isMadeUp = wrong.function === "get" && last !== undefined && last.callNs > (wrong.returnNs ?? Infinity);
   const isLastRight = [...outOfBounds(operations, start)].at(-1)?.operations[0]?.index !== last?.index;
   return { ...found, name: isMadeUp && isLastRight ? "stale read" : "lost write" };

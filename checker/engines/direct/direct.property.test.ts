@@ -124,7 +124,7 @@ test.each<[string, Kind, isExact: boolean]>([
     claim(violations.length > 0, "no violation is reported");
     for (const violation of violations) {
       const untruth = untruthOf(violation, { model, initial, operations, clock: "times", attemptsOf: () => null });
-      claim(untruth === null, `${untruth}: ${violation.sentence}`);
+      claim(untruth === null, `${untruth}: ${violation.message}`);
     }
   }
   expect(Math.min(seen.true, seen.false)).toBeGreaterThan(count / 30);

@@ -141,11 +141,9 @@ test.each<[string, string, readonly Row[], string, string]>([
     "value from nowhere",
     "get by process 20 returned 777 at 2.500 s, but at most 1 can have been there: every addition that may have happened counted, and every acknowledged subtraction.",
   ],
-])("%s", (_, model, rows, name, sentence) => {
+])("%s", (_, model, rows, name, message) => {
   const { violations } = checkLinearizability(timedHistory(...rows), model, { initial: null });
-  expect(violations.map((one) => [one.class, one.sentence, one.certificate?.verified])).toEqual([
-    [name, sentence, true],
-  ]);
+  expect(violations.map((one) => [one.class, one.message, one.certificate?.verified])).toEqual([[name, message, true]]);
 });
 
 const line = (type: string, process: number, name: string, value: string): string =>

@@ -1,7 +1,7 @@
 // Follows each value through a queue, in any order of delivery.
 // - phantom: dequeued before any enqueue of it began.
 // - duplicated: dequeued more often than enqueued.
-import { itemAt, made, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
+import { itemAt, lazySequence, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { selected } from "../../common/keys.js";
 import { canonical, listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
@@ -31,7 +31,7 @@ export function messagesOf(operations: Sequence<Operation>, initial: JsonValue):
     if (name === "enqueue" && outcome !== "fail") mentions.add(input, 2 * position);
     else if (name === "dequeue" && outcome === "ok" && output !== null) mentions.add(output, 2 * position + 1);
   }
-  return made(mentions.values.length, (number) => {
+  return lazySequence(mentions.values.length, (number) => {
     const initially: number[] = [];
     const puts: Step[] = [];
     const takes: Step[] = [];

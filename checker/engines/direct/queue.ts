@@ -8,7 +8,7 @@
 //
 // If values repeat, it is a guess which enqueue a dequeue belongs to. A guess can prove, but not refute.
 import { countWhile } from "../../../common/index.js";
-import { drainPlaceOf, filtered, listed } from "../../../history/index.js";
+import { drainPlaceOf, pickWhere, toArray } from "../../../history/index.js";
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import { grouped } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
@@ -34,11 +34,11 @@ export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, 
   const whole = wrong.length === 0 ? judge(messages) : null;
   if (whole !== null && "order" in whole) return { kind: "linearizable", order: whole.order };
   // Without all operations on some values, a linearizable history stays so.
-  const sure = filtered(messages, (one) => copiesOf(one) === 1 && one.takes.length <= 1 && !isTakenEarly(one));
+  const sure = pickWhere(messages, (one) => copiesOf(one) === 1 && one.takes.length <= 1 && !isTakenEarly(one));
   const part = whole !== null && sure.length === messages.length ? whole : judge(sure);
   const found = [...wrong, ...("found" in part ? part.found : [])];
   const last = empties.toSorted(byCall).at(-1);
-  if (found.length === 0 && last !== undefined) found.push(...missingAt(last, listed(messages), unknown));
+  if (found.length === 0 && last !== undefined) found.push(...missingAt(last, toArray(messages), unknown));
   return refuted(found) ?? { kind: "undecided", proved };
 }
 

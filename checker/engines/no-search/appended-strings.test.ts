@@ -48,7 +48,7 @@ describe("which engine answers", () => {
     const nested = [append("a", 0, 5), append("aa", 0, 5), get("aaa", 6, 7), get("aa", 8, 9)];
     expect(check(nested).keys[0]).toMatchObject({ valid: false, engine: "wing-gong" });
     const forced = check(nested, "no-search");
-    expect(forced.unknown[0]?.sentence).toContain("no-search cannot judge it: a written text begins with another one");
+    expect(forced.unknown[0]?.message).toContain("no-search cannot judge it: a written text begins with another one");
   });
 
   test("a violation found without a search has a minimal core, verified", () => {

@@ -4,7 +4,7 @@ import type { Counterexample, Dependency } from "../../common/isolation.js";
 import { microOperationOf, writesOf, type Sample, type Step } from "./generate.js";
 
 /** Throws at the first step, edge or clause that is not true of the history. */
-export function assertTrueOf(sample: Sample, { transactions, edges, sentence, class: name }: Counterexample): void {
+export function assertTrueOf(sample: Sample, { transactions, edges, message, class: name }: Counterexample): void {
   const shown = transactions.map(({ index, process, outcome, callNs, steps }) => {
     const real = sample.transactions[index];
     assert.ok(real?.process === process && real.outcome === outcome && real.callNs === callNs, "a transaction differs");
@@ -18,7 +18,7 @@ export function assertTrueOf(sample: Sample, { transactions, edges, sentence, cl
   for (const [at, edge] of edges.entries()) {
     const from = shown[edge.from];
     const to = shown[edge.to];
-    const untrue = `untrue ${edge.kind} edge: ${edge.reason}: ${sentence}`;
+    const untrue = `untrue ${edge.kind} edge: ${edge.reason}: ${message}`;
     assert.ok(from !== undefined && to !== undefined && from !== to, untrue);
     if (edge.kind === "process")
       assert.ok(from.outcome === "ok" && from.process === to.process && from.index < to.index, untrue);
@@ -28,7 +28,7 @@ export function assertTrueOf(sample: Sample, { transactions, edges, sentence, cl
     if (isCycle) assert.equal(edge.to, edges[(at + 1) % edges.length]?.from, "the cycle is open");
   }
   if (isCycle && name !== "lost update") assert.ok(name.startsWith(classOf(edges)), `the cycle is not ${name}`);
-  assertClauses(sample, sentence);
+  assertClauses(sample, message);
 }
 
 /** An order of writes that neither a list nor version numbers show counts as possible. */
@@ -67,7 +67,7 @@ function classOf(edges: readonly Dependency[]): string {
 }
 
 /** Checks the clauses that say who wrote, saw, missed or read a value. */
-function assertClauses({ transactions }: Sample, sentence: string): void {
+function assertClauses({ transactions }: Sample, message: string): void {
   const who = String.raw`lient (\d+)(?:'s transaction (\d+))?`;
   const effect = String.raw`(?:append|write) of (?<value>\d+) to key (?<key>\d+)`;
   const clauses: readonly (readonly [string, (step: Step, value: string) => boolean])[] = [
@@ -90,12 +90,12 @@ function assertClauses({ transactions }: Sample, sentence: string): void {
     ],
   ];
   for (const [pattern, isTrue] of clauses)
-    for (const { 0: clause, 1: client, 2: index, groups = {} } of sentence.matchAll(new RegExp(who + pattern, "g"))) {
+    for (const { 0: clause, 1: client, 2: index, groups = {} } of message.matchAll(new RegExp(who + pattern, "g"))) {
       const { key, value = "" } = groups;
       const meant = transactions.filter(({ process }, at) => process === Number(client) && at === Number(index ?? at));
       assert.ok(
         meant.some(({ steps }) => steps.some((step) => step.key === Number(key) && isTrue(step, value))),
-        `untrue clause "c${clause}": ${sentence}`,
+        `untrue clause "c${clause}": ${message}`,
       );
     }
 }

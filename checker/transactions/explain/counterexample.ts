@@ -14,7 +14,7 @@ import { Describer } from "./describer.js";
 export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const { history, transactionOf } = facts;
   const say = new Describer(facts, finding.named);
-  const { name, sentence, edges } = finding.describe(say);
+  const { name, message, edges } = finding.describe(say);
   const steps = grouped(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),
     (step) => transactionOf[step] ?? 0,
@@ -24,7 +24,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   // Its work has a bound, so it needs the clock only before it begins.
   const verdict = timeLeftMs() > 0 ? verifyCounterexample(history, finding.level, kept) : "not checked";
   if (verdict === "refuted")
-    throw new CertificateMismatch(`transactions ${operations.join(", ")} do not break ${finding.level}: ${sentence}`);
+    throw new CertificateMismatch(`transactions ${operations.join(", ")} do not break ${finding.level}: ${message}`);
 
   const positions = new Map(operations.map((transaction, position) => [transaction, position]));
   const keyOf = (step = -1) => (step < 0 ? null : history.keyAt(history.key[step] ?? 0));
@@ -46,7 +46,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   return {
     class: finding.class,
     checker: isolationChecker,
-    sentence,
+    message,
     key: dependencies[0]?.key ?? keyOf(finding.steps[0]),
     operations,
     timeNs: Number.isFinite(lastNs) ? lastNs : null,
@@ -54,7 +54,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
     counterexample: {
       class: finding.class,
       name,
-      sentence,
+      message,
       transactions,
       edges: dependencies,
       verified: verdict === "confirmed",

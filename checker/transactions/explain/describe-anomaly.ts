@@ -9,7 +9,7 @@ import { asMessage, type Describer } from "./describer.js";
 
 export interface Description {
   readonly name: string;
-  readonly sentence: string;
+  readonly message: string;
   /** They begin where the sentence begins. */
   readonly edges: readonly Edge[];
 }
@@ -50,7 +50,7 @@ const flawClauses: Readonly<Record<FlawName, (say: Describer, ...steps: number[]
 export function describeFlaw(say: Describer, flaw: Flaw): Description {
   return {
     name: flaw.name,
-    sentence: asMessage(flawClauses[flaw.name](say, ...flaw.steps)),
+    message: asMessage(flawClauses[flaw.name](say, ...flaw.steps)),
     edges: edgesOf(say, flaw),
   };
 }
@@ -161,19 +161,19 @@ export function describeCycle(say: Describer, { edges: given, support, isOneCase
   for (let first = 0; first < rotations; first++) {
     const edges = rotated(given, first);
     const described = patterns[edges.map(({ kind }) => kind).join(" ")]?.(say, ...edges);
-    if (described !== undefined) return { name: described[0], sentence: asMessage(described[1]), edges };
+    if (described !== undefined) return { name: described[0], message: asMessage(described[1]), edges };
   }
   if (isOneCase) {
-    const sentence = asMessage(
+    const message = asMessage(
       disagreementOf(say, given, support) ??
         `every order of the ${say.write}s makes a cycle. In one order, ${circleOf(say, given)}`,
     );
-    return { name: "conflicting writes", sentence, edges: given };
+    return { name: "conflicting writes", message, edges: given };
   }
   const firstMiss = given.findIndex(({ kind }) => kind === "rw");
   const edges = rotated(given, Math.max(0, firstMiss));
   const none = edges.length === 2 ? "Neither of two" : `None of ${edges.length}`;
-  return { name: nameOf(edges), sentence: `${none} transactions can have come first: ${circleOf(say, edges)}.`, edges };
+  return { name: nameOf(edges), message: `${none} transactions can have come first: ${circleOf(say, edges)}.`, edges };
 }
 
 /** Two writes, and two reads in each of two sessions. */

@@ -92,8 +92,8 @@ test.each([
     "Client 2 saw an old value of x return: it read 1, then read 2, and then read 1.",
   ],
   ["w x 1, w y 1 | w x 2, w y 2 | r x 1, r y 2", "Every order of the writes makes a cycle. In one order, client "],
-])("the sentence for %s says why no order of the writes fits", async (text, sentence) => {
-  expect((await checkTransactions(written(text))).violations[0]?.sentence).toContain(sentence);
+])("the sentence for %s says why no order of the writes fits", async (text, message) => {
+  expect((await checkTransactions(written(text))).violations[0]?.message).toContain(message);
 });
 
 test.each([
@@ -124,5 +124,5 @@ test("a search that exceeds its budget is unknown, and counts the open pairs", (
     budget: { configurations: 50 },
   });
   expect(valid).toBe("unknown");
-  expect(unknown[0]?.sentence).toMatch(/the order of [1-9]\d+ pairs of writes stayed open/);
+  expect(unknown[0]?.message).toMatch(/the order of [1-9]\d+ pairs of writes stayed open/);
 });

@@ -165,8 +165,8 @@ describe("a process", () => {
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([true, true]);
     vi.advanceTimersByTime(5_000);
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([false, false]);
-    const sentence = /no answer to `.*"put".*` within 6.2 s; expected a line such as .* the timeout_ms of open/;
-    expect(events).toEqual([{ type: "output", line: expect.stringMatching(sentence) }]);
+    const message = /no answer to `.*"put".*` within 6.2 s; expected a line such as .* the timeout_ms of open/;
+    expect(events).toEqual([{ type: "output", line: expect.stringMatching(message) }]);
   });
 
   test.each([

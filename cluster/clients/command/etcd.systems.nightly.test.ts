@@ -34,8 +34,8 @@ await describeInstalled(await entryNamed("etcd"), "etcd with a client in Python"
     writeFileSync(join(cwd, "client.py"), withLostKey);
     const flags = ["--nemesis", "none", "--time-limit", "2s", "--keys", "1", "--concurrency", "3", "--rate", "50"];
     const ran = await minos(["run", "--system", "etcd", "--client", "python3 client.py", ...flags, "--json"], { cwd });
-    const sentence: unknown = expect.stringMatching(/`k0` is .* on n1 and n3, but absent on n2/);
-    const verdict = { valid: false, violations: [{ class: "replica divergence", sentence }] };
+    const message: unknown = expect.stringMatching(/`k0` is .* on n1 and n3, but absent on n2/);
+    const verdict = { valid: false, violations: [{ class: "replica divergence", message }] };
     expect(documentOf(ran), ran.err).toMatchObject(verdict);
     const checked = await minos(["check", dirname(String(documentOf(ran)["report"])), "--json"], { cwd });
     expect(documentOf(checked), checked.err).toMatchObject({ results: [verdict] });

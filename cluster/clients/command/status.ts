@@ -25,7 +25,7 @@ export class Statuses {
     private readonly pool: Pool,
     private readonly limitMs: () => number,
     /** Gets the sentence about a leader that is no known node. */
-    private readonly onStranger: (sentence: string) => void,
+    private readonly onStranger: (message: string) => void,
   ) {}
 
   of(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
@@ -47,9 +47,9 @@ export class Statuses {
     const leader = nodeAt(told, addresses());
     if (leader !== null) return statusOf(node, nodes, this.#leaderFor(node, nodes.includes(leader) ? leader : null));
     const known = [...addresses()].map(([name, { host }]) => `${name} (${host})`).join(", ");
-    const sentence = `the client names the leader "${shown(told)}", which is none of ${known}`;
-    this.onStranger(sentence);
-    throw new Error(sentence);
+    const message = `the client names the leader "${shown(told)}", which is none of ${known}`;
+    this.onStranger(message);
+    throw new Error(message);
   }
 
   /** Only the leader's own tier elects it. The other nodes need not know it, so they follow that tier's majority. */

@@ -61,7 +61,7 @@ export interface OperatingSystem {
 }
 
 /** The same system. Its first failure to answer also goes to `report`, as a sentence. */
-export function reportingFailure(os: OperatingSystem, report: (sentence: string) => void): OperatingSystem {
+export function reportingFailure(os: OperatingSystem, report: (message: string) => void): OperatingSystem {
   let isReported = false;
   const fail = (error: unknown): never => {
     if (!isReported) report(`Minos cannot watch its nodes, because ${messageOf(error)}`);

@@ -252,11 +252,11 @@ export class ScenePlayer {
     const { world, begin } = this.options;
     const followers = members.filter((node) => node !== leader && node.state === "running");
     if (followers.length === 0) return null;
-    const { name } = step.strikes === "leader" ? leader : random.pick(followers);
+    const { name } = step.target === "leader" ? leader : random.pick(followers);
     const names = members.map((member) => member.name);
     const links = linksBetween([name], names).filter((link) => world.link(link).cut === null);
     const timing = { nowMs: this.#nowMs, forMs: Math.max(1, scene.for_ms), group: scene.group, links };
-    return begin(injectionAt(world, name, step, timing), cause(scene, `strikes the ${step.strikes}`));
+    return begin(injectionAt(world, name, step, timing), cause(scene, `strikes the ${step.target}`));
   }
 
   /** Waits until a reachable leader has decided more, or the step times out. */

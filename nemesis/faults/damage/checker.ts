@@ -36,19 +36,19 @@ export function damageChecker(
   if (damages.length === 0) return undefined;
   const count = (wanted: string): number => damages.filter(({ start }) => start === wanted).length;
   const nodes = [...new Set(damages.map(({ node }) => node))].toSorted().join(", ");
-  const sentence = `Damaged files on ${nodes}: ${damages.length}; the node started on ${count("ready")} and refused ${count("refused")}.`;
+  const message = `Damaged files on ${nodes}: ${damages.length}; the node started on ${count("ready")} and refused ${count("refused")}.`;
   const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => namesFile(pattern, path)));
   const warnings = [
     damagePromise === undefined
       ? `files were damaged, and the description of ${name} does not say what it promises then (damagePromise)`
-      : `files were damaged. The documentation says: ${damagePromise.sentence} (${damagePromise.source})`,
+      : `files were damaged. The documentation says: ${damagePromise.message} (${damagePromise.source})`,
     ...(undamaged.length === 0 ? [] : [`no damage reached ${undamaged.join(", ")}`]),
     ...(count("down before") === 0 ? [] : [`${count("down before")} of the damages met a node that no longer started`]),
   ];
   const table = {
-    title: sentence,
+    title: message,
     columns: ["fault", "file", "damage", "next start"],
     rows: damages.map(({ fault, node, path, change, start }) => [`${fault} on ${node}`, path, change, start]),
   };
-  return { name: "damaged-files", check: () => ({ valid: true, sentence, warnings, table }) };
+  return { name: "damaged-files", check: () => ({ valid: true, message, warnings, table }) };
 }

@@ -27,9 +27,9 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selectio
     const points = coverage.points.toSorted((one, other) => other.injections - one.injections);
     const files = points.filter(({ point }) => !isOfLog(point));
     const lines = points.filter(({ point }) => isOfLog(point));
-    const sentence = `${describePoints(files, "crash points")}${injectionsAt(lines) === 0 ? "" : `, and ${describePoints(lines, "log lines")}`}.`;
+    const message = `${describePoints(files, "crash points")}${injectionsAt(lines) === 0 ? "" : `, and ${describePoints(lines, "log lines")}`}.`;
     const table = {
-      title: `Crash points: ${sentence}`,
+      title: `Crash points: ${message}`,
       columns: ["point", "seen during", "faults"],
       rows: [...files, ...lines].map(({ point, visits, injections }) => [
         point,
@@ -42,11 +42,11 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selectio
       "no node reached the crash point that these faults waited for, so they became plain kills or power cuts";
     const warnings = unreached.length === 0 ? [] : [`${plain}: ${unreached.join("; ")}`];
     const required = [...coverage.selections.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
-    if (injectionsAt(required) > 0) return { valid: true, sentence, warnings, table };
+    if (injectionsAt(required) > 0) return { valid: true, message, warnings, table };
     const reason = {
       code: "vacuous",
       cause: "fault-unconfirmed",
-      sentence: `no fault was injected at a crash point; ${files.length} points of files were seen`,
+      message: `no fault was injected at a crash point; ${files.length} points of files were seen`,
       advice:
         coverage.selections.size === 0
           ? "the load ended before the first fault: raise --time-limit"

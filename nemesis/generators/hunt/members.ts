@@ -70,7 +70,7 @@ export function drawChangeTriggers(
   return targeted.slice(0, maxTriggers).map(({ at_ms, for_ms }) => ({
     on: random.pick(names),
     what: random.pick(["sent", "received"] as const),
-    strikes: random.pick(["sender", "receiver"] as const),
+    target: random.pick(["sender", "receiver"] as const),
     from_ms: at_ms + random.pick([0, 0, for_ms]),
     skips: random.integer(0, 2),
     delay_ms: random.chance(0.5) ? 0 : Number(logUniform(random, 0.01, 20).toPrecision(3)),

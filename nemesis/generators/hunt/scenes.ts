@@ -53,7 +53,7 @@ function drawConnectivity(random: Random, { group, fromMs, partMs, electionTimeo
 function drawHandOver(random: Random, { group, fromMs, partMs, electionTimeoutMs }: SceneSlot): HandOverScene {
   const one = random.chance(0.5) ? random.pick(stepActions) : null;
   const drawStep = (): HandOverStep => ({
-    strikes: random.pick(stepTargets),
+    target: random.pick(stepTargets),
     do:
       one ??
       random.pickWeighted([
@@ -67,7 +67,7 @@ function drawHandOver(random: Random, { group, fromMs, partMs, electionTimeoutMs
   });
   const twice = random.chance(0.3);
   const steps = Array.from({ length: random.integer(3, 8) }, drawStep).map((step, at) =>
-    twice || at === 0 ? { ...step, strikes: "leader" as const } : step,
+    twice || at === 0 ? { ...step, target: "leader" as const } : step,
   );
   return {
     scene: twice ? "leads-twice" : "hand-over",

@@ -19,7 +19,7 @@ export function drawTriggers(
     return {
       on: names[at] ?? "",
       what: random.pick(["sent", "received"] as const),
-      strikes: random.pick(["sender", "receiver"] as const),
+      target: random.pick(["sender", "receiver"] as const),
       from_ms: Math.round(random.unit() * 0.8 * timeLimitMs),
       skips: random.integer(0, common ? 200 : 3),
       delay_ms: random.chance(0.4) ? 0 : Number(logUniform(random, 0.01, 20).toPrecision(3)),
@@ -40,8 +40,8 @@ export function drawTriggers(
     if (!random.chance(0.4)) return [trigger];
     // A twin targets the other node of the event, for example a crash and a cut in one round trip.
     const { do: action, mode, delay_ms, for_ms } = drawOne();
-    const otherEnd = trigger.strikes === "sender" ? ("receiver" as const) : ("sender" as const);
-    return [trigger, { ...trigger, strikes: otherEnd, do: action, mode, delay_ms, for_ms }];
+    const otherEnd = trigger.target === "sender" ? ("receiver" as const) : ("sender" as const);
+    return [trigger, { ...trigger, target: otherEnd, do: action, mode, delay_ms, for_ms }];
   });
 }
 
@@ -51,7 +51,7 @@ export function drawFileTriggers(random: Random, timeLimitMs: number, electionTi
   return (["kill", random.pick(["kill", "fail-fsync", "fail-fsync", "fill-disk"] as const)] as const).map((action) => ({
     on: newFile,
     what: "sent",
-    strikes: "sender",
+    target: "sender",
     from_ms: Math.round(random.unit() * 0.4 * timeLimitMs),
     skips: random.integer(1, 6),
     delay_ms: random.pick([0, 0, 0, 2, 20]),

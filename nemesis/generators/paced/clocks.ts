@@ -8,7 +8,7 @@ import { withoutLeader } from "../../faults/leaderless.js";
 import { maxFaults } from "../../parse.js";
 import type { Nemesis } from "../nemesis.js";
 import { assertDrawable, whyUnable } from "../timetable/nemesis.js";
-import { countToOutlast, droppableAfter, floorsBeyondPace } from "./common.js";
+import { countToOutlast, droppableAfter, requirementsBeyondPace } from "./common.js";
 import { Sequence } from "./sequences.js";
 import { byTiers } from "./tiers.js";
 
@@ -34,7 +34,7 @@ export const clocks = {
   name: "clocks",
   description:
     "Makes the [clocks](#faults-of-clocks) of nodes wrong, alone and while the leader is cut off. It stays within `clockTolerance`. Without that, it changes only the time of day.",
-  floorsBeyond: { ...floorsBeyondPace, cut_links_proved: "a short run may cut no link" },
+  requirementsBeyond: { ...requirementsBeyondPace, cut_links_proved: "a short run may cut no link" },
   draw(seed, limits: ScheduleLimits) {
     const kinds = toleratedKinds(limits.system.clockTolerance ?? { offsetMs: Infinity });
     if (kinds.length === 0) throw new Error("--nemesis clocks: the system tolerates no fault of clocks: name a kind");

@@ -9,7 +9,7 @@ export const pacedFor = (forMs: number) => ({ at_ms: 0, for_ms: forMs, glitch: t
 
 const brief = "each fault is brief, and reads follow it";
 
-export const floorsBeyondPace = {
+export const requirementsBeyondPace = {
   ...keepsLeaders("a restarted leader may lead again"),
   in_flight_at_fault: brief,
   called_during_fault: brief,

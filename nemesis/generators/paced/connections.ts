@@ -6,7 +6,7 @@ import { connectionFaults, type ConnectionFault } from "../../faults/client-cont
 import type { Fault } from "../../faults/index.js";
 import type { Nemesis } from "../nemesis.js";
 import { assertDrawable } from "../timetable/nemesis.js";
-import { countToOutlast, droppableAfter, floorsBeyondPace, pacedFor } from "./common.js";
+import { countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
 
 /** A mistake after a lost answer or a reconnect shows only if another client uses the key just then, so these last longer. */
 const lengthsMs: Readonly<Record<ConnectionFault, number>> = {
@@ -28,7 +28,7 @@ export const connections = {
   description:
     "Breaks the connections of the clients in each way, and nothing else. It tests a [client library](client-libraries.md), and how a system treats requests that come twice or late.",
   maxKeys: 8,
-  floorsBeyond: { ...floorsBeyondPace, cut_links_proved: "no link is cut" },
+  requirementsBeyond: { ...requirementsBeyondPace, cut_links_proved: "no link is cut" },
   draw(seed, limits: ScheduleLimits) {
     assertDrawable(connectionFaults, limits);
     const random = createRandom(seed, "nemesis");

@@ -5,13 +5,13 @@ import { itemAt } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { damageWays } from "../../faults/damage-file.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
-import { countToOutlast, droppableAfter, floorsBeyondPace, pacedFor } from "./common.js";
+import { countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
 import { majoritySize, tiersOf } from "../../faults/view.js";
 import type { Nemesis } from "../nemesis.js";
 
 /** The system serves for this long before each fault, so that the files have new data. */
 const quietMs = 1_000;
-const paced = { ...pacedFor(1), calm_ms: quietMs } as const;
+const paced = { ...pacedFor(1), quiet_before_ms: quietMs } as const;
 /** One bit seldom hits a value that a client can see, so a node without checksums needs many. */
 const ways = [...damageWays.map((how) => ({ how })), { how: "flip", bits: 256 } as const];
 type Way = (typeof ways)[number];
@@ -23,7 +23,7 @@ export const damage = {
   timeLimitMs: 120_000,
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
-  floorsBeyond: { ...floorsBeyondPace, node_share: "a damaged node may refuse to serve" },
+  requirementsBeyond: { ...requirementsBeyondPace, node_share: "a damaged node may refuse to serve" },
 } as const satisfies Nemesis;
 
 /** Draws more faults than the time limit has room for. Throws an Error if the cluster cannot take them. */
@@ -84,7 +84,7 @@ function restartsOf(
   const away = { ...paced, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };
   const leader = { kind: "terminate", ...away, target: { by: "leader", group } } as const;
   const healthy = { by: "name", nodes: members.filter((node) => !minority.includes(node)) } as const;
-  const rested = { calm_ms: Math.max(quietMs, restMs) };
+  const rested = { quiet_before_ms: Math.max(quietMs, restMs) };
   return round % 2 === 0 && system.electsLeaders !== false
     ? [{ ...leader, ...rested }, leader]
     : [{ kind: "kill", ...away, ...rested, target: healthy }];

@@ -8,7 +8,7 @@ import { maxUpMs } from "../../faults/kill-again.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { connectionFaults } from "../../faults/client-control.js";
 import { ofConnections } from "./connections.js";
-import { countToOutlast, floorsBeyondPace, pacedFor } from "./common.js";
+import { countToOutlast, requirementsBeyondPace, pacedFor } from "./common.js";
 import { hasWatchers } from "../../../workloads/index.js";
 import { tiersOf } from "../../faults/view.js";
 import { byTiers } from "./tiers.js";
@@ -31,7 +31,7 @@ export const deep = {
   timeLimitMs: 180_000,
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
-  floorsBeyond: floorsBeyondPace,
+  requirementsBeyond: requirementsBeyondPace,
 } as const satisfies Nemesis;
 
 /** Draws more faults than the time limit has room for. Throws without interceptors, or if a plan cannot hold them. */
@@ -135,7 +135,7 @@ export class Round {
   /** A system with a lease may serve before it has named a successor. Its leader cannot be replaced until then. */
   #withSuccessor() {
     const { leaseMs } = this.limits.system.timing;
-    return leaseMs === undefined ? atOnce : { ...atOnce, calm_ms: 1.5 * leaseMs };
+    return leaseMs === undefined ? atOnce : { ...atOnce, quiet_before_ms: 1.5 * leaseMs };
   }
 
   /** An election takes longer than an injection, so most injections avoid the leader. */

@@ -9,7 +9,7 @@ import { withoutLeader } from "../../faults/leaderless.js";
 import { maxFaults } from "../../parse.js";
 import type { Nemesis } from "../nemesis.js";
 import { ofClocks } from "./clocks.js";
-import { canDo, droppableAfter, floorsBeyondPace } from "./common.js";
+import { canDo, droppableAfter, requirementsBeyondPace } from "./common.js";
 import { ofConnections } from "./connections.js";
 import { fitToSystem, Round } from "./deep.js";
 import { Sequence } from "./sequences.js";
@@ -80,7 +80,7 @@ export const explore = (...names: readonly string[]): Nemesis => ({
   description: `The faults of one run of a [hunt](hunt.md). The seed draws some of the families ${familyNames.map((name) => `\`${name}\``).join(", ")}; \`explore,churn\` names them.`,
   timeLimitMs: 60_000,
   drawsThresholds: true,
-  floorsBeyond: floorsBeyondPace,
+  requirementsBeyond: requirementsBeyondPace,
   draw(seed, limits) {
     const random = createRandom(seed, "nemesis");
     const able = exploredFamilies(limits);

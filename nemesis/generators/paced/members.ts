@@ -5,7 +5,7 @@ import type { ScheduleLimits } from "../../check-schedule.js";
 import { maxAmidMs } from "../../faults/amid.js";
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { canDo, countToOutlast, droppableAfter, floorsBeyondPace, pacedFor } from "./common.js";
+import { canDo, countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
 import { keepsLeaders } from "../timetable/presets.js";
 import type { Nemesis } from "../nemesis.js";
 import { cutInGroup } from "../../faults/partitions.js";
@@ -23,8 +23,8 @@ export const members = {
     "Members are removed, replaced and added: also the leader, and down to one. Kills and partitions come between and during the changes. See [membership changes](#membership-changes).",
   timeLimitMs: 120_000,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
-  floorsBeyond: {
-    ...floorsBeyondPace,
+  requirementsBeyond: {
+    ...requirementsBeyondPace,
     ...keepsLeaders("a removed leader may hand over, and stops"),
     cut_links_proved: "the time limit may drop each partition between the changes",
   },
@@ -63,7 +63,7 @@ function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random):
       kind: random.pick(["member-remove", "member-replace"] as const),
       ...pacedFor(500),
       target: anyone(),
-      calm_ms: Math.min(maxQuietMs, 5 * limits.electionTimeoutMs),
+      quiet_before_ms: Math.min(maxQuietMs, 5 * limits.electionTimeoutMs),
       ...amid,
     }));
   const between = random.shuffle<Fault>([

@@ -68,17 +68,17 @@ async function upgraded(moves: readonly Move[], trouble: Trouble = {}) {
 test("the next step waits until the system has completed the last one", async () => {
   const { result, records } = await upgraded(whole, { completesAtMs: 8_000 });
   expect(records.find(({ fault }) => fault === 2)?.atMs).toBeGreaterThan(8_000);
-  expect(result).toMatchObject({ valid: true, sentence: expect.stringContaining("n1, n2: 1 → 2 → 3") });
+  expect(result).toMatchObject({ valid: true, message: expect.stringContaining("n1, n2: 1 → 2 → 3") });
 });
 
-test.for<[string, readonly Move[], Trouble, stops: number, sentence: string]>([
+test.for<[string, readonly Move[], Trouble, stops: number, message: string]>([
   ["a node stays old", whole, { staysOld: n2 }, 2, "n2 was started in 2, but its last known version is 1"],
   ["a node is old again in the end", whole, { isOldInTheEnd: true }, 4, "n1 was started in 3"],
   ["the plan leaves a node out", whole.slice(0, 3), {}, 3, "n2 never ran 3"],
   ["the plan skips a step", whole.slice(2), {}, 0, "n1, n2 never ran 2"],
   ["a step is never complete", whole, { completesAtMs: Infinity }, 2, "did not complete"],
-])("if %s, the run is unknown, and no node gets a later step", async ([, moves, trouble, stops, sentence]) => {
-  const result = { valid: "unknown", unknown: [{ sentence: expect.stringContaining(sentence) }] };
+])("if %s, the run is unknown, and no node gets a later step", async ([, moves, trouble, stops, message]) => {
+  const result = { valid: "unknown", unknown: [{ message: expect.stringContaining(message) }] };
   expect(await upgraded(moves, trouble)).toMatchObject({ result, stops });
 });
 

@@ -4,7 +4,7 @@ import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { Fault, Target } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { canDo, floorsBeyondPace, pacedFor } from "./common.js";
+import { canDo, requirementsBeyondPace, pacedFor } from "./common.js";
 import type { Nemesis } from "../nemesis.js";
 import { cutInGroup } from "../../faults/partitions.js";
 
@@ -15,11 +15,11 @@ export const upgrade = {
   // Snapshots then pass between the versions.
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawUpgrade(limits, createRandom(seed, "nemesis")) }),
-  floorsBeyond: floorsBeyondPace,
+  requirementsBeyond: requirementsBeyondPace,
 } as const satisfies Nemesis;
 
 /** Each mix of versions serves for a moment. The time limit drops none of these faults. */
-const paced = { ...pacedFor(500), calm_ms: 500 } as const;
+const paced = { ...pacedFor(500), quiet_before_ms: 500 } as const;
 
 const named = (...nodes: readonly NodeName[]): Target => ({ by: "name", nodes });
 

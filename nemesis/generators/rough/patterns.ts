@@ -124,7 +124,7 @@ const onRareMessage = (round: Round, ...places: readonly number[]) =>
   ({
     on: { place: round.random.pick(places), quiet_ms: elections(round, 0.45) },
     what: "sent",
-    strikes: "sender",
+    target: "sender",
     from_ms: round.fromMs,
     to_ms: round.toMs,
     skips: 0,
@@ -148,7 +148,7 @@ function storm(round: Round): Drawn {
   if (kind === undefined || random.chance(0.5)) return { faults, triggers: [] };
   const trigger: Trigger = {
     ...onRareMessage(round, 0, 1, 2, 3, 4, 5, 6, 7, 8),
-    strikes: random.pick(["sender", "sender", "receiver"]),
+    target: random.pick(["sender", "sender", "receiver"]),
     skips: random.integer(0, 2),
     delay_ms: hops(round, 0, 0, 1.5, 4),
     ...(kind === "partition" ? { do: "cut", way: random.pick(["out", "in"] as const) } : { do: kind }),
@@ -222,7 +222,7 @@ function lateAnswers(round: Round): Drawn {
     };
   // The node that has asked hears nothing, until the others have gone on without it.
   const holds = {
-    strikes: "receiver",
+    target: "receiver",
     delay_ms: 0,
     do: "cut",
     mode: "stall",

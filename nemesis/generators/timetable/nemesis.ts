@@ -15,7 +15,7 @@ type Faults = readonly Fault[];
 export function ofKinds(names: readonly string[]): Nemesis {
   return {
     name: names.join(","),
-    floorsBeyond: {
+    requirementsBeyond: {
       ...keepsLeaders(`only faults of kind ${names.join(", ")} were asked for`),
       ...(names.includes("partition") ? {} : { cut_links_proved: "no fault that cuts links was asked for" }),
     },
@@ -60,11 +60,11 @@ function drawUntil(isGood: (drawn: Faults) => boolean, seed: number, draw: (rand
 
 const ofPreset = (
   name: string,
-  { description, mix, marks = [], deposes = false, suitsFew, floorsBeyond }: Preset,
+  { description, mix, marks = [], deposes = false, suitsFew, requirementsBeyond }: Preset,
 ): Nemesis => ({
   name,
   description,
-  floorsBeyond,
+  requirementsBeyond,
   draw(seed, limits) {
     assertDrawable(marks, limits);
     // A simulated system that states nothing is taken to trust no clock, as in its hunts.

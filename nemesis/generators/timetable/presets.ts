@@ -4,7 +4,7 @@ import type { Random } from "../../../common/index.js";
 import { again, kindsOn, one, type Template, type DrawFaults } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { PartitionShape } from "../../faults/index.js";
-import type { FloorsBeyond } from "../../../checker/index.js";
+import type { RequirementsBeyond } from "../../../checker/index.js";
 import * as sequence from "./sequences.js";
 import { drawEnabled, variedTemplates } from "./varied.js";
 
@@ -18,7 +18,7 @@ export interface Preset {
   readonly deposes?: boolean;
   /** Its essential templates of one kind also suit one or two nodes without a leader. */
   readonly suitsFew?: true;
-  readonly floorsBeyond: FloorsBeyond;
+  readonly requirementsBeyond: RequirementsBeyond;
 }
 
 const always = (template: Template): Template => ({ ...template, essential: true });
@@ -109,7 +109,7 @@ const powerCuts: readonly Template[] = [
 
 const broken = "nothing is broken";
 const noLinkIsCut = { cut_links_proved: "no link is cut" };
-export const keepsLeaders = (why: string): FloorsBeyond => ({ leader_changes_open: why, sent_to_deposed: why });
+export const keepsLeaders = (why: string): RequirementsBeyond => ({ leader_changes_open: why, sent_to_deposed: why });
 const mayKeepLeaders = keepsLeaders("a seed may draw no fault that deposes a leader");
 
 /** Named mixes of faults, gentlest first. */
@@ -117,7 +117,7 @@ export const presets = {
   none: {
     description: "No faults, for control runs.",
     mix: [],
-    floorsBeyond: {
+    requirementsBeyond: {
       exposing_reads_near_faults: broken,
       in_flight_at_fault: broken,
       called_during_fault: broken,
@@ -129,20 +129,20 @@ export const presets = {
     description: "One follower at a time is killed, stopped, paused or slow. A group should hardly notice.",
     mix: gentle,
     suitsFew: true,
-    floorsBeyond: { ...keepsLeaders("only followers are disturbed"), ...noLinkIsCut },
+    requirementsBeyond: { ...keepsLeaders("only followers are disturbed"), ...noLinkIsCut },
   },
-  partitions: { description: "Only the partitions of `standard`.", mix: cuts, suitsFew: true, floorsBeyond: {} },
+  partitions: { description: "Only the partitions of `standard`.", mix: cuts, suitsFew: true, requirementsBeyond: {} },
   crashes: {
     description: "Only the kills and pauses of `standard`, and the system's own stop signal.",
     mix: crashes,
     suitsFew: true,
-    floorsBeyond: { sent_to_deposed: "a killed leader cannot receive requests", ...noLinkIsCut },
+    requirementsBeyond: { sent_to_deposed: "a killed leader cannot receive requests", ...noLinkIsCut },
   },
   links: {
     description:
       "Faults of links only: slow, narrow and broken links of a leader, nodes that hear no other or are not heard, and nodes that are cut off one by one.",
     mix: links,
-    floorsBeyond: {},
+    requirementsBeyond: {},
   },
   standard: {
     description:
@@ -150,32 +150,32 @@ export const presets = {
     mix: [...cuts, ...stops, ...mixed],
     deposes: true,
     suitsFew: true,
-    floorsBeyond: {},
+    requirementsBeyond: {},
   },
   varied: {
     description:
       "Each seed chooses a few kinds, modes, shapes and targets, and how severe they are. Many seeds together cover combinations that no fixed preset has (swarm testing).",
     mix: (random, able) => variedTemplates(drawEnabled(random, able)),
-    floorsBeyond: keepsLeaders("a seed may disable all faults that depose leaders"),
+    requirementsBeyond: keepsLeaders("a seed may disable all faults that depose leaders"),
   },
   elections: {
     description:
       "Sequences around elections: for example, a leader dies during writes and comes back without the nodes that know them, or a node restarts after a promise.",
     mix: elections,
-    floorsBeyond: {},
+    requirementsBeyond: {},
   },
   brutal: {
     description:
       "Flapping links, crash loops, lost majorities, partial connectivity, very slow or breaking connections, and clients that die or repeat requests.",
     mix: brutal,
-    floorsBeyond: {},
+    requirementsBeyond: {},
   },
   all: {
     description:
       "The faults of all presets except `varied`, `members`, `upgrade`, `damage` and `deep`, and [power cuts](durability.md#power-cuts). It suits long runs.",
     mix: [...cuts, ...crashes, ...mixed, ...links, ...gentle, ...elections, ...brutal, ...powerCuts],
     marks: ["power-cut"],
-    floorsBeyond: mayKeepLeaders,
+    requirementsBeyond: mayKeepLeaders,
   },
 } as const satisfies Readonly<Record<string, Preset>>;
 

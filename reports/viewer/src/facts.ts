@@ -74,19 +74,19 @@ export function spanOf(run: Run, { operations, culprit = operations.at(-1), time
 }
 
 /** The last fault that had ended before a violation, and the last three that acted during it, each with a sentence. */
-export function faultsAround(run: Run, violation: Violation): readonly { fault: FaultSpan; sentence: string }[] {
+export function faultsAround(run: Run, violation: Violation): readonly { fault: FaultSpan; message: string }[] {
   const { fromNs, toNs } = spanOf(run, violation);
   const ended = faultsDuring(run.faults, -Infinity, fromNs).filter((fault) => fault.toNs < fromNs);
   const last = ended.toSorted((one, other) => one.toNs - other.toNs).slice(-1);
   return [...last, ...faultsDuring(run.faults, fromNs, toNs).slice(-3)].map((fault) => {
     const name = `${fault.record.title} (${targetText(fault.record.targets)})`;
     const before = `Last fault before it: ${name}, which had ended ${duration(fromNs - fault.toNs)} earlier.`;
-    return { fault, sentence: last.includes(fault) ? before : `Meanwhile: ${name}, since ${seconds(fault.fromNs)}.` };
+    return { fault, message: last.includes(fault) ? before : `Meanwhile: ${name}, since ${seconds(fault.fromNs)}.` };
   });
 }
 
 /** For how long nothing succeeded around an "unavailable". Null for other violations, and if requests did succeed. */
-export function outageOf(run: Run, violation: Violation): { fromNs: number; sentence: string } | null {
+export function outageOf(run: Run, violation: Violation): { fromNs: number; message: string } | null {
   if (violation.class !== "unavailable" || violation.operations.length === 0) return null;
   const { operations, payload } = run;
   const atNs = spanOf(run, violation).toNs;
@@ -101,6 +101,6 @@ export function outageOf(run: Run, violation: Violation): { fromNs: number; sent
     if (hasGroups && !keysOf(operations, row).some((key) => keys.has(key))) continue;
     [fromNs, toNs] = endNs <= atNs ? [Math.max(fromNs, endNs), toNs] : [fromNs, Math.min(toNs, endNs)];
   }
-  const sentence = `No ${[...functions].join(", ").replace(/, (?!.*,)/, " or ")}${hasGroups ? " on these keys" : ""} succeeded for ${duration(toNs - fromNs)}, from ${seconds(fromNs)} until ${toNs === run.endNs ? "the end of the run" : seconds(toNs)}.`;
-  return toNs - fromNs < 1e9 ? null : { fromNs, sentence };
+  const message = `No ${[...functions].join(", ").replace(/, (?!.*,)/, " or ")}${hasGroups ? " on these keys" : ""} succeeded for ${duration(toNs - fromNs)}, from ${seconds(fromNs)} until ${toNs === run.endNs ? "the end of the run" : seconds(toNs)}.`;
+  return toNs - fromNs < 1e9 ? null : { fromNs, message };
 }

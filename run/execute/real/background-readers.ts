@@ -27,7 +27,7 @@ const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
 export function backgroundReaderCount(test: PreparedTest): number {
   const { system, on, workload } = test;
   if (!(workload.reads ?? ["get"]).some((name) => workload.functions.includes(name))) return 0;
-  if (on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined) return 0;
+  if (on.isVirtual === true || system.wrapDriver !== undefined || workload.requirements !== undefined) return 0;
   const { servers, clientsRoute } = servingIn(test);
   return servers.length * (1 + steadyPerNode(test.plan, clientsRoute));
 }

@@ -8,7 +8,7 @@ export interface Entry {
   readonly topic?: string;
   /** The terminal shows it only once this more basic entry is tested. */
   readonly after?: TestedByFault;
-  readonly sentence: string;
+  readonly message: string;
   /** Its bugs show as the loss of a write. So a witness needs a workload that sees one, and a key that is not overwritten. */
   readonly isLoss?: true;
 }
@@ -17,68 +17,68 @@ export interface Entry {
 export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
   "recovery-from-disk": {
     topic: "recovery from disk",
-    sentence: "Recovery from disk was not tested. That takes a kill of most replicas after they have stored a write.",
+    message: "Recovery from disk was not tested. That takes a kill of most replicas after they have stored a write.",
     isLoss: true,
   },
   "missing-fsyncs": {
     topic: "missing fsyncs",
-    sentence:
+    message:
       "A missing fsync was not tested. A killed process leaves the page cache behind, so that takes a power cut.",
     isLoss: true,
   },
   "torn-writes": {
     topic: "torn writes",
     after: "missing-fsyncs",
-    sentence: "Torn writes were not tested. That takes a power cut that tears or zeroes a write which is not synced.",
+    message: "Torn writes were not tested. That takes a power cut that tears or zeroes a write which is not synced.",
   },
   "unsynced-names": {
     topic: "unsynced names",
     after: "missing-fsyncs",
-    sentence: "A folder that is never synced was not tested. ext4 hides that, so it takes the fault `unsynced-names`.",
+    message: "A folder that is never synced was not tested. ext4 hides that, so it takes the fault `unsynced-names`.",
     isLoss: true,
   },
   "paused-leaders": {
     topic: "paused leaders",
-    sentence: "Leaders that wake up late were not tested. That takes a pause of a leader.",
+    message: "Leaders that wake up late were not tested. That takes a pause of a leader.",
   },
   partitions: {
     topic: "partitions",
-    sentence: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
+    message: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
   },
   "clock-skew": {
     topic: "clock skew",
-    sentence: "Leases and timeouts that trust clocks were not tested. That takes a clock that is moved.",
+    message: "Leases and timeouts that trust clocks were not tested. That takes a clock that is moved.",
   },
-  "full-disks": { sentence: "Full disks were not tested. That takes a write that finds no room.", isLoss: true },
+  "full-disks": { message: "Full disks were not tested. That takes a write that finds no room.", isLoss: true },
   "damaged-disks": {
     topic: "damaged disks",
-    sentence: "Corruption and misdirected writes were not tested. That takes damage to data that a node reads.",
+    message: "Corruption and misdirected writes were not tested. That takes damage to data that a node reads.",
     isLoss: true,
   },
   "membership-changes": {
     topic: "membership changes",
-    sentence: "Reconfiguration was not tested. That takes a member that is added or removed.",
+    message: "Reconfiguration was not tested. That takes a member that is added or removed.",
   },
   "crash-points": {
-    sentence: "Crashes between two changes of a file were not tested. That takes a node that reaches a crash point.",
+    message: "Crashes between two changes of a file were not tested. That takes a node that reaches a crash point.",
     isLoss: true,
   },
   "failed-writes": {
     topic: "disk errors",
     after: "missing-fsyncs",
-    sentence:
+    message:
       "A short write, or a write, rename or other change that fails, was not tested. That takes such an error at a crash point, and a node that may live on (`live_ms`).",
     isLoss: true,
   },
   "failed-syncs": {
     topic: "disk errors",
     after: "missing-fsyncs",
-    sentence:
+    message:
       "A failed fsync that drops its pages, as on Linux, was not tested. That takes an error at a sync, with `live_ms` and `power_cut`.",
     isLoss: true,
   },
   "broken-connections": {
-    sentence:
+    message:
       "Requests that come twice or late, and clients that reconnect, were not tested. That takes a fault of a client's connection.",
   },
 };
@@ -88,39 +88,39 @@ export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
   "late-fsyncs": {
     topic: "late fsyncs",
     after: "missing-fsyncs",
-    sentence:
+    message:
       "An fsync that comes just after the answer, or after a read has shown the value, may not have been tested. Only a power cut within that moment shows it.",
   },
   "reordered-writes": {
-    sentence:
+    message:
       "A disk's own cache, and a later part of a file that is saved before an earlier one, were not tested. A power cut takes only what is in the page cache, from the end.",
   },
   "unsynced-renames": {
     topic: "unsynced renames",
     after: "missing-fsyncs",
-    sentence:
+    message:
       "A rename of a file that is not synced may not have been tested. Only a power cut soon after that rename shows it.",
   },
   "old-data": {
     topic: "old data",
     after: "missing-fsyncs",
-    sentence:
+    message:
       "Data that is written once, and then lives only in a snapshot, may not have been tested. Nothing shows that a node has read such a key from a snapshot.",
   },
   "unnoticed-damage": {
     topic: "unnoticed damage",
     after: "damaged-disks",
-    sentence:
+    message:
       "Damage that a node does not notice may not have been tested. Nothing shows that a read depended on the damaged bytes: a later write or another replica may hide them.",
   },
   "mmap-crashes": {
     topic: "crashes at mmap or io_uring writes",
     after: "crash-points",
-    sentence: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
+    message: "Crash points are system calls, so no fault was aimed at a write through mmap or io_uring.",
   },
   "timing-bugs": {
     topic: "timing bugs",
-    sentence:
+    message:
       "The seed chose the times of the faults. A bug that needs exact timing may take many seeds, or a simulation.",
   },
 };
@@ -130,64 +130,63 @@ export const entriesOfStatuses = {
   replicas: {
     id: "lagging-replicas",
     topic: "replicas that lag",
-    sentence: "A replica that lags where no client reads it: the status has no decidedIndex.",
+    message: "A replica that lags where no client reads it: the status has no decidedIndex.",
   },
   uncompared: {
     id: "differing-replicas",
     topic: "replicas that differ",
-    sentence:
+    message:
       "Not all replicas were compared. That takes a `digest` in the description or the client, and a run that recovers from its faults.",
   },
   routing: {
     id: "answering-node",
     topic: "which node answered",
-    sentence: "A node with wrong data that no client chose to ask: the clients route, so the history names no node.",
+    message: "A node with wrong data that no client chose to ask: the clients route, so the history names no node.",
   },
   otherCopy: {
     id: "clients-reach-nodes",
     isUnknown: true,
-    sentence:
+    message:
       "The clients may talk to another copy of the system, or all to one node: no kill or pause has shown whom they reach.",
   },
   noElection: {
     id: "elections",
     topic: "elections",
-    sentence: "No leader changed during the load, so the code that replaces a leader was not tested.",
+    message: "No leader changed during the load, so the code that replaces a leader was not tested.",
   },
   maybeNoElection: {
     id: "elections",
     topic: "elections",
     isUnknown: true,
-    sentence: "Elections may not have been tested: no status names a leader.",
+    message: "Elections may not have been tested: no status names a leader.",
   },
   noSnapshot: {
     id: "snapshots",
     topic: "snapshots",
-    sentence: "No node took a snapshot during the load, so snapshots and the compaction after them were not tested.",
+    message: "No node took a snapshot during the load, so snapshots and the compaction after them were not tested.",
   },
   maybeNoSnapshot: {
     id: "snapshots",
     topic: "snapshots, compaction",
     isUnknown: true,
-    sentence: "Snapshots and compaction may not have been tested: no status has a snapshotIndex.",
+    message: "Snapshots and compaction may not have been tested: no status has a snapshotIndex.",
   },
   noTransfer: {
     id: "snapshot-transfer",
     topic: "catching up from a snapshot",
-    sentence:
-      "Nodes took snapshots, but no log shows that one was sent. So catching up from a snapshot was not tested.",
+    message: "Nodes took snapshots, but no log shows that one was sent. So catching up from a snapshot was not tested.",
   },
   maybeNoTransfer: {
     id: "snapshot-transfer",
-    sentence: "Catching up from another node's snapshot may not have been tested.",
+    message: "Catching up from another node's snapshot may not have been tested.",
   },
   noWrittenOnce: {
     id: "skipped-writes",
     topic: "writes that a replica skips",
-    sentence: "No key could be written only once, so a later write may have hidden one that a replica skipped.",
+    message: "No key could be written only once, so a later write may have hidden one that a replica skipped.",
   },
-  unread: { id: "skipped-writes", sentence: "Some node did not answer all reads of the keys that were written once." },
-  sizes: { id: "large-values", sentence: "Large values were not tested: nothing says that the client can store them." },
+  unread: { id: "skipped-writes", message: "Some node did not answer all reads of the keys that were written once." },
+  sizes: { id: "large-values", message: "Large values were not tested: nothing says that the client can store them." },
 } as const satisfies Record<string, NotTested>;
 
 /** What remains untested although the run had keys that are written only once. */

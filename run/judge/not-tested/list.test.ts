@@ -16,7 +16,7 @@ const bare = { system, workload: { functions: [] }, groups: [], faults: [], samp
 const about = (pattern: RegExp, evidence: Partial<Evidence>): readonly string[] =>
   testedIn({ ...bare, history: History.of([]), ...evidence })
     .notTested.filter(({ id }) => pattern.test(id))
-    .map(({ sentence }) => sentence);
+    .map(({ message }) => message);
 const one = (text: string) => [expect.stringContaining(text)];
 
 test.each([

@@ -42,7 +42,7 @@ export function testedIn(evidence: Evidence) {
   const ofFaults = searches.flatMap(({ left }) =>
     left === null || left.id in missed ? [] : { ...left, topic: topicOf(entriesOfFaults[left.id]) },
   );
-  const ofWorkload = Object.entries(missed).map(([id, sentence]) => ({ id, topic: id.replaceAll("-", " "), sentence }));
+  const ofWorkload = Object.entries(missed).map(([id, message]) => ({ id, topic: id.replaceAll("-", " "), message }));
   // The terminal shows it only if the faults had to reach a client command, which dials by itself.
   const showsReach = system.clientCommand !== undefined && faults.length > 0;
   const reach = { ...entries.otherCopy, topic: showsReach ? "whether the clients reach these nodes" : undefined };
@@ -50,7 +50,7 @@ export function testedIn(evidence: Evidence) {
   const always = Object.entries(entriesWithoutFault).map(([id, one]) => ({
     id,
     topic: topicOf(one),
-    sentence: one.sentence,
+    message: one.message,
   }));
   const asked = new Set<string>(["partitions", ...faults.flatMap(testsOf)]);
   const notTested = [...ofFaults, ...ofWorkload, ...ofRun, ...always, ...notTestedByStatuses(evidence)].map(
@@ -72,7 +72,7 @@ const testsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds.
 /** Looks for a witness of one entry in each service. There is none if the workload misses the entry's bugs. */
 function search(id: TestedByFault, evidence: Evidence, witnesses: Witnesses | null) {
   const { system, groups, faults, untriedPoints = [] } = evidence;
-  const { topic, sentence } = entriesOfFaults[id];
+  const { topic, message } = entriesOfFaults[id];
   const found = new Map<string, Witness>();
   const misses = new Map<string, string>();
   for (const fault of faults.filter((one) => testsOf(one).includes(id)))
@@ -92,7 +92,7 @@ function search(id: TestedByFault, evidence: Evidence, witnesses: Witnesses | nu
   const more = parts.length > maxNamed ? `, and ${parts.length - maxNamed} more` : "";
   const scope = parts.length === 0 ? "" : ` This holds for ${parts.slice(0, maxNamed).join(", ")}${more}.`;
   const why = [...misses].find(([service]) => !found.has(service))?.[1] ?? "";
-  const left = services?.length === 0 ? null : { id, topic, sentence: sentence + scope + why, services };
+  const left = services?.length === 0 ? null : { id, topic, message: message + scope + why, services };
   return { found: [...found.values()], left };
 }
 
@@ -107,8 +107,8 @@ function witnessOf(
   const named = ({ function: name, callNs }: Operation): string => `the ${name} at ${(callNs / 1e9).toFixed(3)} s`;
   const subject = `${entriesOfFaults[id].topic ?? id.replaceAll("-", " ")}${service === "" ? "" : ` (${service})`}`;
   const after = write === null ? "" : ` ${named(write)} was acknowledged,`;
-  const sentence = `${subject}:${after} fault ${fault} (${kind}) took effect on ${node}, and ${named(read)} could have shown the damage.`;
-  return { id, service: service || undefined, fault, node, write: write?.index ?? null, read: read.index, sentence };
+  const message = `${subject}:${after} fault ${fault} (${kind}) took effect on ${node}, and ${named(read)} could have shown the damage.`;
+  return { id, service: service || undefined, fault, node, write: write?.index ?? null, read: read.index, message };
 }
 
 /** An entry that stays on the list makes no run unknown. A run is unknown if none of its faults has tested anything. */
@@ -146,7 +146,7 @@ function notTestedByStatuses({ system, history, samples, snapshots }: Evidence):
   const ofSnapshots = seen.snapshot ? [] : [first.size > 0 ? entries.noSnapshot : entries.maybeNoSnapshot];
   const why = noted(history, "uncompared_replicas");
   const isCompared = why === undefined && (hashed.size > 1 || noted(history, "compared_replicas") !== undefined);
-  const uncompared = typeof why === "string" && { sentence: `Not all replicas were compared: ${why}.` };
+  const uncompared = typeof why === "string" && { message: `Not all replicas were compared: ${why}.` };
   return [
     ...(samples.length > 0 && !seen.index ? [entries.replicas] : []),
     ...(samples.length > 0 && !isCompared ? [{ ...entries.uncompared, ...uncompared }] : []),

@@ -1,6 +1,6 @@
 // Finds the acknowledged writes before a fault, and the reads after it. It makes only the operations that it looks at.
 import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../../checker/index.js";
-import { hasOne, type History, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
+import { some, type History, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
 
 /**
@@ -126,7 +126,7 @@ export class Operations {
   /** A message that has left its queue can no longer be lost. */
   #isDelivered({ function: name, callNs, input }: Operation, untilNs: TimeNs): boolean {
     const isOwn = (one: Operation): boolean => one.function === "dequeue" && one.output === input;
-    return name === "enqueue" && hasOne(this.#acknowledged(callNs, untilNs), isOwn);
+    return name === "enqueue" && some(this.#acknowledged(callNs, untilNs), isOwn);
   }
 
   *#acknowledged(fromNs: TimeNs, untilNs: TimeNs): Generator<Operation> {

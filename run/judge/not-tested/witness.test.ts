@@ -43,7 +43,7 @@ test.each([
 ])("after the errors %j at one point, failed writes stay not tested for %s", (errors, points) => {
   const steps = [put, ...errors.map((what) => withPut(errorAtWrite(what))), get];
   const { entry } = judged(steps, { observedPoints: ["write log", "rename x", "sync x", "log x"] });
-  expect(entry("failed-writes")?.sentence).toContain(`This holds for ${points}.`);
+  expect(entry("failed-writes")?.message).toContain(`This holds for ${points}.`);
 });
 
 test("a witness at one crash point leaves the entry for the points that got no fault", () => {
@@ -51,7 +51,7 @@ test("a witness at one crash point leaves the entry for the points that got no f
   expect(judged(steps).entry("crash-points")).toBeUndefined();
   const { ids, entry } = judged(steps, { untriedPoints: ["rename snapshot"] });
   expect(ids).toContain("crash-points");
-  expect(entry("crash-points")?.sentence).toMatch(/This holds for "rename snapshot"\.$/);
+  expect(entry("crash-points")?.message).toMatch(/This holds for "rename snapshot"\.$/);
 });
 
 test.each([
@@ -91,7 +91,7 @@ test("a witness names the fault, the node, the write and the read", () => {
     node: "n1",
     write: 0,
     read: 1,
-    sentence:
+    message:
       "missing fsyncs: the put at 0.100 s was acknowledged, fault 1 (power-cut) took effect on n1, and the get at 0.300 s could have shown the damage.",
   });
   expect([entry("missing-fsyncs"), entry("torn-writes")?.topic]).toEqual([undefined, "torn writes"]);
@@ -165,7 +165,7 @@ test.each([
 
 test("a lock file that each start writes again is no data", () => {
   const { entry, why } = judged([put, fault("kill"), put, cut({ n1: 165 }), get]);
-  expect([entry("missing-fsyncs")?.sentence, why]).toEqual([
+  expect([entry("missing-fsyncs")?.message, why]).toEqual([
     expect.stringMatching(/Fault 3 does not count: n1 had/),
     null,
   ]);
@@ -251,7 +251,7 @@ describe("a power cut tests no fsync", () => {
     ],
   ])("%s", (_, steps, change) => {
     const { entry, why } = judged(steps, change);
-    expect([entry("missing-fsyncs")?.sentence, why]).toEqual([
+    expect([entry("missing-fsyncs")?.message, why]).toEqual([
       expect.stringMatching(/a power cut\. Fault \d+ does not count/),
       null,
     ]);
@@ -294,7 +294,7 @@ describe("a workload", () => {
     const { entry, why } = judged([operation("transfer"), cut(), operation("balances")], { workload: bank });
     expect(entry("missing-fsyncs")).toMatchObject({
       topic: "missing fsyncs",
-      sentence: expect.stringMatching(/would not notice/),
+      message: expect.stringMatching(/would not notice/),
     });
     expect([entry("lost-writes")?.topic, why]).toEqual(["lost writes", null]);
   });

@@ -6,13 +6,13 @@ export const currentKeys: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Minos no longer has this test-strength requirement. */
-const deletedFloor = "max_runner_lag_share";
+const deletedRequirement = "max_runner_lag_share";
 
 function currentEntry([key, value]: [string, unknown]): [string, unknown] {
-  if (key !== "floors" || typeof value !== "object" || value === null || !(deletedFloor in value))
+  if (key !== "requirements" || typeof value !== "object" || value === null || !(deletedRequirement in value))
     return [currentKeys.get(key) ?? key, value];
-  const { [deletedFloor]: _, ...floors } = value;
-  return [key, floors];
+  const { [deletedRequirement]: _, ...requirements } = value;
+  return [key, requirements];
 }
 
 /** Returns the fields of a stored plan, or the options of a stored campaign, under their current names. */

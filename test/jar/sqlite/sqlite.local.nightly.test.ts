@@ -17,7 +17,7 @@ describeWithPowerCuts("SQLite in WAL mode under deep", () => {
   });
 
   test("has a violation with synchronous=OFF, which names a file of the database", async () => {
-    const named: unknown = expect.objectContaining({ sentence: expect.stringContaining("registers.db") as unknown });
+    const named: unknown = expect.objectContaining({ message: expect.stringContaining("registers.db") as unknown });
     expect(await runDeep("OFF")).toMatchObject({
       valid: false,
       violations: expect.arrayContaining([named]) as unknown,

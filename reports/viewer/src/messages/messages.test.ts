@@ -10,7 +10,7 @@ function diagramOf(trace: ReturnType<typeof lateAccept>, violated = true): Diagr
   const violation = {
     class: "replica divergence",
     checker: "agreement",
-    sentence: "",
+    message: "",
     key: null,
     operations: [],
     timeNs: null,

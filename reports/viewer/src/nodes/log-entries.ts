@@ -65,8 +65,8 @@ function faultEntries(fault: FaultRecord): readonly LogEntry[] {
 }
 
 function markEntry({ timeNs, node, what, detail }: MarkRecord): LogEntry {
-  const { live_violation: live, sentence } = fieldsOf(detail);
-  if (what === "protocol-error") return { timeNs, who: "Minos", text: plain(sentence), cssClass: "ours" };
+  const { live_violation: live, message } = fieldsOf(detail);
+  if (what === "protocol-error") return { timeNs, who: "Minos", text: plain(message), cssClass: "ours" };
   const seen = live === undefined ? what.replaceAll("-", " ") : "the live checker found a violation";
   const text = what === "leader-change" ? leaderText(detail) : node === null ? seen : `${node} ${seen}`;
   return { timeNs, who: "Minos", text, cssClass: "ours" };

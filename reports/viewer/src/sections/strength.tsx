@@ -154,8 +154,8 @@ export function Strength({ run }: { readonly run: Run }) {
             <>
               <h3>What its faults tested</h3>
               <ul>
-                {tested.map(({ sentence }) => (
-                  <li key={sentence}>{sentence}</li>
+                {tested.map(({ message }) => (
+                  <li key={message}>{message}</li>
                 ))}
               </ul>
             </>

@@ -25,7 +25,7 @@ export function VerdictSign({ valid, size }: { readonly valid: Validity; readonl
   );
 }
 
-function Sourced({ lead, sentence, source }: Readonly<Record<"lead" | "sentence" | "source", string>>) {
+function Sourced({ lead, message, source }: Readonly<Record<"lead" | "message" | "source", string>>) {
   const link = (
     <a href={source} rel="noreferrer">
       Source
@@ -33,7 +33,7 @@ function Sourced({ lead, sentence, source }: Readonly<Record<"lead" | "sentence"
   );
   return (
     <p class="meanwhile value-text">
-      <strong>{lead}</strong> {sentence} {source.startsWith("https://") ? link : source}
+      <strong>{lead}</strong> {message} {source.startsWith("https://") ? link : source}
     </p>
   );
 }
@@ -128,14 +128,14 @@ function ThemeButton() {
 function UnknownReasons({ run }: { readonly run: Run }) {
   const { unknown, warnings } = run.payload.verdict;
   const [first, ...others] = unknown;
-  const advice = first?.advice === undefined ? [] : { code: "advice", sentence: first.advice };
-  const all = [first ?? [], advice, others, warnings.map((sentence) => ({ code: "warning", sentence }))].flat();
+  const advice = first?.advice === undefined ? [] : { code: "advice", message: first.advice };
+  const all = [first ?? [], advice, others, warnings.map((message) => ({ code: "warning", message }))].flat();
   if (all.length === 0) return null;
   return (
     <ul class="reasons">
-      {all.map(({ code, sentence }) => (
-        <li key={sentence} class={code}>
-          <span class="code">{code}</span> <span class="value-text">{sentence}</span>
+      {all.map(({ code, message }) => (
+        <li key={message} class={code}>
+          <span class="code">{code}</span> <span class="value-text">{message}</span>
         </li>
       ))}
     </ul>
@@ -157,10 +157,10 @@ function Beside({ run, viewModel, violation }: Viewed & { readonly violation: Vi
         {verdict.violations.length > 1 && (
           <span>{plural(verdict.violations.length, "violation")} in all; this is the first. </span>
         )}
-        {outageOf(run, violation)?.sentence}{" "}
-        {faultsAround(run, violation).map(({ fault, sentence }) => (
+        {outageOf(run, violation)?.message}{" "}
+        {faultsAround(run, violation).map(({ fault, message }) => (
           <PlainButton key={fault.record.fault} onClick={() => show(fault)}>
-            {sentence}
+            {message}
           </PlainButton>
         ))}
       </p>
@@ -212,10 +212,10 @@ export function Top({ run, viewModel }: Viewed) {
               </span>
             )}
           </h1>
-          <p class="sentence value-text">{first === undefined ? meaningOf(verdict) : first.sentence}</p>
+          <p class="sentence value-text">{first === undefined ? meaningOf(verdict) : first.message}</p>
           {first?.documented !== undefined && <Sourced lead="The system documents this." {...first.documented} />}
           {[...new Map(verdict.violations.map(({ known }) => [known?.title, known])).values()].map(
-            (known) => known && <Sourced lead="Known bug:" sentence={known.title} source={known.link} />,
+            (known) => known && <Sourced lead="Known bug:" message={known.title} source={known.link} />,
           )}
           {first ? <Beside run={run} viewModel={viewModel} violation={first} /> : <UnknownReasons run={run} />}
         </div>

@@ -63,7 +63,7 @@ function One({ run, viewModel, violation, place }: Viewed & { readonly violation
             · {counterexample === undefined ? `found by ${violation.checker}` : `class ${violation.class}`}
           </span>
         </h3>
-        {place > 0 && <p class="value-text">{violation.sentence}</p>}
+        {place > 0 && <p class="value-text">{violation.message}</p>}
       </summary>
       {counterexample !== undefined && (
         <div class="beside-levels">
@@ -82,7 +82,7 @@ function One({ run, viewModel, violation, place }: Viewed & { readonly violation
         <>
           <Drawing
             height={coreHeight(run, core)}
-            label={violation.sentence}
+            label={violation.message}
             shapes={(width) => coreShapes(run, core, violation.culprit ?? violation.operations.at(-1), width)}
           />
           <ol class="edges">

@@ -53,7 +53,7 @@ export function Anomaly(properties: Properties) {
   const { example } = properties;
   return (
     <figure class="anomaly">
-      <p class="sentence value-text">{example.sentence}</p>
+      <p class="sentence value-text">{example.message}</p>
       <CyclePicture {...properties} />
       <figcaption>
         <strong>{conclusionOf(example)}</strong>

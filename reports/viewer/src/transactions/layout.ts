@@ -115,7 +115,7 @@ function markOf({ transactions, edges }: Counterexample, position: number, step:
 /** The elements that the picture's transactions appended, or a value from nowhere. */
 function elementsToKeep(example: Counterexample, [, key, list]: MicroOperation): readonly JsonValue[] {
   if (example.class === "garbage" && Array.isArray(list))
-    return list.filter((element) => example.sentence.includes(` ${asWritten(element)} `));
+    return list.filter((element) => example.message.includes(` ${asWritten(element)} `));
   return example.transactions
     .flatMap(({ steps }) => steps)
     .filter(([action, other]) => action !== "r" && valueText(other) === valueText(key))

@@ -100,5 +100,5 @@ export function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more
     ...more,
   });
   const entry = (id: string) => notTested.find((one) => one.id === id);
-  return { tested, notTested, entry, ids: tested.map(({ id }) => id), why: unknown[0]?.sentence ?? null };
+  return { tested, notTested, entry, ids: tested.map(({ id }) => id), why: unknown[0]?.message ?? null };
 }

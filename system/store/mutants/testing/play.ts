@@ -269,7 +269,7 @@ export class Play implements StageWatcher {
     });
     return {
       violations,
-      broken: this.#invariants.violations.map(({ sentence }) => sentence),
+      broken: this.#invariants.violations.map(({ message }) => message),
       stuck,
       completed: this.#completed,
     };

@@ -1,4 +1,4 @@
-// The test-strength requirements (`floors` in a plan) that a valid run must meet. One row declares each.
+// The test-strength requirements (`requirements` in a plan) that a valid run must meet. One row declares each.
 // Plans, their schemas, verdicts, the report and docs/test-strength.md follow from these rows.
 import type { Cause } from "../common/causes.js";
 import * as measure from "./measurements.js";
@@ -26,7 +26,7 @@ export interface PlannedTest {
   readonly isPaced: boolean;
   /** Overlapping faults are skipped while others hold their targets. */
   readonly faultsOverlap: boolean;
-  readonly hasPresetFloors: boolean;
+  readonly hasPresetRequirements: boolean;
   readonly isVirtual: boolean;
   readonly electsLeaders: boolean;
   readonly electionTimeoutMs: number;
@@ -38,7 +38,7 @@ export interface PlannedTest {
 }
 
 /** A minimum, or a limit if its key begins with `max_`. In a verdict, its id is the key without that prefix. */
-export interface Floor {
+export interface Requirement {
   /** The unit, name and meaning of its measure. */
   readonly description: readonly [unit: string, name: string, meaning: string];
   /** Null: `corruptions.ts` measures it while it judges altered copies of the history. */
@@ -47,7 +47,7 @@ export interface Floor {
   readonly default: number | ((test: PlannedTest) => number | undefined);
   /** Why a run misses it, unless `causesBehind` finds a deeper cause. A function may add its evidence. */
   readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);
-  /** It applies only to long runs of a preset on real nodes. A preset or a workload may waive it in `floorsBeyond`. */
+  /** It applies only to long runs of a preset on real nodes. A preset or a workload may waive it in `requirementsBeyond`. */
   readonly isOfPresets?: true;
   /** For a requirement of presets: why this test cannot meet it, or false. */
   readonly waiver?: (test: PlannedTest) => string | false;
@@ -65,7 +65,7 @@ const withoutNodes = (test: PlannedTest) => test.clientsRoute && nodeIsUnknown;
 const withoutLeaders = (test: PlannedTest) => !test.electsLeaders && "the system does not say that it elects leaders";
 
 /** Every plan has these. */
-export const requiredFloors = {
+export const requiredRequirements = {
   completed_operations: {
     description: ["operations", "completed operations", "operations with the outcome ok"],
     measure: ({ history }) => history.count((index) => history.outcome(index) === "ok"),
@@ -107,10 +107,10 @@ export const requiredFloors = {
       mustRecover ? maxRunnerLagMs : Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, timeLimitMs) / 2),
     cause: "runner-starved",
   },
-} as const satisfies Record<string, Floor>;
+} as const satisfies Record<string, Requirement>;
 
 /** These are measured only if the plan sets or waives them. */
-export const optionalFloors = {
+export const optionalRequirements = {
   completed_share: {
     description: ["share", "completed share", "of what the rate and the median latency allowed between the faults"],
     measure: measure.completedShare,
@@ -224,7 +224,7 @@ export const optionalFloors = {
     measure: ({ history }) => runnerLag(history.others).p99Ms,
     // Nodes and runner share the processors, so the lag is often as large as the latency. It only has to stay well
     // below an election timeout. 250 ms is the store's limit, and systems with shorter timeouts get it too.
-    default: (test) => (test.hasPresetFloors ? Math.max(250, test.electionTimeoutMs / 2) : undefined),
+    default: (test) => (test.hasPresetRequirements ? Math.max(250, test.electionTimeoutMs / 2) : undefined),
     cause: "runner-starved",
   },
   exposing_read_share: {
@@ -249,24 +249,26 @@ export const optionalFloors = {
     cause: "reads-show-little",
     isOfPresets: true,
   },
-} as const satisfies Record<string, Floor>;
+} as const satisfies Record<string, Requirement>;
 
-const rows = { ...requiredFloors, ...optionalFloors };
-export type FloorName = keyof typeof rows;
-export type FloorUnit = (typeof rows)[FloorName]["description"][0];
-export const floorTable: Readonly<Record<FloorName, Floor>> = rows;
-/** What `floors` of a test or a plan file may name. */
-export const floorNames = Object.keys(rows) as readonly FloorName[];
+const rows = { ...requiredRequirements, ...optionalRequirements };
+export type RequirementName = keyof typeof rows;
+export type RequirementUnit = (typeof rows)[RequirementName]["description"][0];
+export const requirementTable: Readonly<Record<RequirementName, Requirement>> = rows;
+/** What `requirements` of a test or a plan file may name. */
+export const requirementNames = Object.keys(rows) as readonly RequirementName[];
 
 /** The minimums and limits of a plan. A run that misses one is unknown (docs/test-strength.md). */
-export type Floors = Readonly<Record<keyof typeof requiredFloors, number> & Partial<Record<FloorName, number>>>;
+export type Requirements = Readonly<
+  Record<keyof typeof requiredRequirements, number> & Partial<Record<RequirementName, number>>
+>;
 /** The requirements that a preset or a workload cannot meet, each with the reason. */
-export type FloorsBeyond = Readonly<Partial<Record<FloorName, string>>>;
+export type RequirementsBeyond = Readonly<Partial<Record<RequirementName, string>>>;
 
-export type MeasureOfFloor<Name = FloorName> = Name extends `max_${infer Id}` ? Id : Name;
-export const measureIdOf = (name: FloorName) => name.replace(/^max_/, "") as MeasureOfFloor;
+export type MeasureOfRequirement<Name = RequirementName> = Name extends `max_${infer Id}` ? Id : Name;
+export const measureIdOf = (name: RequirementName) => name.replace(/^max_/, "") as MeasureOfRequirement;
 
 /** The requirement of a measure, if it has one. */
-export const floorOfMeasure: ReadonlyMap<string, Floor> = new Map(
-  floorNames.map((name) => [measureIdOf(name), floorTable[name]]),
+export const requirementOfMeasure: ReadonlyMap<string, Requirement> = new Map(
+  requirementNames.map((name) => [measureIdOf(name), requirementTable[name]]),
 );

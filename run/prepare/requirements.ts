@@ -1,6 +1,6 @@
-// Sets the test-strength requirements of a test from their rows in checker/strength/floors.ts.
-import { floorNames, floorTable, isWeaker, maxRunnerLagMs, nodeIsUnknown } from "../../checker/index.js";
-import type { FloorName, Floors, PlannedTest } from "../../checker/index.js";
+// Sets the test-strength requirements of a test from their rows in checker/strength/requirements.ts.
+import { requirementNames, requirementTable, isWeaker, maxRunnerLagMs, nodeIsUnknown } from "../../checker/index.js";
+import type { RequirementName, Requirements, PlannedTest } from "../../checker/index.js";
 import { servingOf } from "../../cluster/index.js";
 import { fitsFewElections, kindsWith, unseatsLeader, type Schedule } from "../../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../../workloads/index.js";
@@ -8,7 +8,7 @@ import { UsageError } from "../../common/index.js";
 import type { Test } from "./test.js";
 
 /** For runs whose own test strength does not matter, such as one of a hunt's many. */
-export const noFloors: Floors = {
+export const noRequirements: Requirements = {
   completed_operations: 0,
   confirmed_faults: 0,
   operations_per_node: 0,
@@ -24,46 +24,47 @@ const minRatePerS = 100;
  * The plan's requirements, the reasons for those that are waived, and whether the load must come in bursts to meet
  * them. Throws UsageError for a requirement that the test cannot measure.
  */
-export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, schedule: Schedule) {
+export function requirementsOf(test: Test, asked: WorkloadOptions, replication: number, schedule: Schedule) {
   const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: minRatePerS } : asked;
   const { workload, nemesis } = test;
-  const isPreset = nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && workload.floors === undefined;
-  const forAll = whyNoPresetFloors(test, options);
-  const hasPresetFloors = isPreset && forAll === false;
-  const planned = { ...plannedTestOf(test, options, replication, schedule), hasPresetFloors };
+  const isPreset =
+    nemesis?.requirementsBeyond !== undefined && workload.ownFaults == null && workload.requirements === undefined;
+  const forAll = whyNoPresetRequirements(test, options);
+  const hasPresetRequirements = isPreset && forAll === false;
+  const planned = { ...plannedTestOf(test, options, replication, schedule), hasPresetRequirements };
   assertMeasurable(test, planned);
-  const defaults: Partial<Record<FloorName, number>> = {};
+  const defaults: Partial<Record<RequirementName, number>> = {};
   const why =
     isWeaker(test.consistency ?? test.system.defaults?.consistency) && "only linearizability has this measure";
   const ofModel = why ? { exposing_read_share: why, exposing_reads_near_faults: why } : {};
-  const waived: Record<string, string> = hasPresetFloors
-    ? { ...ofModel, ...workload.floorsBeyond, ...nemesis.floorsBeyond }
+  const waived: Record<string, string> = hasPresetRequirements
+    ? { ...ofModel, ...workload.requirementsBeyond, ...nemesis.requirementsBeyond }
     : {};
-  for (const name of floorNames) {
-    const { default: given, isOfPresets = false, waiver } = floorTable[name];
+  for (const name of requirementNames) {
+    const { default: given, isOfPresets = false, waiver } = requirementTable[name];
     const reason = isOfPresets && (forAll || waived[name] || (waiver?.(planned) ?? false));
     const value = typeof given === "number" ? given : given(planned);
     if (reason !== false) waived[name] = reason;
     else if (value !== undefined && (isPreset || !isOfPresets)) defaults[name] = value;
   }
-  const floors: Floors = { ...noFloors, ...defaults, ...test.floors };
+  const requirements: Requirements = { ...noRequirements, ...defaults, ...test.requirements };
   // Bursts of three make operations overlap all the time, not only while the system stalls.
-  const needsBursts = hasPresetFloors && workload.ownOptions.some(({ name }) => name === "burst");
-  return { floors, ...(isPreset ? { floors_not_asked: waived } : {}), needsBursts };
+  const needsBursts = hasPresetRequirements && workload.ownOptions.some(({ name }) => name === "burst");
+  return { requirements, ...(isPreset ? { requirements_not_asked: waived } : {}), needsBursts };
 }
 
-function whyNoPresetFloors({ on }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
+function whyNoPresetRequirements({ on }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
   if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
   if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
   return ratePerS < minRatePerS && `there are fewer than ${minRatePerS} operations/s`;
 }
 
 function plannedTestOf(
-  { system, on, workload, load, floors }: Test,
+  { system, on, workload, load, requirements }: Test,
   options: WorkloadOptions,
   replication: number,
   { timing, faults }: Schedule,
-): Omit<PlannedTest, "hasPresetFloors"> {
+): Omit<PlannedTest, "hasPresetRequirements"> {
   const { timeLimitMs, ratePerS } = options;
   const { electionTimeoutMs } = system.timing;
   const kinds = kindsWith(system.faults);
@@ -74,12 +75,13 @@ function plannedTestOf(
   return {
     timeLimitMs,
     ratePerS,
-    isRateGuessed: system.clientCommand !== undefined && (load?.ratePerS ?? floors?.completed_operations) === undefined,
+    isRateGuessed:
+      system.clientCommand !== undefined && (load?.ratePerS ?? requirements?.completed_operations) === undefined,
     operations,
     operationsPerNode: onlyLeaderServes ? 0 : Math.max(1, Math.floor(operations / options.nodes.length / 20)),
-    scripted: workload.floors?.(options),
+    scripted: workload.requirements?.(options),
     hasTransactions: hasTransactions(workload),
-    needsReads: workload.floorsBeyond?.reads_after_fault === undefined,
+    needsReads: workload.requirementsBeyond?.reads_after_fault === undefined,
     faults: faults.map(({ kind }) => kind),
     // No node can replace the leader of a group of one.
     deposingFaults: replication === 1 ? 0 : faults.filter((fault) => unseatsLeader(fault, kinds)).length,
@@ -96,10 +98,12 @@ function plannedTestOf(
 }
 
 /** A requirement must not go unmeasured. */
-function assertMeasurable({ floors = {}, workload }: Test, planned: PlannedTest): void {
-  const perNode = floorNames.find((name) => floorTable[name].isPerNode === true && (floors[name] ?? 0) > 0);
+function assertMeasurable({ requirements = {}, workload }: Test, planned: PlannedTest): void {
+  const perNode = requirementNames.find(
+    (name) => requirementTable[name].isPerNode === true && (requirements[name] ?? 0) > 0,
+  );
   if (planned.clientsRoute && perNode !== undefined)
-    throw new UsageError(`floors.${perNode} cannot be measured: ${nodeIsUnknown}`, "leave this requirement out");
+    throw new UsageError(`requirements.${perNode} cannot be measured: ${nodeIsUnknown}`, "leave this requirement out");
   if (planned.isPaced && planned.needsReads && workload.reads?.length === 0)
     throw new UsageError(
       `paced faults, as in deep, need reads after each fault, and ${workload.name} has none`,

@@ -1,13 +1,13 @@
 // Tests which additional requirements apply, and that each omitted one has a reason.
 import { expect, test } from "vitest";
-import { floorNames, floorTable } from "../../checker/index.js";
+import { requirementNames, requirementTable } from "../../checker/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import { faults, presetNames, type Fault } from "../../nemesis/index.js";
 import { workloads, type WorkloadOptions } from "../../workloads/index.js";
-import { floorsOf, noFloors } from "./floors.js";
+import { requirementsOf, noRequirements } from "./requirements.js";
 import type { Test } from "./test.js";
 
-const under = (...kinds: readonly string[]) => ({ beyondFaults: faults(...kinds).floorsBeyond ?? {} });
+const under = (...kinds: readonly string[]) => ({ beyondFaults: faults(...kinds).requirementsBeyond ?? {} });
 const defaults = {
   ...under("standard"),
   cutsLinks: true,
@@ -23,12 +23,12 @@ const defaults = {
   roles: {},
 };
 type PresetRun = typeof defaults;
-function floorsOfPreset(run: PresetRun) {
+function requirementsOfPreset(run: PresetRun) {
   const test = {
     system: { electsLeaders: run.electsLeaders, timing: run, ...run.roles },
     on: run,
-    workload: { floorsBeyond: run.beyondLoad, functions: [], ownOptions: [] },
-    nemesis: { floorsBeyond: run.beyondFaults },
+    workload: { requirementsBeyond: run.beyondLoad, functions: [], ownOptions: [] },
+    nemesis: { requirementsBeyond: run.beyondFaults },
   };
   const drawn = Array.from({ length: run.faults }, (_, at) => ({
     kind: run.cutsLinks && at >= run.deposingFaults ? "partition" : "kill",
@@ -36,14 +36,16 @@ function floorsOfPreset(run: PresetRun) {
   }));
   const schedule = { timing: "timetable", faults: drawn as unknown as Fault[] } as const;
   const options = { ...run, nodes: nodeNames(3) } as unknown as WorkloadOptions;
-  const { floors, floors_not_asked = {} } = floorsOf(test as unknown as Test, options, 3, schedule);
-  const further = Object.entries(floors).filter(([name]) => !(name in noFloors) && name !== "leaders_deposed");
-  return { required: Object.fromEntries(further) as Partial<typeof floors>, waived: floors_not_asked };
+  const { requirements, requirements_not_asked = {} } = requirementsOf(test as unknown as Test, options, 3, schedule);
+  const further = Object.entries(requirements).filter(
+    ([name]) => !(name in noRequirements) && name !== "leaders_deposed",
+  );
+  return { required: Object.fromEntries(further) as Partial<typeof requirements>, waived: requirements_not_asked };
 }
-const every = floorNames.filter((name) => floorTable[name].isOfPresets === true).toSorted();
+const every = requirementNames.filter((name) => requirementTable[name].isOfPresets === true).toSorted();
 
 test.each(["standard", "brutal"] as const)("%s must meet every requirement of presets", (preset) => {
-  const { required, waived } = floorsOfPreset({ ...defaults, ...under(preset) });
+  const { required, waived } = requirementsOfPreset({ ...defaults, ...under(preset) });
   expect(required).toMatchObject({
     exposing_read_share: 0.3,
     exposing_reads_near_faults: 50,
@@ -60,11 +62,11 @@ test.each(["standard", "brutal"] as const)("%s must meet every requirement of pr
 });
 
 test("a load is exempt only from the requirements that it names", () => {
-  const floors = floorsOfPreset({ ...defaults, beyondLoad: { mean_concurrency: "one after the other" } });
-  expect(floors.waived["mean_concurrency"]).toBe("one after the other");
-  expect(Object.keys(floors.required)).toHaveLength(every.length);
-  const exempt = [...workloads.values()].flatMap(({ name, floorsBeyond = {} }) =>
-    Object.keys(floorsBeyond).map((floor) => `${name}: ${floor}`),
+  const requirements = requirementsOfPreset({ ...defaults, beyondLoad: { mean_concurrency: "one after the other" } });
+  expect(requirements.waived["mean_concurrency"]).toBe("one after the other");
+  expect(Object.keys(requirements.required)).toHaveLength(every.length);
+  const exempt = [...workloads.values()].flatMap(({ name, requirementsBeyond = {} }) =>
+    Object.keys(requirementsBeyond).map((requirement) => `${name}: ${requirement}`),
   );
   expect(exempt).toEqual([
     "set: mean_concurrency",
@@ -72,7 +74,9 @@ test("a load is exempt only from the requirements that it names", () => {
     "mutex: mean_concurrency",
     "monotonic: mean_concurrency",
     ...["queue", "log", "watch", "list-append", "rw-register", "bank"].flatMap((name) =>
-      ["mean_concurrency", "exposing_read_share", "exposing_reads_near_faults"].map((floor) => `${name}: ${floor}`),
+      ["mean_concurrency", "exposing_read_share", "exposing_reads_near_faults"].map(
+        (requirement) => `${name}: ${requirement}`,
+      ),
     ),
   ]);
 });
@@ -82,32 +86,32 @@ test.each([
   [500, 250],
   [50, 250],
 ])("with an election timeout of %d ms the runner may lag by %d ms", (electionTimeoutMs, limit) => {
-  expect(floorsOfPreset({ ...defaults, electionTimeoutMs }).required.max_runner_lag_p99_ms).toBe(limit);
+  expect(requirementsOfPreset({ ...defaults, electionTimeoutMs }).required.max_runner_lag_p99_ms).toBe(limit);
 });
 
 test.each(presetNames)("%s sets each requirement or says why not", (preset) => {
-  const floors = floorsOfPreset({ ...defaults, ...under(preset) });
-  const names = [...Object.keys(floors.required), ...Object.keys(floors.waived)];
+  const requirements = requirementsOfPreset({ ...defaults, ...under(preset) });
+  const names = [...Object.keys(requirements.required), ...Object.keys(requirements.waived)];
   expect(names.toSorted()).toEqual([...every, "max_runner_lag_p99_ms"].toSorted());
-  expect(Object.values(floors.waived).every((why) => why.length > 10)).toBe(true);
+  expect(Object.values(requirements.waived).every((why) => why.length > 10)).toBe(true);
 });
 
 test("a seed that cuts no link is not required to prove a cut, and one that does is", () => {
-  const floorsWith = (cutsLinks: boolean) => floorsOfPreset({ ...defaults, ...under("varied"), cutsLinks });
-  expect(floorsWith(false).waived["cut_links_proved"]).toBe("the seed drew no fault that cuts links");
-  expect(floorsWith(true).required.cut_links_proved).toBe(1);
+  const requirementsWith = (cutsLinks: boolean) => requirementsOfPreset({ ...defaults, ...under("varied"), cutsLinks });
+  expect(requirementsWith(false).waived["cut_links_proved"]).toBe("the seed drew no fault that cuts links");
+  expect(requirementsWith(true).required.cut_links_proved).toBe(1);
 });
 
 test("with slow elections, a run must see the changes of leader that its faults force, and at least one", () => {
-  const floorOf = (deposingFaults: number) =>
-    floorsOfPreset({ ...defaults, electionTimeoutMs: 5_000, deposingFaults }).required.leader_changes_open;
-  expect([0, 1, 2, 4].map(floorOf)).toEqual([1, 1, 2, 3]);
+  const requirementOf = (deposingFaults: number) =>
+    requirementsOfPreset({ ...defaults, electionTimeoutMs: 5_000, deposingFaults }).required.leader_changes_open;
+  expect([0, 1, 2, 4].map(requirementOf)).toEqual([1, 1, 2, 3]);
 });
 
 test("a system without leaders, and kinds of faults chosen by name, require no changes of leader", () => {
   const leaders = ["leader_changes_open", "sent_to_deposed"];
   const reasons = (change: Partial<PresetRun>) => {
-    return floorsOfPreset({ ...defaults, ...change }).waived;
+    return requirementsOfPreset({ ...defaults, ...change }).waived;
   };
   expect(Object.keys(reasons({ electsLeaders: false }))).toEqual(leaders);
   const only = Object.fromEntries(leaders.map((name) => [name, "only faults of kind pause, kill were asked for"]));
@@ -121,7 +125,7 @@ test.each([
   ["the run is shorter than 20 s", { timeLimitMs: 19_999 }],
   ["there are fewer than 100 operations/s", { ratePerS: 99 }],
 ] as const)("none is required of a run because %s", (why, change) => {
-  const { required, waived } = floorsOfPreset({ ...defaults, ...change });
+  const { required, waived } = requirementsOfPreset({ ...defaults, ...change });
   expect(required).toEqual({});
   expect(waived).toEqual(Object.fromEntries(every.map((name) => [name, why])));
 });
@@ -131,6 +135,6 @@ test.each([
   [{ servers: ["n1", "n2"] }, ["sent_to_deposed"]],
   [{ servers: ["n1", "n2", "n3", "proxy"] }, []],
 ])("a system with %j is exempt only from the requirements %j", (roles, expected) => {
-  const { waived } = floorsOfPreset({ ...defaults, roles });
+  const { waived } = requirementsOfPreset({ ...defaults, roles });
   expect(Object.keys(waived).toSorted()).toEqual(expected);
 });

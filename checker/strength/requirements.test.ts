@@ -2,13 +2,16 @@
 import { expect, test } from "vitest";
 import { History, operationsOf, type HistoryEvent } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
-import { optionalFloors, type FloorName } from "./floors.js";
+import { optionalRequirements, type RequirementName } from "./requirements.js";
 import { measureOptional, weaknesses } from "./test-strength.js";
 
 type Run = Parameters<typeof measureOptional>[0];
-const measureFloors = (floors: NonNullable<Run["floors"]>, waivedFloors: Record<string, string>, run: Run) =>
-  measureOptional({ ...run, floors, waivedFloors });
-const measured = Object.entries(optionalFloors).flatMap(([name, { measure }]) => (measure === null ? [] : name));
+const measureRequirements = (
+  requirements: NonNullable<Run["requirements"]>,
+  waivedRequirements: Record<string, string>,
+  run: Run,
+) => measureOptional({ ...run, requirements, waivedRequirements });
+const measured = Object.entries(optionalRequirements).flatMap(([name, { measure }]) => (measure === null ? [] : name));
 
 const ms = 1_000_000;
 const header: HistoryEvent = {
@@ -79,7 +82,7 @@ const events = [
 const operations = operationsOf(events);
 const input = { history: History.of(events), faults: faultSpans(events), nodes: ["n1", "n2"] };
 
-const figures: readonly (readonly [FloorName, number])[] = [
+const figures: readonly (readonly [RequirementName, number])[] = [
   // All succeed.
   ["completed_share", 1],
   // On k: 2, 3 and 2 under way; on the other key nothing overlaps.
@@ -100,13 +103,13 @@ const figures: readonly (readonly [FloorName, number])[] = [
   ["node_share", 0.4],
 ];
 /** These are upper limits. */
-const limits: readonly (readonly [FloorName, number])[] = [["max_runner_lag_p99_ms", 3]];
+const limits: readonly (readonly [RequirementName, number])[] = [["max_runner_lag_p99_ms", 3]];
 
 test.each(figures)("%s is %d: a minimum there holds, one above makes the run weak", (name, value) => {
-  const at = measureFloors({ [name]: value }, {}, input);
+  const at = measureRequirements({ [name]: value }, {}, input);
   expect(at.map((one) => one.value)).toEqual([value]);
   expect(weaknesses(at)).toEqual([]);
-  const above = measureFloors({ [name]: value + 0.0001 }, {}, input);
+  const above = measureRequirements({ [name]: value + 0.0001 }, {}, input);
   expect(weaknesses(above)).toMatchObject([{ code: "weak" }]);
 });
 
@@ -124,7 +127,7 @@ test.each([
     (one, other) => timeOf(one) - timeOf(other),
   );
   const run = { history: History.of(all), faults: faultSpans(all), nodes: ["n1"] };
-  expect(measureFloors({ reads_after_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
+  expect(measureRequirements({ reads_after_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
 });
 
 test.each([
@@ -151,29 +154,29 @@ test.each([
     ...(timed as { time: number }[]).toSorted((one, other) => one.time - other.time),
   ] as HistoryEvent[];
   const run = { history: History.of(all), faults: faultSpans(all), nodes: ["n1"] };
-  expect(weaknesses(measureFloors({ completed_share: 0.25 }, {}, run))).toHaveLength(Number(isWeak));
+  expect(weaknesses(measureRequirements({ completed_share: 0.25 }, {}, run))).toHaveLength(Number(isWeak));
 });
 
 test.each(limits)("%s is %d: a limit there holds, one below makes the run starved", (name, value) => {
-  const at = measureFloors({ [name]: value }, {}, input);
+  const at = measureRequirements({ [name]: value }, {}, input);
   expect(at).toMatchObject([{ value, bound: { kind: "at-most", value } }]);
   expect(weaknesses(at)).toEqual([]);
-  const below = measureFloors({ [name]: value - 0.0001 }, {}, input);
+  const below = measureRequirements({ [name]: value - 0.0001 }, {}, input);
   expect(weaknesses(below)).toMatchObject([{ code: "starved" }]);
 });
 
 test("every requirement is tried above, and one that is not set is not measured", () => {
   expect([...figures, ...limits].map(([name]) => name)).toEqual(measured);
-  expect(measureFloors({}, {}, input)).toEqual([]);
+  expect(measureRequirements({}, {}, input)).toEqual([]);
 });
 
 test.each([...figures, ...limits])(
   "%s is reported without a minimum, and with the reason, where it cannot be required",
   (name, value) => {
-    const [reported, ...rest] = measureFloors({}, { [name]: "nothing is broken" }, input);
+    const [reported, ...rest] = measureRequirements({}, { [name]: "nothing is broken" }, input);
     expect(rest).toEqual([]);
     expect(reported).toMatchObject({ value, bound: { kind: "not-asked", reason: "nothing is broken" } });
-    const [required] = measureFloors({ [name]: value }, { [name]: "nothing is broken" }, input);
+    const [required] = measureRequirements({ [name]: value }, { [name]: "nothing is broken" }, input);
     expect(required?.bound).toEqual({ kind: limits.some(([limit]) => limit === name) ? "at-most" : "at-least", value });
   },
 );
@@ -185,7 +188,7 @@ test("operations called during a fault are counted together for a series, and fo
     { ...fault(toMs, number, "heal-requested"), targets: [node] },
   ];
   const fewest = (...spans: readonly (readonly HistoryEvent[])[]): number | undefined =>
-    measureFloors({ called_during_fault: 0 }, {}, { ...input, faults: faultSpans(spans.flat()) })[0]?.value;
+    measureRequirements({ called_during_fault: 0 }, {}, { ...input, faults: faultSpans(spans.flat()) })[0]?.value;
   const calls = (fromMs: number, toMs: number): number =>
     operations.filter(({ callNs }) => callNs >= fromMs * ms && callNs <= toMs * ms).length;
   expect([calls(0, 9), calls(1_060, 1_070), calls(0, 60)]).toEqual([0, 1, 4]);
@@ -208,14 +211,14 @@ test("only undelivered bytes or a refused attempt prove a cut", () => {
     // Slow links deliver, and are not cut.
     { ...cut(7, 2, { "n1>n2": { offered_bytes: 8, delivered_bytes: 8 } }), kind: "bandwidth" },
   ]);
-  const [reported] = measureFloors({ cut_links_proved: 0.4 }, {}, { ...input, faults });
+  const [reported] = measureRequirements({ cut_links_proved: 0.4 }, {}, { ...input, faults });
   expect(reported?.value).toBe(0.4);
 });
 
 test("without faults, leaders, nodes and operations every figure is 0, and no cut is without proof", () => {
   const none = { history: History.of([header]), faults: [], nodes: [] };
   const all = Object.fromEntries(measured.map((name) => [name, 1]));
-  expect(measureFloors(all, {}, none).map(({ value }) => value)).toEqual(
+  expect(measureRequirements(all, {}, none).map(({ value }) => value)).toEqual(
     measured.map((name) => (name === "cut_links_proved" ? 1 : 0)),
   );
 });
@@ -227,7 +230,7 @@ test.for([
   const faults = faultSpans([fault(10, 0, "confirmed-on"), fault(30, 1, "confirmed-on")]);
   const own = [header, call(openAtMs - 1, 0, "n1", "k"), end(openAtMs + 1, 0, "k")];
   const run = { ...input, history: History.of(own), faults };
-  expect(measureFloors({ in_flight_at_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
+  expect(measureRequirements({ in_flight_at_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
 });
 
 test.for([11, 30])("an operation that was never sent does not change the mean concurrency, at %i ms", (atMs) => {
@@ -249,7 +252,7 @@ test.for([11, 30])("an operation that was never sent does not change the mean co
     ...(atMs < 20 ? [...refused, ...ends] : [...ends, ...refused]),
   ];
   const run = { ...input, history: History.of(own) };
-  expect(measureFloors({ mean_concurrency: 2 }, {}, run)).toMatchObject([{ value: 2 }]);
+  expect(measureRequirements({ mean_concurrency: 2 }, {}, run)).toMatchObject([{ value: 2 }]);
 });
 
 test.for([
@@ -260,5 +263,5 @@ test.for([
   const own = [header, call(10, 0, "n1", "k"), end(20, 0, "k"), change(30, leader), change(40, leader)];
   const faults = faultSpans([fault(injectedMs, 0, "confirmed-on")]);
   const run = { ...input, history: History.of(own), faults };
-  expect(measureFloors({ leader_changes_open: 1 }, {}, run)).toMatchObject([{ value: count }]);
+  expect(measureRequirements({ leader_changes_open: 1 }, {}, run)).toMatchObject([{ value: count }]);
 });
