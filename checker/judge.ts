@@ -24,7 +24,7 @@ import { finishedRun, type PackedRun } from "./common/packed-run.js";
 import { countErrors } from "./common/errors.js";
 import { seconds } from "./explain/moments.js";
 import { withRecorded } from "./findings.js";
-import { nothingAnswered } from "./linearizability/observation.js";
+import { nothingAnswered } from "./observation/observation.js";
 import { endsUnsettled, notSettled } from "./checkers/not-settled.js";
 import { brokenClient, diagnosed, hasAnswer, runnerAsLimit, starvedBefore } from "./strength/diagnosis.js";
 import { answersOfDownNodes } from "./strength/down-nodes.js";

@@ -1,4 +1,4 @@
-// Mutation testing of the checker with Stryker: `npm run mutation [-- verifier weaker]`. Each part
+// Mutation testing of the checker with Stryker: `npm run mutation [-- verifier consistency]`. Each part
 // runs only against its own tests, so that a mutant costs a second or two.
 // Property tests try the same sample of cases as in `npm test`. A surviving
 // mutant of `corruptions` still costs several seconds. checker/testing is left out.
@@ -22,7 +22,7 @@ const parts: Readonly<Record<string, Part>> = {
     mutate: ["checker/verifier/verifier.ts", "checker/verifier/verifier-core.ts"],
     tests: ["checker/verifier/verifier.test.ts", "checker/verifier/verifier.property.test.ts"],
   },
-  weaker: { mutate: ["checker/weaker/", "checker/consistency/"], tests: ["checker/{weaker,consistency}/*.test.ts"] },
+  consistency: { mutate: ["checker/consistency/"], tests: ["checker/consistency/*.test.ts"] },
   checkers: { mutate: ["checker/checkers/"], tests: ["checker/checkers/*.test.ts"] },
   models: {
     mutate: ["checker/models/", "checker/common/model.ts"],

@@ -8,7 +8,7 @@ import { withScratch } from "../common/scratch.js";
 import { canonical } from "../common/values.js";
 import { resultOf, type CheckerResult } from "../common/verdict.js";
 import { bytesPerOperation } from "../engines/register/columns.js";
-import { unknownUnlessObserved } from "../linearizability/observation.js";
+import { unknownUnlessObserved } from "../observation/observation.js";
 import { kv } from "../models/index.js";
 import { finalReadsIn, type WeakerInput } from "./final-reads.js";
 import { checkerName, KeyJudge, unknownFor } from "./judge-key.js";

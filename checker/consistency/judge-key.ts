@@ -11,10 +11,10 @@ import type { SequentialFinding, WeakerModels } from "../common/verdict.js";
 import { decide } from "../decide.js";
 import { legendOf, wrongAnswer } from "../explain/describe-violation.js";
 import type { finalReadsIn, WeakerInput } from "./final-reads.js";
-import { judgeWeaker, modelOf } from "../weaker/judge-weaker.js";
+import { judgeWeaker, modelOf } from "./judge-weaker.js";
 import { wrongRead, type Rows } from "./reads.js";
-import { initialWrite } from "../weaker/sessions.js";
-import { orderWrites, uncertain } from "../weaker/write-order.js";
+import { initialWrite } from "./sessions.js";
+import { orderWrites, uncertain } from "./write-order.js";
 
 /** What the keys of one check share. */
 interface Check extends Pick<WeakerInput, "initial" | "clock"> {

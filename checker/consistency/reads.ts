@@ -6,8 +6,8 @@ import type { Scratch } from "../common/scratch.js";
 import { canonical } from "../common/values.js";
 import { ColumnFiller, readKind, writeKind } from "../engines/register/columns.js";
 import { previousIn, statusIn } from "../engines/register/fields.js";
-import { initialWrite } from "../weaker/sessions.js";
-import { uncertain } from "../weaker/write-order.js";
+import { initialWrite } from "./sessions.js";
+import { uncertain } from "./write-order.js";
 
 /** Stands for the write of a value that has none. */
 const none = -3;

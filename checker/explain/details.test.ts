@@ -4,6 +4,7 @@ import { casRegister } from "../models/index.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
 import { get, operations, put } from "../testing/builders.js";
 import type { Violation } from "../common/verdict.js";
+import { judgeWeaker } from "../consistency/judge-weaker.js";
 import { withDetails } from "./explain-violation.js";
 
 const given = operations(
@@ -27,7 +28,7 @@ function detailed(more: Partial<Violation> = {}, timeMs = 60_000, isRegister = t
   const normal = isRegister ? normaliseRegister(given, 0) : null;
   return withDetails(
     { ...violation, ...more },
-    { model: casRegister, initial: 0, operations: given, asked: given, timeMs, normal },
+    { model: casRegister, initial: 0, operations: given, asked: given, timeMs, normal, judgeWeaker },
   );
 }
 
@@ -39,7 +40,7 @@ test("details are added where a second is left and the culprit and the moment ar
   const { culprit, ...unknown } = violation;
   expect(culprit).toBe(2);
   const input = { model: casRegister, initial: 0, operations: given, asked: given, timeMs: 1_000, normal: null };
-  expect(withDetails(unknown, input)).toEqual(unknown);
+  expect(withDetails(unknown, { ...input, judgeWeaker })).toEqual(unknown);
 });
 
 test("staleness is in milliseconds, and only for stale reads of registers", () => {

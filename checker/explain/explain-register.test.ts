@@ -12,6 +12,7 @@ import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
 import type { Violation } from "../common/verdict.js";
 import type { ExplainInput } from "./explain-register.js";
+import { judgeWeaker } from "../consistency/judge-weaker.js";
 import { explainViolation } from "./explain-violation.js";
 
 function explained(initial: JsonValue, operations: readonly Operation[], more: Partial<ExplainInput> = {}): Violation {
@@ -28,7 +29,7 @@ function explained(initial: JsonValue, operations: readonly Operation[], more: P
     timeMs: 900,
     ...more,
   };
-  return explainViolation(casRegister, input, answer);
+  return explainViolation(casRegister, { ...input, judgeWeaker }, answer);
 }
 
 /** A put that says what it replaced. */
@@ -203,7 +204,7 @@ describe("when the time runs out", () => {
     let days = 0;
     performance.now = () => (left-- > 0 ? 0 : 1e8 * ++days);
     try {
-      return explainViolation(casRegister, { ...input, timeMs: 900 }, answer);
+      return explainViolation(casRegister, { ...input, judgeWeaker, timeMs: 900 }, answer);
     } finally {
       performance.now = now;
     }

@@ -1,5 +1,5 @@
 // Builds the full explanation of an inconsistent key.
-import { toArray, type Operation, type Sequence } from "../../history/index.js";
+import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { Found } from "../engines/direct/answer.js";
 import type { AnyModel } from "../common/model.js";
@@ -11,12 +11,27 @@ import {
   type NormalisedRegister,
   type RegisterOperation,
 } from "../engines/register/normalise.js";
-import type { Explanation, Violation } from "../common/verdict.js";
-import { judgeWeaker } from "../weaker/judge-weaker.js";
+import type { Explanation, Violation, WeakerModels } from "../common/verdict.js";
 import { explainModel, withCore } from "./explain-model.js";
 import { explainRegister, type ExplainInput } from "./explain-register.js";
 import { describeViolation, legendOf, undescribed } from "./describe-violation.js";
 import { partialLinearizations, type ViolatedKey } from "./partials.js";
+
+/**
+ * Finds the weaker consistency models that a key still satisfies. The caller supplies this function, because its
+ * implementation, in `checker/consistency/`, describes violations with the code of this folder.
+ */
+export type WeakerModelsJudge = (
+  model: AnyModel,
+  operations: readonly Operation[],
+  initial: JsonValue,
+  timeMs: number,
+  normalised: NormalisedRegister | Contradiction | null,
+) => WeakerModels;
+
+export interface ViolationInput extends ExplainInput {
+  readonly judgeWeaker: WeakerModelsJudge;
+}
 
 /**
  * Explains a violation. `found` is the engine's answer.
@@ -24,15 +39,15 @@ import { partialLinearizations, type ViolatedKey } from "./partials.js";
  */
 export function explainViolation(
   model: AnyModel,
-  input: ExplainInput,
+  input: ViolationInput,
   found: EngineAnswer & { readonly valid: false },
   asked: readonly Operation[] = input.operations,
 ): Violation {
-  const { initial, operations, timeMs } = input;
+  const { initial, operations } = input;
   const normal = model.register ? normaliseRegister(operations, initial) : null;
   const violation =
     normal === null ? model.open((opened) => explainModel(opened, input)) : explainRegister(input, normal, found);
-  return withDetails(describeViolation(violation, asked), { model, initial, operations, asked, timeMs, normal });
+  return withDetails(describeViolation(violation, asked), { ...input, model, asked, normal });
 }
 
 /** The states of a longer history of a collection are too large for a search of its core and its details. */
@@ -41,7 +56,7 @@ const maxSearched = 200;
 /** Explains what a direct check has found. Only the first finding gets the details. */
 export function explainFound(
   model: AnyModel,
-  known: Omit<ExplainInput, "operations">,
+  known: Omit<ViolationInput, "operations">,
   operations: Sequence<Operation>,
   findings: readonly Found[],
 ): readonly Violation[] {
@@ -66,6 +81,7 @@ const maxLegend = 200;
 interface DetailsInput extends ViolatedKey {
   /** The normalised operations of a register. Null for other models. */
   readonly normal: NormalisedRegister | Contradiction | null;
+  readonly judgeWeaker: WeakerModelsJudge;
 }
 
 export function withDetails(violation: Violation, input: DetailsInput): Violation {
@@ -73,7 +89,7 @@ export function withDetails(violation: Violation, input: DetailsInput): Violatio
   const { culprit, timeNs } = violation;
   if (timeMs < minTimeMs || culprit === undefined || timeNs === null) return violation;
   const core = violation.operations;
-  const weaker = judgeWeaker(model, operations, initial, timeMs / 10, normal);
+  const weaker = input.judgeWeaker(model, operations, initial, timeMs / 10, normal);
   const partials = partialLinearizations({ ...input, core, culprit, timeNs, timeMs: timeMs / 10 });
   const named = new Set([
     ...core,

@@ -3,6 +3,7 @@ import { toArray, Picked, type JsonValue, type Operation, type Sequence } from "
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { Deadline, timeLeftMs } from "../common/deadline.js";
+import { judgeWeaker } from "../consistency/judge-weaker.js";
 import {
   EngineDoesNotApply,
   firstEngine,
@@ -17,7 +18,7 @@ import type { LoggedCommand } from "../common/judge-input.js";
 import { keysIn, refusedOperation, smallestFirst, type KeySequence } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
-import { unknownUnlessObserved } from "./observation.js";
+import { unknownUnlessObserved } from "../observation/observation.js";
 import { withOneKey, type OneKey } from "./one-key.js";
 import { queueSpecification, setSpecification, unorderedQueueSpecification } from "../verifier/collections.js";
 import { verifyCore } from "../verifier/verifier-core.js";
@@ -288,7 +289,7 @@ function explainKey(
   timeMs: number,
 ): readonly Violation[] {
   const { initial, attemptsOf = () => null, leaderChangesNs = [], settledNs = null, logOnKey = () => null } = options;
-  const input = { key, initial, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs };
+  const input = { key, initial, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs, judgeWeaker };
   const violations =
     found.found === undefined
       ? [explainViolation(model, { ...input, operations: toArray(operations) }, found, original ?? undefined)]

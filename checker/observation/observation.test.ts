@@ -4,7 +4,7 @@ import { check } from "../check.js";
 import type { AnyModel } from "../common/model.js";
 import { defineModel } from "../models/define-model.js";
 import { operation } from "../testing/builders.js";
-import { checkLinearizability } from "./linearizability.js";
+import { checkLinearizability } from "../linearizability/linearizability.js";
 
 type Step = readonly [name: string, input?: JsonValue, output?: JsonValue, more?: Partial<Operation>];
 
