@@ -5,6 +5,7 @@
 export { abandonedRuns, cleanDocker } from "./clean.js";
 export { createDockerCluster } from "./cluster.js";
 export type { DockerClusterOptions } from "./options.js";
+export { probePackets } from "./packet-probe.js";
 export { findingOf, probeDocker, probeEngine, type Finding } from "./probe.js";
 
 // What `docker/compose/` builds on.

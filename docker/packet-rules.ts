@@ -147,7 +147,7 @@ export class PacketRules {
  * The target that loses packets silently: a queue without a reader.
  * With DROP, the sender of an outgoing packet gets an error and resends at once.
  */
-const losing = ["NFQUEUE", "--queue-num", "65535"] as const;
+export const silentDropTarget = ["NFQUEUE", "--queue-num", "65535"] as const;
 
 const chainOf = ({ from, to }: DirectedLink): string => `minos-${from}-${to}`;
 
@@ -155,7 +155,7 @@ const dropping = (chain: string, percent: number): readonly string[] => {
   const share = (percent / 100).toFixed(6);
   // At 100 %, let the sender know. After silent loss, TCP backs off as long as the loss lasted, and
   // the healed link would look cut.
-  const target = percent >= 100 ? ["DROP"] : losing;
+  const target = percent >= 100 ? ["DROP"] : silentDropTarget;
   return ["-A", chain, "-m", "statistic", "--mode", "random", "--probability", share, "-j", ...target];
 };
 

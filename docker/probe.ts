@@ -4,7 +4,6 @@ import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine
 import { officialToxiproxy } from "./images.js";
 import { nameOf, newIdentity } from "./labels.js";
 import { createNetworks } from "./networks.js";
-import { packetToolFiles } from "./packet-rules.js";
 import { removeCluster } from "./remove.js";
 
 export type Finding =
@@ -40,7 +39,6 @@ export async function probeDocker() {
     "Toxiproxy's binary": programOf("toxiproxy-server", "there is no toxiproxy-server on PATH"),
     "socket counters": programOf("ss", "there is no ss on this machine (package iproute2)"),
     limits: await findingOf(tryLimits),
-    "packet rules": await findingOf(() => `this machine has ${packetToolFiles()[0]} and its plugins`),
   };
 }
 

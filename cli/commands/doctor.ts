@@ -46,13 +46,13 @@ export function registerDoctor(command: Command, session: Session): void {
         findings.push(...found);
         return found.every(({ works }) => works);
       };
-      const { probeDocker, probeEngine } = await import("../../docker/index.js");
+      const { probeDocker, probeEngine, probePackets } = await import("../../docker/index.js");
       const isOptional = file === undefined;
       if (isOptional && system !== undefined) show(await systemFindings(system));
       if (show(named("docker", { engine: await probeEngine((line) => terminal.err(line)) }, isOptional))) {
         show(named("compose", await probeCompose(isOptional ? undefined : project), isOptional));
         // A compose file needs none of these, and they are slow.
-        if (isOptional) show(named("docker", await probeDocker(), true));
+        if (isOptional) show(named("docker", { ...(await probeDocker()), "packet rules": await probePackets() }, true));
       }
       show([...machineFindings(isOptional), await storeFinding()]);
       const isSound = show(selfTest());
