@@ -9,11 +9,11 @@ import type { RunSummary } from "../batch/run-summary.js";
 import { resultOf } from "../testing/records.js";
 
 const outcome = (caught: boolean): CanaryOutcome => ({
-  lie: "late-put",
+  canary: "late-put",
   meaning: "",
   one_in: 9,
   opportunities: 30,
-  told: 3,
+  falsified: 3,
   caught,
   caught_by: caught ? "linearizability" : null,
   staleness: null,
@@ -68,5 +68,5 @@ test("a workload without cas has no cas canary, and canaries go round the campai
   expect(planned.notApplicable).toEqual([]);
   const without = planCanary(["b"], (cell) => functions[cell] ?? []);
   expect(without.runs).toHaveLength(6);
-  expect(without.notApplicable).toEqual([{ lie: "forked-cas", why: "there is no cas" }]);
+  expect(without.notApplicable).toEqual([{ canary: "forked-cas", why: "there is no cas" }]);
 });

@@ -7,16 +7,16 @@ import { formOf } from "../../workloads/index.js";
 
 /** Plans one run per canary, rotating through the campaign's plans that allow it. */
 export function planCanary<C>(cells: readonly C[], usedBy: (cell: C) => readonly string[], model?: string) {
-  const runs: { lie: CanaryName; cell: C }[] = [];
+  const runs: { canary: CanaryName; cell: C }[] = [];
   const notApplicable: NotApplicable[] = [];
   for (const [place, canary] of canaryNames.entries()) {
     const order = cells.map((_, offset) => cells[(place + offset) % cells.length]);
     const cell = order.find((one) => one !== undefined && whyNotApplicable(canary, usedBy(one), model) === null);
     const [first] = order;
-    if (cell !== undefined) runs.push({ lie: canary, cell });
+    if (cell !== undefined) runs.push({ canary, cell });
     else if (first !== undefined) {
       const why = whyNotApplicable(canary, usedBy(first), model) ?? "";
-      notApplicable.push({ lie: canary, why: cells.length === 1 ? why : `${why} in any of the workloads` });
+      notApplicable.push({ canary, why: cells.length === 1 ? why : `${why} in any of the workloads` });
     }
   }
   return { runs, notApplicable };
@@ -30,5 +30,5 @@ export function canaryOfCells(cells: readonly Cell[], { plan, system }: Pick<Pre
       formOf(workloadNamed(name ?? plan.workload.name, system), system, plan.workload.options).functions,
     plan.consistency,
   );
-  return { cells: runs.map(({ lie, cell }): Cell => ({ ...cell, canary: lie })), notApplicable };
+  return { cells: runs.map(({ canary, cell }): Cell => ({ ...cell, canary })), notApplicable };
 }

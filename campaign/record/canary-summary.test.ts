@@ -4,11 +4,11 @@ import { canaryKinds, type CanaryName } from "../../run/canary/kinds.js";
 import { canaryExitCode, canaryLines, summariseCanary, type CanaryResult } from "./canary-summary.js";
 
 test("a missed or never injected canary is reported and makes the campaign unknown", () => {
-  const outcome = (lie: CanaryName, told: number, caught: boolean): CanaryResult => {
-    const { meaning, oneIn } = canaryKinds[lie];
+  const outcome = (canary: CanaryName, falsified: number, caught: boolean): CanaryResult => {
+    const { meaning, oneIn } = canaryKinds[canary];
     const caughtBy = caught ? "linearizability" : null;
-    const counts = { one_in: oneIn, opportunities: 9, told, caught, caught_by: caughtBy, staleness: null };
-    return { lie, outcome: { lie, meaning, ...counts }, exit_code: caught ? 1 : 0, report: null };
+    const counts = { one_in: oneIn, opportunities: 9, falsified, caught, caught_by: caughtBy, staleness: null };
+    return { canary, outcome: { canary, meaning, ...counts }, exit_code: caught ? 1 : 0, report: null };
   };
   const all = summariseCanary([outcome("stale-read", 3, true)], []);
   expect(canaryExitCode(all)).toBe(0);
@@ -17,7 +17,7 @@ test("a missed or never injected canary is reported and makes the campaign unkno
       outcome("stale-read", 3, true),
       outcome("late-put", 2, false),
       outcome("swapped-replies", 0, false),
-      { lie: "forked-cas", outcome: null, exit_code: 255, report: null },
+      { canary: "forked-cas", outcome: null, exit_code: 255, report: null },
       { ...outcome("dropped-put", 0, false), broken: "interrupted" },
       { ...outcome("failed-but-applied", 1, true), broken: "interrupted" },
     ],
@@ -27,7 +27,7 @@ test("a missed or never injected canary is reported and makes the campaign unkno
     caught: 2,
     of: 6,
     missed: ["late-put"],
-    not_told: ["swapped-replies"],
+    not_injected: ["swapped-replies"],
     not_finished: ["forked-cas", "dropped-put"],
   });
   expect(canaryExitCode(some)).toBe(2);
@@ -48,12 +48,12 @@ test.each([
   [null, "under 90 % at every staleness"],
 ])("reports the detectable staleness and the number of stale reads: %s", (smallest, message) => {
   const bins = [
-    { from_ms: 5, told: 3, caught: 1 },
-    { from_ms: 10, told: 9, caught: 8 },
+    { from_ms: 5, falsified: 3, caught: 1 },
+    { from_ms: 10, falsified: 9, caught: 8 },
   ];
   const staleness = { bins, smallest_caught_ms: smallest };
-  const outcome = { lie: "stale-read", meaning: "", one_in: 20, opportunities: 9, told: 12, caught: true } as const;
-  const result = { lie: "stale-read", exit_code: 1, report: null } as const;
+  const outcome = { canary: "stale-read", meaning: "", one_in: 20, opportunities: 9, falsified: 12, caught: true } as const;
+  const result = { canary: "stale-read", exit_code: 1, report: null } as const;
   const canaries = summariseCanary(
     [{ ...result, outcome: { ...outcome, caught_by: "linearizability", staleness } }],
     [],

@@ -6,7 +6,7 @@ import type { RunSummary } from "../batch/run-summary.js";
 
 /** A canary that no workload of the campaign allows. */
 export interface NotApplicable {
-  readonly lie: CanaryName;
+  readonly canary: CanaryName;
   readonly why: string;
 }
 
@@ -21,7 +21,7 @@ const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastruct
 export function canaryResult(canary: CanaryName, run: RunSummary | null) {
   const broken = whyBroken(run);
   return {
-    lie: canary,
+    canary,
     /** Null: the run gave no document. */
     outcome: (run?.["canary"] ?? null) as CanaryOutcome | null,
     /** Why the run did not finish; absent if it did. */
@@ -42,19 +42,19 @@ export function summariseCanary(results: readonly CanaryResult[], notApplicable:
   const caught = results.filter(({ outcome }) => outcome?.caught === true);
   const unfinished = results.filter((result) => !caught.includes(result) && whyUnfinished(result) !== null);
   const others = results.filter((result) => !caught.includes(result) && !unfinished.includes(result));
-  const notInjected = others.filter(({ outcome }) => outcome?.told === 0);
+  const notInjected = others.filter(({ outcome }) => outcome?.falsified === 0);
   const missed = others.filter((result) => !notInjected.includes(result));
   return {
     caught: caught.length,
     of: results.length,
-    missed: missed.map(({ lie }) => lie),
-    not_told: notInjected.map(({ lie }) => lie),
+    missed: missed.map(({ canary }) => canary),
+    not_injected: notInjected.map(({ canary }) => canary),
     /** Whether they would have been caught is unknown. */
-    not_finished: unfinished.map(({ lie }) => lie),
+    not_finished: unfinished.map(({ canary }) => canary),
     not_applicable: notApplicable,
     smallest_staleness_caught_ms:
-      results.find(({ lie }) => lie === "stale-read")?.outcome?.staleness?.smallest_caught_ms ?? null,
-    lies: results,
+      results.find(({ canary }) => canary === "stale-read")?.outcome?.staleness?.smallest_caught_ms ?? null,
+    canaries: results,
   };
 }
 
@@ -69,37 +69,37 @@ export const canaryExitCode = ({ caught, of }: CanarySummary): ExitCode =>
   caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
 
 /** Describes how stale a read must be to be caught. An `info` operation may explain some reads. */
-function sharpness({ lies }: CanarySummary): string {
-  const staleness = lies.find(({ lie }) => lie === "stale-read")?.outcome?.staleness ?? null;
+function sharpness({ canaries }: CanarySummary): string {
+  const staleness = canaries.find(({ canary }) => canary === "stale-read")?.outcome?.staleness ?? null;
   if (staleness === null || staleness.bins.length === 0) return "";
   const { bins, smallest_caught_ms: smallest } = staleness;
-  const told = bins.reduce((sum, bin) => sum + bin.told, 0);
+  const falsified = bins.reduce((sum, bin) => sum + bin.falsified, 0);
   const caught = bins.reduce((sum, bin) => sum + bin.caught, 0);
   const from =
     smallest === null ? "under 90 % at every staleness" : `at least 90 % from ${smallest} ms of staleness on`;
-  return `; ${caught} of ${told} stale reads are caught on their own, ${from}`;
+  return `; ${caught} of ${falsified} stale reads are caught on their own, ${from}`;
 }
 
 /** One table row per canary. */
 export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
-  const told = summary.lies.map((result): CanaryRow => {
-    const { lie: canary, outcome } = result;
+  const falsified = summary.canaries.map((result): CanaryRow => {
+    const { canary, outcome } = result;
     const { meaning, oneIn } = canaryKinds[canary];
     const why = whyUnfinished(result);
     if (why !== null || outcome === null)
       return { canary, outcome: "not finished", detail: `${meaning}: ${why ?? ""}` };
-    if (outcome.told === 0) return { canary, outcome: "not injected", detail: `${meaning}: no opportunity came` };
-    const how = `${outcome.told} falsified at ${outcome.opportunities} opportunities, one in ${oneIn}`;
+    if (outcome.falsified === 0) return { canary, outcome: "not injected", detail: `${meaning}: no opportunity came` };
+    const how = `${outcome.falsified} falsified at ${outcome.opportunities} opportunities, one in ${oneIn}`;
     return outcome.caught
       ? { canary, outcome: "caught", detail: `${meaning}: by ${outcome.caught_by ?? "a checker"}; ${how}` }
       : { canary, outcome: "missed", detail: `${meaning}: ${how}` };
   });
-  const none = summary.not_applicable.map(({ lie, why }): CanaryRow => ({
-    canary: lie,
+  const none = summary.not_applicable.map(({ canary, why }): CanaryRow => ({
+    canary,
     outcome: "not applicable",
     detail: why,
   }));
-  return [...told, ...none];
+  return [...falsified, ...none];
 }
 
 /** One terminal line per canary. Bad outcomes are in capitals. */

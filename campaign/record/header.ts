@@ -61,7 +61,7 @@ const campaignSchema = v.object({
   /** The runs of the canary come last. `runs` does not count them. */
   cells: list(cellSchema),
   /** Null: the campaign has no canary. */
-  lies_not_applicable: v.nullable(list(v.object({ lie: v.picklist(canaryNames), why: text }))),
+  canaries_not_applicable: v.nullable(list(v.object({ canary: v.picklist(canaryNames), why: text }))),
   plans: list(v.record(text, v.unknown())),
   /** The options that every run gets, by their names in camel case. */
   words: v.record(text, text),

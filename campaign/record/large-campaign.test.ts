@@ -24,7 +24,7 @@ test("the summary counts all runs, and lists the first of each result and of eac
 test("the record keeps a brief of a run, which still shows that it was starved, and all of a canary run", () => {
   const record = newRecord(newResultsFolder(), campaignWork(2_001, { canary: true }));
   record.ended(0, unknownFor("starved", { errors: ["long"] }), false);
-  record.ended(2_001, resultOf(1, { canary: { caught: true, told: 3 } }), true);
+  record.ended(2_001, resultOf(1, { canary: { caught: true, falsified: 3 } }), true);
   const { tally } = reopened(record);
   expect(tally.state(0).last).not.toHaveProperty("errors");
   expect(summarise(tally, null)).toMatchObject({ starved: 1, canary: { caught: 1 } });

@@ -28,7 +28,7 @@ const number = v.number();
 const untested = v.optional(
   v.array(v.looseObject({ id: text, topic: v.optional(text), services: v.optional(v.array(text)) })),
 );
-const staleness = v.object({ bins: v.array(v.object({ told: number, caught: number })) });
+const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });
 
 /** The fields of a run's verdict or output that summaries rely on. */
 export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
@@ -44,7 +44,7 @@ export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
       machine: v.optional(
         v.object({ name: text, processors: number, busy_share: v.nullable(number), load_average: number }),
       ),
-      canary: v.optional(v.object({ caught: v.boolean(), told: number, staleness: v.nullish(staleness) })),
+      canary: v.optional(v.object({ caught: v.boolean(), falsified: number, staleness: v.nullish(staleness) })),
       sizes: v.optional(v.object(v.entriesFromList(sizeNames, number))),
       states: v.optional(v.array(text)),
       not_tested: untested,

@@ -44,7 +44,7 @@ describe("the verdict of all runs", () => {
 
   test("a canary that is caught is no violation of the system", () => {
     const record = recordOf([0, 0, 0, 0], campaignWork(4, { canary: true }));
-    record.ended(4, resultOf(1, { canary: { caught: true, told: 3 } }), true);
+    record.ended(4, resultOf(1, { canary: { caught: true, falsified: 3 } }), true);
     expect(summarise(record.tally, null)).toMatchObject({ valid: true, runs: 4, canary: { caught: 1, of: 1 } });
   });
 

@@ -78,11 +78,11 @@ function missingShardsOf(tally: Tally): readonly number[] {
 
 function canaryOf(tally: Tally) {
   const { work } = tally.header;
-  if (work.kind === "hunt" || work.lies_not_applicable === null || (tally.shard?.index ?? 1) !== 1) return null;
+  if (work.kind === "hunt" || work.canaries_not_applicable === null || (tally.shard?.index ?? 1) !== 1) return null;
   const canaries = work.cells.flatMap(({ canary }, run) =>
     canary ? [canaryResult(canary, tally.state(run).last)] : [],
   );
-  return summariseCanary(canaries, work.lies_not_applicable);
+  return summariseCanary(canaries, work.canaries_not_applicable);
 }
 
 /** How many runs the shard has to make, without the canary; null: they have no end. */

@@ -22,7 +22,7 @@ export function newResultsFolder(): string {
 export function campaignWork(runs: number, { canary = false, build = "a" } = {}): CampaignWork {
   const { name, plans, cells } = campaignOf({ matrix: { seeds: `1..${runs}` } });
   const canaries = canary ? cells.slice(0, 1).map((cell) => ({ ...cell, canary: "stale-read" as const })) : [];
-  const about = { lies_not_applicable: canary ? [] : null, words: {}, build };
+  const about = { canaries_not_applicable: canary ? [] : null, words: {}, build };
   return { kind: "campaign", name, runs, plans, cells: [...cells, ...canaries], ...about };
 }
 

@@ -270,7 +270,7 @@ async function begin(options: CampaignOptions, asked: Campaign, terminal: Termin
     name,
     runs: cells.length,
     cells: [...cells, ...(canaries?.cells ?? [])],
-    lies_not_applicable: canaries?.notApplicable ?? null,
+    canaries_not_applicable: canaries?.notApplicable ?? null,
     plans,
     words: runOptionsOf(options),
     build: prepared.build,

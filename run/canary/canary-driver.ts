@@ -22,7 +22,7 @@ export type FalsifiedAnswer = {
 export interface CanaryDriver extends Driver {
   /** Chances to falsify an answer so far, taken or not. */
   readonly opportunities: number;
-  readonly told: readonly FalsifiedAnswer[];
+  readonly falsified: readonly FalsifiedAnswer[];
 }
 
 /** The first falsified answer comes within this many opportunities. */
@@ -35,7 +35,7 @@ type WrappedPlan = Parameters<NonNullable<System["wrapDriver"]>>[1];
 export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan): CanaryDriver {
   const { oneIn, begin } = canaryKinds[name];
   const random = createRandom(plan.seed, `canary ${name}`);
-  const told: FalsifiedAnswer[] = [];
+  const falsified: FalsifiedAnswer[] = [];
   // The load uses no thread from `concurrency` on.
   let operations = 0;
   let opportunities = 0;
@@ -82,15 +82,15 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
         if (hasReturned) events.returned();
         events.done(reply);
       },
-      told(truth, staleMs = null) {
+      noteFalsified(truth, staleMs = null) {
         const time_ns = driver.now();
-        told.push({ operation: numbered(), time_ns, thread, node, function: asked, key, truth, stale_ms: staleMs });
+        falsified.push({ operation: numbered(), time_ns, thread, node, function: asked, key, truth, stale_ms: staleMs });
       },
     };
   }
 
   return {
-    told,
+    falsified,
     get opportunities() {
       return opportunities;
     },

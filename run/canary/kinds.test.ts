@@ -38,8 +38,8 @@ class Clients {
     };
     this.wrapped = canaryDriver(driver, name, { seed: 5, concurrency: 1 });
   }
-  get told(): CanaryDriver["told"] {
-    return this.wrapped.told;
+  get falsified(): CanaryDriver["falsified"] {
+    return this.wrapped.falsified;
   }
   /** Begins an operation. `heard` gets what its caller hears. */
   call(asked: string, input: JsonValue = null, phase: Phase = "load") {
@@ -83,11 +83,11 @@ test("a stale read answers the version before the current one, and says how long
     if (heard?.output === `v${round}`) continue;
     wrong.push(heard?.output ?? null);
     expect(heard?.output).toBe(`v${round - 1}`);
-    expect(clients.told.at(-1)).toMatchObject({ truth: `v${round}`, stale_ms: 1 });
+    expect(clients.falsified.at(-1)).toMatchObject({ truth: `v${round}`, stale_ms: 1 });
   }
-  expect(wrong).toHaveLength(clients.told.length);
-  expect(clients.told.length).toBeGreaterThan(rounds / canaryKinds["stale-read"].oneIn / 2);
-  expect(clients.told.length).toBeLessThan((rounds / canaryKinds["stale-read"].oneIn) * 2);
+  expect(wrong).toHaveLength(clients.falsified.length);
+  expect(clients.falsified.length).toBeGreaterThan(rounds / canaryKinds["stale-read"].oneIn / 2);
+  expect(clients.falsified.length).toBeLessThan((rounds / canaryKinds["stale-read"].oneIn) * 2);
 });
 
 test("a read concurrent with a write is not made stale, because that would be legal", () => {
@@ -98,7 +98,7 @@ test("a read concurrent with a write is not made stale, because that would be le
     read.reply();
     expect(read.heard).toEqual([reply(clients.value)]);
   }
-  expect([clients.told.length, clients.wrapped.opportunities]).toEqual([0, 0]);
+  expect([clients.falsified.length, clients.wrapped.opportunities]).toEqual([0, 0]);
 });
 
 test("a dropped put gets a normal answer and never reaches the system", () => {
@@ -109,7 +109,7 @@ test("a dropped put gets a normal answer and never reaches the system", () => {
     expect(clients.does("put", `v${round}`)).toMatchObject({ outcome: "ok", output: { previous: before } });
     if (clients.value === before) dropped += 1;
   }
-  expect(dropped).toBe(clients.told.length);
+  expect(dropped).toBe(clients.falsified.length);
   expect(dropped).toBeGreaterThan(0);
 });
 
@@ -120,10 +120,10 @@ test("a late put is sent again by an unrecorded client", () => {
   const [last, ...others] = clients.timers.toReversed();
   for (const { fire } of others) fire();
   expect(clients.secrets.length).toBeGreaterThan(0);
-  expect(clients.told.map(({ operation }) => `v${operation + 1}`)).toEqual(clients.secrets);
+  expect(clients.falsified.map(({ operation }) => `v${operation + 1}`)).toEqual(clients.secrets);
   clients.does("get", null, "final-read");
   last?.fire();
-  expect([clients.secrets.length, clients.told.length]).toEqual([others.length, others.length]);
+  expect([clients.secrets.length, clients.falsified.length]).toEqual([others.length, others.length]);
 });
 
 test("the final reads are honest", () => {
@@ -142,7 +142,7 @@ test("a forked cas acknowledges a second cas that expects what another took away
     else expect(heard?.output).toEqual({ status: "mismatch", observed: `v${round}` });
     expect(clients.value).toBe(`v${round}`);
   }
-  expect(forked).toBe(clients.told.length);
+  expect(forked).toBe(clients.falsified.length);
   expect(forked).toBeGreaterThan(0);
 });
 
@@ -153,7 +153,7 @@ test("a write reported as failed has been applied", () => {
     if (clients.does("put", `v${round}`)?.outcome === "fail") denied += 1;
     expect(clients.value).toBe(`v${round}`);
   }
-  expect(denied).toBe(clients.told.length);
+  expect(denied).toBe(clients.falsified.length);
   expect(denied).toBeGreaterThan(0);
 });
 
@@ -163,7 +163,7 @@ test("a read from nowhere answers what was never written, of the same type", () 
   const heard = Array.from({ length: rounds }, () => clients.does("get")?.output);
   const wrong = heard.filter((value) => value !== 5);
   expect(wrong.length).toBeGreaterThan(0);
-  expect(wrong).toHaveLength(clients.told.length);
+  expect(wrong).toHaveLength(clients.falsified.length);
   expect(new Set(wrong).size).toBe(wrong.length);
   expect(wrong.every((value) => typeof value === "number" && value > 1_000_000)).toBe(true);
 });
@@ -228,8 +228,8 @@ test("each stale answer is judged as if it were the only falsified one", () => {
   });
   expect(stalenessOf([stale(2, 3), stale(3, 12)], operations, { model: "cas-register", initial: null })).toEqual({
     bins: [
-      { from_ms: 2, told: 1, caught: 0 },
-      { from_ms: 10, told: 1, caught: 1 },
+      { from_ms: 2, falsified: 1, caught: 0 },
+      { from_ms: 10, falsified: 1, caught: 1 },
     ],
     smallest_caught_ms: 10,
   });
@@ -244,7 +244,7 @@ test.each(canaryNames.slice(0, cases(canaryNames.length)))(
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) throw new Error("the store can be simulated");
     const { run: simulated, verdict } = await simulateAndJudge(plan, system, deterministic);
-    expect(canaryOf(verdict)).toMatchObject({ lie: canary, caught: true });
+    expect(canaryOf(verdict)).toMatchObject({ canary, caught: true });
     expect(simulated.seenLive).not.toBeNull();
     expect(simulated.violations).toEqual([]);
   },
@@ -262,6 +262,6 @@ test.each(["dropped-put", "failed-but-applied", "read-from-nowhere"] as const)(
       if (JSON.stringify(call.heard) !== JSON.stringify([truth])) changed += 1;
     }
     expect(changed).toBeGreaterThan(0);
-    expect(clients.told).toHaveLength(changed);
+    expect(clients.falsified).toHaveLength(changed);
   },
 );

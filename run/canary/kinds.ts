@@ -81,7 +81,7 @@ export interface Call extends Invocation {
   ask(onReply: (reply: ClientReply) => void, request?: ClientRequest): void;
   answer(reply: ClientReply): void;
   /** Notes that the answer is falsified. */
-  told(truth: JsonValue, staleMs?: number | null): void;
+  noteFalsified(truth: JsonValue, staleMs?: number | null): void;
 }
 
 /** What a canary may use. */
@@ -104,7 +104,7 @@ const changing =
   (call) =>
     call.ask((reply) => {
       const changed = change(call, reply);
-      if (changed !== null) call.told(reply.output);
+      if (changed !== null) call.noteFalsified(reply.output);
       call.answer(changed ?? reply);
     });
 
@@ -147,7 +147,7 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
     const first = getOrCreate(firsts, key, () => ({ output: value, node: firsts.size % 2 === 0 ? call.node : null }));
     if (call.phase === "final-read") {
       if ((first.node ?? call.node) !== call.node || first.output === value) return reply;
-      call.told(value);
+      call.noteFalsified(value);
       return { ...reply, output: first.output };
     }
     const [current, before] = versions.get(key) ?? [];
@@ -160,7 +160,7 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
     // A read concurrent with the write may legally return the previous version.
     const staleMs = askedMs - current.sinceMs;
     if (!wasRead(call, reply) || before === undefined || staleMs < 0 || !isDue()) return reply;
-    call.told(reply.output, staleMs);
+    call.noteFalsified(reply.output, staleMs);
     return { ...reply, output: before.value };
   };
   return (call) => {
@@ -180,7 +180,7 @@ function droppedPut({ isDue }: CanaryContext): Falsifier {
     if (!isPut(call) || template === undefined || !isDue()) return honestly(call);
     const asPut = (reply: ClientReply): void => {
       if (reply.outcome !== "ok") return call.answer(reply);
-      call.told("never asked for");
+      call.noteFalsified("never asked for");
       call.answer({ ...reply, output: withField(template ?? null, "previous", reply.output) });
     };
     // A read takes as long, fails as often, and returns what the put would have replaced.
@@ -194,7 +194,7 @@ function droppedPut({ isDue }: CanaryContext): Falsifier {
 function latePut({ random, after, isDue, askInSecret }: CanaryContext): Falsifier {
   return changing((call, reply) => {
     if (wasPut(call, reply) && isDue())
-      after(random.integer(50, 500), () => askInSecret(call) && call.told("done once more"));
+      after(random.integer(50, 500), () => askInSecret(call) && call.noteFalsified("done once more"));
     return null;
   });
 }
@@ -253,8 +253,8 @@ function swappedReplies({ after, isDue }: CanaryContext): Falsifier {
     if (held?.partners.has(call) === true && text(held.reply.output) !== text(reply.output)) {
       const other = held;
       held = null;
-      other.call.told(other.reply.output);
-      call.told(reply.output);
+      other.call.noteFalsified(other.reply.output);
+      call.noteFalsified(reply.output);
       other.call.answer({ ...other.reply, output: reply.output });
       return call.answer({ ...reply, output: other.reply.output });
     }

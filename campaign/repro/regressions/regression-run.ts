@@ -133,7 +133,7 @@ async function runCanary(base: HuntBase, canary: CanaryName): Promise<Outcome> {
     const { verdict } = await simulateAndJudge(planOf(base, seed), system, base.deterministic);
     const outcome = canaryOf(verdict);
     if (outcome?.caught === true) return { kind: "passed", why: `found by ${outcome.caught_by}` };
-    told += outcome?.told ?? 0;
+    told += outcome?.falsified ?? 0;
   }
   const why = told === 0 ? "there was no opportunity to tell it" : `it was told ${told} times and never found`;
   return { kind: "ineffective", why: `${why}, in ${seeds.length} runs` };
