@@ -176,7 +176,7 @@ export function madeUpRun(wanted: number): StreamedReport {
         },
       ],
       strength: [],
-      cannotSee: [],
+      limitations: [],
       counts: { operations: 0, ok: 0, fail: 0, info: 0 },
     },
     rerun: "npm run bench -- report",

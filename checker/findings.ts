@@ -55,7 +55,7 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
   };
 }
 
-/** What the run has tested, and what not. Empty for an older run. A file may hold anything. */
+/** What the run has tested, and what not. Empty if the findings have no such lists. A file may hold anything. */
 export function testedInFindings(findings: JsonValue): Pick<Verdict, "notTested" | "tested"> {
   const entries = (name: string): readonly unknown[] =>
     listOf(fieldOf(findings, name)).filter((one) => stringIn(one, "id") !== null && stringIn(one, "message") !== null);

@@ -85,14 +85,14 @@ describe("warnings and blind spots", () => {
       runnerEvent(4 * second, "note", "nothing"),
       runnerEvent(5 * second, "lag", { lag_ms: 1, count: 3 }),
     ]);
-    const verdict = judged(events, { warnings: ["a torn last line"], cannotSee: ["the moon"] });
+    const verdict = judged(events, { warnings: ["a torn last line"], limitations: ["the moon"] });
     expect(verdict.warnings).toEqual([
       "a torn last line",
       'cluster error at 1.500 s: "docker: no such container"',
       "12 operations were skipped because every client was busy, so the load was below the requested rate",
       "cluster error at 3.000 s: null",
     ]);
-    expect(verdict.cannotSee).toEqual(["the moon"]);
+    expect(verdict.limitations).toEqual(["the moon"]);
     expect(judged(simple).warnings).toEqual([]);
   });
 
@@ -114,7 +114,7 @@ describe("warnings and blind spots", () => {
       warnings: ["a torn last line"],
       checkers: [],
       strength: [],
-      cannotSee: expect.any(Array) as string[],
+      limitations: expect.any(Array) as string[],
       counts: { operations: 0, ok: 0, fail: 0, info: 0 },
     });
     expect(judged(broken).warnings).toEqual([]);

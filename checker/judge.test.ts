@@ -72,8 +72,8 @@ describe("a whole run", () => {
   });
 
   test("says what it did not test", () => {
-    expect(judged({ cannotSee: ["the moon"] }).cannotSee).toEqual(["the moon"]);
-    expect(judged({ mode: "history" }).cannotSee.join(" ")).toMatch(/what its clients saw/);
+    expect(judged({ limitations: ["the moon"] }).limitations).toEqual(["the moon"]);
+    expect(judged({ mode: "history" }).limitations.join(" ")).toMatch(/what its clients saw/);
   });
 });
 

@@ -163,7 +163,7 @@ export function judge({
     ],
     checkers,
     strength,
-    cannotSee: input.cannotSee ?? (mode === "history" ? notTestedInHistories : []),
+    limitations: input.limitations ?? (mode === "history" ? notTestedInHistories : []),
     ...(notTested === undefined ? {} : { notTested, tested }),
     counts: countsIn(history),
     errors: countErrors(history),

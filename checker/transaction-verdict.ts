@@ -37,7 +37,7 @@ export function transactionVerdict(
     warnings: valid === true && !history.isWrite.includes(0) ? [...warnings, nothingRead] : warnings,
     checkers: [result],
     strength: [],
-    cannotSee: notTestedInHistories,
+    limitations: notTestedInHistories,
     counts: { operations: history.count, ok: count("ok"), fail: count("fail"), info: count("info") },
   };
 }

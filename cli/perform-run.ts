@@ -140,7 +140,8 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
   printExplanation(verdict, () => (operations ??= storedOperations(directory, terminal)), terminal);
   printStrength(verdict, terminal);
   for (const { message } of verdict.tested ?? []) terminal.out(`  tested: ${message}`);
-  for (const message of verdict.cannotSee) terminal.out(`  not tested: ${message}`);
+  for (const message of verdict.limitations) terminal.out(`  not tested: ${message}`);
+  for (const { message } of verdict.notTested ?? []) terminal.out(`  not tested: ${message}`);
   terminal.out("");
 }
 

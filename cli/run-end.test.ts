@@ -24,7 +24,7 @@ const valid: Verdict = {
     },
   ],
   strength: [],
-  cannotSee: [],
+  limitations: [],
   counts: { operations: 1_234_567, ok: 1_200_000, fail: 34_000, info: 567 },
 };
 

@@ -10,7 +10,6 @@ import {
   parseOperations,
   planSchema,
   runOptions,
-  withCurrentKeys,
   type OptionName,
   type Plan,
   type RunOption,
@@ -56,7 +55,7 @@ export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unkn
 /** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
 export function checkedPlan(value: unknown, path: string): Plan {
   parseContent(planSchema, value, path);
-  const plan = withCurrentKeys(value as Plan);
+  const plan = value as Plan;
   const { nemesis, workload } = plan;
   // A hunt makes shorter runs and larger seeds than a plan file may ask for.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);

@@ -63,9 +63,3 @@ test.each([
   const hint: unknown = expect.stringContaining(meant);
   expect(() => parsePlanFile(`${given}: 5`, "p.yaml")).toThrow(expect.objectContaining({ hint }));
 });
-
-test("a stored plan may have the former keys of options, but a handwritten one may not", () => {
-  const stored = parsePlanFile('{ "version": 1, "strike": "db", "spare": "ui" }', "plan.json");
-  expect(stored.options).toEqual({ targets: "db", exclude: "ui" });
-  expect(() => parsePlanFile("strike: db", "plan.yaml")).toThrow("plan.yaml: strike: no plan has this field");
-});

@@ -5,13 +5,11 @@ import type { JsonValue } from "../history/index.js";
 import { parseFaults, type FaultKinds } from "../nemesis/index.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {
-  currentKeys,
   optionNamed,
   parseYaml,
   readText,
   runOptions,
   schemaOf,
-  withCurrentKeys,
   type Requirements,
   type OptionName,
 } from "../run/index.js";
@@ -69,9 +67,7 @@ export const parsePlanFile = (text: string, path: string): PlanFile => planFileO
 
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
-  // Only a stored plan has a version.
-  const current = v.is(fields, value) && "version" in value ? withCurrentKeys(value) : value;
-  const read = v.safeParse(planFile, current, { abortEarly: true });
+  const read = v.safeParse(planFile, value, { abortEarly: true });
   if (!read.success) {
     const [issue] = read.issues;
     const field = v.getDotPath(issue);
@@ -93,7 +89,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
 
 /** Users often leave out the unit of a field, or write the name of its option. */
 function hintForField(given: string): string {
-  const meant = runOptions.find(({ flag }) => flag === (currentKeys.get(given) ?? given).replaceAll("_", "-"));
+  const meant = runOptions.find(({ flag }) => flag === given.replaceAll("_", "-"));
   return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;
 }
 

@@ -3,7 +3,6 @@ import { relative } from "node:path";
 import {
   quoted,
   runOptions,
-  withCurrentKeys,
   type OptionName,
   type OptionValue,
   type Origin,
@@ -53,11 +52,10 @@ const beyondFlags = ["nemesis.faults", "requirements", "workload.options"];
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
   if (!hasFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
   const values = optionValuesOf(plan);
-  const origins = withCurrentKeys(provenance);
   const { implied = [] } = sourceOf(plan);
   const args = runOptions.flatMap(({ name, flag, type }) => {
     const value = values[name];
-    const from = origins[name]?.from;
+    const from = provenance[name]?.from;
     if (value == null || implied.includes(name)) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];

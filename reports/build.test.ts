@@ -41,7 +41,7 @@ function hostileRun(): ReturnType<typeof sampleRun> {
       ...run.verdict,
       summary: hostile,
       violations: [{ ...violation, message: hostile, key: hostile }],
-      cannotSee: [hostile],
+      limitations: [hostile],
       warnings: [hostile],
     },
   };

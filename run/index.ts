@@ -16,7 +16,6 @@ export {
   type ListedOperation,
 } from "./execute/listed-load.js";
 export * from "./module-errors.js";
-export { currentKeys, withCurrentKeys } from "./prepare/options/former-keys.js";
 export * from "./prepare/options/options.js";
 export { optionGroups, optionTable } from "./prepare/options/table.js";
 export type { Requirements } from "../checker/index.js";

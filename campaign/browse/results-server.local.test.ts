@@ -46,7 +46,7 @@ const verdict = (valid: boolean, summary: string): string =>
     violations: valid ? [] : [{ class: "stale read", fingerprint: "stale read/x", message: summary, operations: [] }],
     unknown: [],
     warnings: [],
-    cannotSee: [],
+    limitations: [],
     checkers: [{ checker: "stats", valid: true, violations: [], unknown: [], details: { get: { ok: 1, p50_ms: 3 } } }],
     strength: [],
     counts: { operations: 10, ok: 9, fail: 0, info: 1 },

@@ -101,7 +101,7 @@ test("runs are found anywhere in a results folder, once each, without those of t
     };
     writeFileSync(join(store, path, "plan.json"), JSON.stringify({ ...plan, canary: canary ?? undefined }));
     const violations = [{ fingerprint: "f", message: "s", class: "crash", operations: [] }];
-    const lists = { violations, unknown: [], warnings: [], checkers: [], strength: [], cannotSee: [] };
+    const lists = { violations, unknown: [], warnings: [], checkers: [], strength: [], limitations: [] };
     writeFileSync(
       join(store, path, "verdict.json"),
       JSON.stringify({

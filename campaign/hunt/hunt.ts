@@ -2,7 +2,7 @@
 import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { knownBugsOf, withCurrentKeys, type Plan, type SystemWithParts } from "../../run/index.js";
+import { knownBugsOf, type Plan, type SystemWithParts } from "../../run/index.js";
 import { assertHasVerdict, needsGuard, type TryRun } from "../batch/guard.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
@@ -24,7 +24,7 @@ export const huntIn = (base: HuntBase): Hunt => ({
 
 /** Loads the system and draws one plan, so that a wrong name or list is reported before any thread starts. */
 export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promise<Hunt> {
-  const load = withCurrentKeys(work.load);
+  const { load } = work;
   const seed = work.first_seed;
   const system = await loadBuild(load, "simulation");
   const own = system.parts?.huntPlan;
@@ -76,7 +76,7 @@ export function huntRunner({ first_seed: firstSeed, load: { knownBugs } }: HuntW
 
 /** The options of `minos hunt` for a load, without those that have their defaults. */
 export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): readonly string[] {
-  const { system, workload, consistency, settings, nodes, concurrency, keys, nemesis } = withCurrentKeys(load);
+  const { system, workload, consistency, settings, nodes, concurrency, keys, nemesis } = load;
   const source = sourceOf(load);
   const defaults = source.drawsLoad ? null : defaultLoad;
   const timeLimitMs = load.timeLimitMs === defaults?.timeLimitMs ? undefined : load.timeLimitMs;

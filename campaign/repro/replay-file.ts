@@ -6,7 +6,7 @@ import * as v from "valibot";
 import type { fields } from "../../nemesis/index.js";
 import { patchSchema, findMutant } from "../../system/index.js";
 import { UsageError } from "../../common/index.js";
-import { makeFolder, quoted, readJson, withCurrentKeys, writeText, type Plan } from "../../run/index.js";
+import { makeFolder, quoted, readJson, writeText, type Plan } from "../../run/index.js";
 import {
   allowingCode,
   checkedPlan,
@@ -54,7 +54,7 @@ export function readReplayFile(path: string): ReplayFile {
     throw new UsageError(`${path} is not a replay file`, "minos hunt writes one when it finds a violation");
   const plan = checkedPlan(file.plan, path);
   if (!isVirtualBackend(plan.on)) throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
-  const rest = parseContent(besidePlan, file.hunt ? { ...file, hunt: withCurrentKeys(file.hunt) } : file, path);
+  const rest = parseContent(besidePlan, file, path);
   if (rest.patch !== undefined && patchFileOf(plan) === null)
     throw new UsageError(`${path} is damaged: it contains a patch that its plan does not name`);
   const { isEditedInPlace, options } = sourceOf(plan);

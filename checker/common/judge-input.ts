@@ -113,8 +113,8 @@ export interface Observed {
   readonly endedByViolation?: boolean;
   /** Warnings about the file (a torn last line) or the infrastructure. */
   readonly warnings?: readonly string[];
-  /** What the run did not test, one sentence each. Default: the limits of any history. */
-  readonly cannotSee?: readonly string[];
+  /** See `Verdict.limitations`. Default: none for a run, and the limits of any history for a recorded one. */
+  readonly limitations?: readonly string[];
 }
 
 export interface WorkloadSetup {

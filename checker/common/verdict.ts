@@ -311,7 +311,7 @@ export const verdictVersion = 2;
 export interface Verdict {
   readonly version: typeof verdictVersion;
   readonly valid: Validity;
-  /** The model that was required, such as `regular`, or else the name of the checker. Older verdicts lack it. */
+  /** The model that was required, such as `regular`, or else the name of the checker. Absent if nothing was judged. */
   readonly consistency?: string | undefined;
   /** The verdict in a sentence. */
   readonly summary: string;
@@ -321,9 +321,9 @@ export interface Verdict {
   readonly checkers: readonly CheckerResult[];
   /** How much the run could have shown. */
   readonly strength: readonly Measure[];
-  /** What the run did not test. */
-  readonly cannotSee: readonly string[];
-  /** The same with ids, and the witness of each entry that is not among them. Only the verdict of a run has these. */
+  /** What this way of judging cannot see, one sentence each, such as the faults behind a recorded history. */
+  readonly limitations: readonly string[];
+  /** What the run did not test; `tested` has the witness of each other entry. Only the verdict of a run has both. */
   readonly notTested?: readonly NotTested[];
   readonly tested?: readonly Witness[];
   readonly counts: { readonly operations: number; readonly ok: number; readonly fail: number; readonly info: number };
@@ -353,7 +353,7 @@ export function notJudged(
     warnings: given.warnings ?? [],
     checkers: [],
     strength: [],
-    cannotSee: ["Nothing was judged."],
+    limitations: ["Nothing was judged."],
     counts: countsOf(given.operations ?? []),
   };
 }

@@ -28,7 +28,7 @@ import {
   type Cell,
 } from "../../campaign/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
-import { exitCodes, ModuleError, onModuleError, parseOption, withCurrentKeys, type ExitCode } from "../../run/index.js";
+import { exitCodes, ModuleError, onModuleError, parseOption, type ExitCode } from "../../run/index.js";
 import {
   givenOptions,
   leftoverNotes,
@@ -297,8 +297,7 @@ const budgetOf = ({ budget }: CampaignOptions): number | null =>
 
 /** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
 export async function resume(options: CampaignOptions, path: string, terminal: Terminal): Promise<BatchSession> {
-  const { folder, work: stored } = folderToResume(options.results, path, "campaign");
-  const work = { ...stored, words: withCurrentKeys(stored.words), plans: stored.plans.map(withCurrentKeys) };
+  const { folder, work } = folderToResume(options.results, path, "campaign");
   const record = new BatchRecord(folder);
   const { header } = folder;
   const prepared = await prepareAll(

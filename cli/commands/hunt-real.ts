@@ -4,7 +4,7 @@ import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaig
 import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
-import { withCurrentKeys, type ExitCode } from "../../run/index.js";
+import type { ExitCode } from "../../run/index.js";
 import { optionsFrom, settingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { performMany, runOptionsOf, sessionOf } from "./campaign.js";
@@ -20,7 +20,7 @@ export const realOptions = [
 ] as const;
 
 export const resumeReal = (words: Readonly<Record<string, string>>) =>
-  realHuntOf(optionsFrom(withCurrentKeys(words)), settingsFrom(words));
+  realHuntOf(optionsFrom(words), settingsFrom(words));
 
 /** The hunt, and what its header says about its runs. Throws UsageError. */
 export async function beginReal(flags: HuntFlags) {

@@ -15,7 +15,7 @@ import { checkerOfModel } from "../checkers.js";
 import { ownChecker } from "../../run/index.js";
 import type { Asked } from "./check-command.js";
 
-type OfRun = Partial<Pick<JudgeInput, "checker" | "others" | "recorded" | "cannotSee" | "notTested" | "tested">> &
+type OfRun = Partial<Pick<JudgeInput, "checker" | "others" | "recorded" | "limitations" | "notTested" | "tested">> &
   ReturnType<typeof circumstancesIn>;
 
 const unknownChecker = (reason: UnknownReason): Checker => ({
@@ -48,9 +48,8 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): OfRun {
     recorded,
     ...(header.model === ownChecker ? { checker: notRepeated } : {}),
     ...(isOwn ? { others: [notRepeated] } : {}),
-    cannotSee: [
+    limitations: [
       `Statuses, logs, test strength and your own checkers were not judged again. The file's last line has what the run found with: ${names}.`,
-      ...(lists.notTested ?? []).map(({ message }) => message),
     ],
   };
 }

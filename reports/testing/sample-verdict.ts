@@ -130,7 +130,7 @@ export function verdictOf(
       { checker: "availability", valid: true, violations: [], unknown: [] },
     ],
     strength: strengthOfSample(count("ok"), options.outcome === "unknown"),
-    cannotSee: [
+    limitations: [
       "A missing fsync: kill -9 leaves the kernel's page cache alive.",
       "Clock faults: no clock was moved.",
       "Anything that needs more than one key: keys were judged apart.",

@@ -87,7 +87,6 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
       : { recoveryBoundMs: plan.recovery_bound_ms, statuses: judgedStatuses(run.samples), decisions: run.decisions }),
     endedByViolation: run.endedByViolation,
     seenLive: run.seenLive,
-    cannotSee: notTested.map(({ message }) => message),
     notTested,
     tested,
     ...more,

@@ -87,12 +87,11 @@ test("a weaker model gets a workload without cas, and refuses those that need mo
   await expect(planOf({ consistency: "eventual", convergence: "off" })).rejects.toThrow("promises only convergence");
 });
 
-test("the former field is refused, except in a stored plan", async () => {
+test("a field `isolation` is refused", async () => {
   const system = await store();
   const former = { isolation: "causal" };
   const naming = { hint: expect.stringContaining("consistency") as string };
   await expect(prepare({ system, ...common, ...former })).rejects.toMatchObject(naming);
   await expect(prepare({ ...common, system: { ...system, defaults: former as object } })).rejects.toMatchObject(naming);
-  expect(() => planFileOf(former, "p.yaml")).toThrow(expect.objectContaining(naming) as Error);
-  expect(planFileOf({ version: 1, ...former }, "plan.json").options).toEqual({ consistency: "causal" });
+  expect(() => planFileOf(former, "p.yaml")).toThrow("isolation: no plan has this field");
 });

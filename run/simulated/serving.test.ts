@@ -81,7 +81,7 @@ test("clients that route stay connected, name no node, and a correct system is v
   const more = { ...injecting("kill", "n3"), workload: workloadOf("failover") };
   const { plan, asked, verdict } = await runOf({ clientsRoute: true, wrapDriver }, more);
   expect(verdict.summary).toMatch(/^Valid/);
-  expect(verdict.cannotSee.join()).toContain("the clients route");
+  expect(verdict.notTested?.map(({ message }) => message).join()).toContain("the clients route");
   expect(asked).toEqual([null]);
   expect(dialled.size).toBeLessThanOrEqual(plan.concurrency);
 });

@@ -49,7 +49,7 @@ function clockZeroOf(directory: RunDirectory): number {
   const zeroMs = environment.clock_zero_unix_ms ?? null;
   if (zeroMs === null)
     throw new UsageError(
-      `${directory.environmentFile} does not say when the clock began: the load never did, the file is damaged, or an older Minos wrote it`,
+      `${directory.environmentFile} does not say when the clock began: the load never did, or the file is damaged`,
       `the logs are ${join(directory.path, "nodes")}/*/${logFile}`,
     );
   return zeroMs;

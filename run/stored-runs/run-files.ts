@@ -5,7 +5,6 @@ import * as v from "valibot";
 import { describeMeasure, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
 import { syncToDisk, writeAtomically } from "../../common/index.js";
 import { maskedValue } from "../../history/index.js";
-import { withCurrentKeys } from "../prepare/options/former-keys.js";
 import { storedOptionSchemas } from "../prepare/options/options.js";
 import type { Plan } from "../../cluster/index.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
@@ -56,7 +55,7 @@ const verdictFields = {
   unknown: v.array(v.object({ code: text, message: text })),
   warnings: v.array(text),
   checkers: v.array(v.object({ checker: text, keys: v.optional(v.array(keySchema)) })),
-  cannotSee: v.array(text),
+  limitations: v.array(text),
   notTested: v.optional(v.array(v.object({ id: text, message: text }))),
   tested: v.optional(v.array(v.object({ id: text, message: text }))),
   counts: v.object({ operations: number, ok: number, fail: number, info: number }),
@@ -69,7 +68,7 @@ const verdictSchema = v.pipe(
 
 /** Throws DamagedFile. */
 export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
-  withCurrentKeys(readStored(planFile, planSchema) as Plan);
+  readStored(planFile, planSchema) as Plan;
 
 /** An operation takes up to 9 bytes in a linearization, and a verdict must stay below `maxBytesOf.document`. */
 const maxOperationsWithOrders = 10_000_000;

@@ -6,6 +6,7 @@ import { count, measure } from "../format.js";
 import type { Run } from "../load.js";
 import { Section, State, Table } from "../parts.js";
 import { sortMeasures, standingOf, type Pivot } from "../sort-measures.js";
+import { notTestedSentences } from "./not-tested.js";
 
 function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string; name: (row: string) => string }>) {
   return (
@@ -128,7 +129,7 @@ function CheckerTables({ checkers }: { readonly checkers: readonly Pick<CheckerR
 }
 
 export function Strength({ run }: { readonly run: Run }) {
-  const { strength, cannotSee, tested = [], checkers, errors = [] } = run.payload.verdict;
+  const { strength, tested = [], checkers, errors = [] } = run.payload.verdict;
   const { ofRun, byFault, byNode } = sortMeasures(strength);
   const faultName = (index: string): string => {
     const record = run.payload.faults.find((fault) => String(fault.fault) === index);
@@ -146,7 +147,7 @@ export function Strength({ run }: { readonly run: Run }) {
           <WaivedRequirements strength={strength} />
           <h3 class="spaced">What this run did not test</h3>
           <ul class="cannot-see">
-            {cannotSee.map((line) => (
+            {notTestedSentences(run.payload.verdict).map((line) => (
               <li key={line}>{line}</li>
             ))}
           </ul>

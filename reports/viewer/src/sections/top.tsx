@@ -14,6 +14,7 @@ import { Button, PlainButton } from "../parts.js";
 import type { Viewed } from "../view.js";
 import { areTransactions } from "../../../columns.js";
 import { levelName } from "../transactions/levels.js";
+import { notTestedSentences } from "./not-tested.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
   const { shape, mark } = signPaths[`${valid}`];
@@ -221,11 +222,11 @@ export function Top({ run, viewModel }: Viewed) {
         </div>
       </div>
       <Facts run={run} />
-      {verdict.cannotSee.length > 0 && (
+      {notTestedSentences(verdict).length > 0 && (
         <details class="unseen">
-          <summary>What this run did not test ({verdict.cannotSee.length})</summary>
+          <summary>What this run did not test ({notTestedSentences(verdict).length})</summary>
           <ul>
-            {verdict.cannotSee.map((text) => (
+            {notTestedSentences(verdict).map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
