@@ -52,12 +52,15 @@ function declarationOf(entry: string, name: string): Declared {
   return found;
 }
 
-/** The docstring before a node, on one line, with links to the pages that it names. Throws if there is none. */
+/** The docstring before a node, on one line and without its tags, with links to the pages that it names. Throws if there is none. */
 function docstringOf({ path, text, comments }: Source, { start }: Span, name: string): string {
   const comment = comments.findLast(({ end }) => end <= start);
   if (comment?.value.startsWith("*") !== true || text.slice(comment.end, start).trim() !== "")
     throw new Error(`${path}: ${name} is in docs/api.md, so it needs a docstring`);
-  return comment.value
+  // A cell of a table has no room for the tags at the end, such as `@example`. Editors show them.
+  const [description = ""] = comment.value.split(/\n\s*\* @\w/);
+  return description
+    .replaceAll(/\n\s*\*(?=\n|$)/g, "")
     .replaceAll(/(?:^|\s*\n\s*)\*(?: -| +(?= ))?/g, "")
     .replaceAll(/docs\/([\w-]+\.md)(#[\w-]+)?/g, "[$1]($1$2)")
     .trim();
@@ -114,7 +117,7 @@ Look up what the package exports. [Write a test in code](library.md) is the guid
 node examples/library/first-test.mjs
 \`\`\`
 
-A \`?\` marks what is optional. Your editor shows the types.
+A \`?\` marks what is optional. Your editor shows the types, and an example for each function.
 
 ## minos-suite
 
