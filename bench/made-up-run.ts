@@ -152,7 +152,7 @@ export function madeUpRun(wanted: number): StreamedReport {
     environment: {},
     events: eventsOf(wanted),
     verdict: {
-      version: 2,
+      version: 3,
       valid: "unknown",
       summary: "A made-up run: nothing was judged.",
       violations: [],

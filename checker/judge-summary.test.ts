@@ -106,7 +106,7 @@ describe("warnings and blind spots", () => {
     const broken = simple.toReversed();
     const verdict = judged(broken, { warnings: ["a torn last line"] });
     expect(verdict).toEqual({
-      version: 2,
+      version: 3,
       valid: "unknown",
       summary: expect.stringMatching(/^Unknown: malformed: .*\.$/) as string,
       violations: [],

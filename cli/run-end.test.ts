@@ -8,7 +8,7 @@ import { measureRun } from "../checker/index.js";
 const kinds = ["kill", "kill", "partition", "pause", "packet-duplicate", "clock-strobe", "bandwidth", "limit-data"];
 const faults = kinds.map((kind, fault) => ({ fault, kind, confirmedOn: 1 }) as unknown as FaultSpan);
 const valid: Verdict = {
-  version: 2,
+  version: 3,
   valid: true,
   summary: "Valid: 1234567 operations are consistent.",
   violations: [],

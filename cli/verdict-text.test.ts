@@ -20,7 +20,7 @@ function printed(strength: readonly Measure[]): readonly string[] {
     status: silent,
   };
   const counts = { operations: 3, ok: 2, fail: 1, info: 0 };
-  const about = { version: 2, valid: true, summary: "", violations: [], unknown: [], warnings: [] } as const;
+  const about = { version: 3, valid: true, summary: "", violations: [], unknown: [], warnings: [] } as const;
   const verdict: Verdict = { ...about, checkers: [], strength, limitations: [], counts };
   printStrength(verdict, terminal);
   return lines;

@@ -7,7 +7,7 @@ import type { Fault } from "../nemesis/index.js";
 import type { PlanOptions } from "../run/index.js";
 
 export interface Plan extends PlanOptions {
-  readonly version: 1;
+  readonly version: 2;
   /** Content hash of the system's build. */
   readonly build: string | null;
   readonly workload: { readonly name: string; readonly options: { readonly [name: string]: JsonValue } };

@@ -6,9 +6,11 @@ import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {
+  assertNotOutdated,
   listOption,
   parseOperations,
   planSchema,
+  planVersion,
   runOptions,
   type OptionName,
   type Plan,
@@ -54,6 +56,7 @@ export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unkn
 
 /** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
 export function checkedPlan(value: unknown, path: string): Plan {
+  assertNotOutdated(value, path, planVersion);
   parseContent(planSchema, value, path);
   const plan = value as Plan;
   const { nemesis, workload } = plan;

@@ -18,7 +18,7 @@ test("YAML with any subset of the options", () => {
 
 test("the plan that a run stored is a plan file", () => {
   const stored = {
-    version: 1,
+    version: 2,
     name: "register",
     build: "abc",
     mutant: null,

@@ -5,8 +5,10 @@ import type { JsonValue } from "../history/index.js";
 import { parseFaults, type FaultKinds } from "../nemesis/index.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {
+  assertNotOutdated,
   optionNamed,
   parseYaml,
+  planVersion,
   readText,
   runOptions,
   schemaOf,
@@ -48,7 +50,7 @@ const planFile = only({
     {},
   ),
   checker: v.optional(only({ time_ms: option("checker_time_ms"), memory_mb: option("checker_memory_mb") }), {}),
-  // A stored plan has these for its readers. A rerun ignores them.
+  // A stored plan has these for its readers. A rerun only checks that the version is not outdated.
   ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
 });
 
@@ -67,6 +69,7 @@ export const parsePlanFile = (text: string, path: string): PlanFile => planFileO
 
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
+  assertNotOutdated(value, path, planVersion);
   const read = v.safeParse(planFile, value, { abortEarly: true });
   if (!read.success) {
     const [issue] = read.issues;

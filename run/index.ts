@@ -37,7 +37,15 @@ export { frozenNote } from "./execute/real/freeze.js";
 export type { RunAddresses } from "./execute/real/runtime.js";
 export { run, runIdOf, runWith, type Run, type RunOptions } from "./run.js";
 export { simulate, type SimulatedRun } from "./simulated/simulate.js";
-export { codeOfDamage, DamagedFile, orDamage, parsedJson, readStored, readStoredText } from "./stored-runs/damage.js";
+export {
+  assertNotOutdated,
+  codeOfDamage,
+  DamagedFile,
+  orDamage,
+  parsedJson,
+  readStored,
+  readStoredText,
+} from "./stored-runs/damage.js";
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
 export * from "./stored-runs/run-files.js";
 export * from "./stored-runs/results-folder.js";

@@ -39,7 +39,7 @@ const good: readonly (readonly [string, unknown])[] = [
   ],
   ["a schedule", { matrix: {}, plan: { nemesis: { name: "none", faults: [kill] }, workload: { name: "set" } } }],
   ["every composition", { matrix: {}, plan: { faults: compositions.map((one) => one.example) } }],
-  ["a stored plan's fields", { matrix: {}, plan: { version: 1, build: "b", mutant: null, time_limit_ms: 5_000 } }],
+  ["a stored plan's fields", { matrix: {}, plan: { version: 2, build: "b", mutant: null, time_limit_ms: 5_000 } }],
   ["every workload", { matrix: { workloads: [...workloads.keys()], nemeses: presetNames } }],
 ];
 

@@ -57,7 +57,7 @@ function planFields(): Schema {
       faults,
       requirements: fields(Object.fromEntries(requirementNames.map((name) => [name, { type: "number", minimum: 0 }]))),
       checker: fields(checker),
-      version: { description: "Written into stored plans; ignored." },
+      version: { description: "Written into stored plans. An outdated one is refused." },
       build: { description: "Written into stored plans; ignored." },
       requirements_not_asked: { description: "Written into stored plans; ignored." },
     },

@@ -17,7 +17,7 @@ let server: Awaited<ReturnType<typeof serveResults>>;
 
 function plan(more: object = {}): string {
   return JSON.stringify({
-    version: 1,
+    version: 2,
     name: "register",
     system: "store",
     build: "b1",
@@ -40,7 +40,7 @@ function plan(more: object = {}): string {
 }
 const verdict = (valid: boolean, summary: string): string =>
   JSON.stringify({
-    version: 2,
+    version: 3,
     valid,
     summary,
     violations: valid ? [] : [{ class: "stale read", fingerprint: "stale read/x", message: summary, operations: [] }],

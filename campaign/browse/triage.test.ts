@@ -85,7 +85,7 @@ test("runs are found anywhere in a results folder, once each, without those of t
       on: "local",
       workload: { name: "set", options: {} },
       nemesis: { name: "none", options: {}, faults: [] },
-      version: 1,
+      version: 2,
       name: "set",
       nodes: 3,
       seed: 1,
@@ -105,7 +105,7 @@ test("runs are found anywhere in a results folder, once each, without those of t
     writeFileSync(
       join(store, path, "verdict.json"),
       JSON.stringify({
-        version: 2,
+        version: 3,
         valid: false,
         summary: "",
         ...lists,

@@ -52,7 +52,14 @@ test.each([
     { from_ms: 10, falsified: 9, caught: 8 },
   ];
   const staleness = { bins, smallest_caught_ms: smallest };
-  const outcome = { canary: "stale-read", meaning: "", one_in: 20, opportunities: 9, falsified: 12, caught: true } as const;
+  const outcome = {
+    canary: "stale-read",
+    meaning: "",
+    one_in: 20,
+    opportunities: 9,
+    falsified: 12,
+    caught: true,
+  } as const;
   const result = { canary: "stale-read", exit_code: 1, report: null } as const;
   const canaries = summariseCanary(
     [{ ...result, outcome: { ...outcome, caught_by: "linearizability", staleness } }],

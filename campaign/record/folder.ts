@@ -28,7 +28,7 @@ import {
   readStoredText,
   writeText,
 } from "../../run/index.js";
-import { hashOf, headerSchema, type Header } from "./header.js";
+import { hashOf, headerSchema, recordVersion, type Header } from "./header.js";
 import { allShards, type Shard } from "./shards.js";
 
 /** The script for Swarm writes here too. */
@@ -103,7 +103,7 @@ export class BatchFolder {
 
   /** Throws DamagedFile. */
   static at(path: string): BatchFolder {
-    const header = readStored(headerFile(path), headerSchema) as Header;
+    const header = readStored(headerFile(path), headerSchema, recordVersion) as Header;
     return new BatchFolder(realpathSync(path), header);
   }
 
@@ -117,7 +117,7 @@ export class BatchFolder {
     const now = new Date();
     const shards = shard?.of ?? null;
     const header: Header = {
-      version: 2,
+      version: recordVersion,
       began: now.toISOString(),
       shards,
       ...maskedValue(asked),

@@ -103,8 +103,11 @@ const huntSchema = v.object({
   build: v.nullable(text),
 });
 
+/** The format version of `batch.json`, and of the records beside it. */
+export const recordVersion = 3;
+
 export const headerSchema = v.object({
-  version: v.literal(2),
+  version: v.literal(recordVersion),
   work: v.variant("kind", [campaignSchema, huntSchema]),
   began: v.pipe(text, v.isoTimestamp()),
   /** How many parts the runs are divided into; null: they are not. */

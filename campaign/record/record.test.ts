@@ -114,7 +114,7 @@ test("the hash depends on options, build and the number of shards, but not on th
 
 test.each([
   ["", "batch.json is empty"],
-  ['{"version":2}', 'batch.json lacks "work"'],
+  ['{"version":3}', 'batch.json lacks "work"'],
 ])("a resume names a header that holds %j", (text, message) => {
   const record = newRecord(newResultsFolder(), work);
   writeFileSync(join(record.folder.directory, "batch.json"), text);

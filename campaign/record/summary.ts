@@ -116,7 +116,7 @@ export function summarise(tally: Tally, stopped: string | null) {
     canary === null ? exitCodes.valid : canaryExitCode(canary),
   ]);
   return {
-    version: 2,
+    version: 3,
     kind: work.kind,
     name: work.name,
     shard,

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import type { fields } from "../../nemesis/index.js";
 import { patchSchema, findMutant } from "../../system/index.js";
 import { UsageError } from "../../common/index.js";
-import { makeFolder, quoted, readJson, writeText, type Plan } from "../../run/index.js";
+import { assertNotOutdated, makeFolder, quoted, readJson, writeText, type Plan } from "../../run/index.js";
 import {
   allowingCode,
   checkedPlan,
@@ -21,6 +21,9 @@ import {
 } from "../../plan/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { loadSchema } from "../record/header.js";
+
+/** The format version of a replay file. */
+const replayVersion = 2;
 
 const besidePlan = v.object({
   /** The user's own patch, which the plan's settings name. */
@@ -42,7 +45,7 @@ const besidePlan = v.object({
 
 export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof besidePlan>> {
   readonly format: "minos-replay";
-  readonly version: 1;
+  readonly version: typeof replayVersion;
   /** The whole plan: seed, size, load, schedule of faults, build. */
   readonly plan: Plan;
 }
@@ -50,7 +53,13 @@ export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof besidePla
 /** Throws UsageError naming the file. The plan may name code: see `assertNoCode`. */
 export function readReplayFile(path: string): ReplayFile {
   const file = readJson(path) as Partial<ReplayFile> | null;
-  if (typeof file !== "object" || file?.format !== "minos-replay" || file.version !== 1 || file.plan === undefined)
+  if (file?.format === "minos-replay") assertNotOutdated(file, path, replayVersion);
+  if (
+    typeof file !== "object" ||
+    file?.format !== "minos-replay" ||
+    file.version !== replayVersion ||
+    file.plan === undefined
+  )
     throw new UsageError(`${path} is not a replay file`, "minos hunt writes one when it finds a violation");
   const plan = checkedPlan(file.plan, path);
   if (!isVirtualBackend(plan.on)) throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
@@ -88,7 +97,7 @@ type Replayed = Omit<JudgedSimulation, "run"> & { readonly run: Pick<JudgedSimul
 export function replayOf({ plan, run, verdict }: Replayed): ReplayFile {
   return {
     format: "minos-replay",
-    version: 1,
+    version: replayVersion,
     ...packPlan(plan),
     summary: verdict.summary,
     valid: verdict.valid,

@@ -306,7 +306,7 @@ export function topicsOf(entries: readonly Omit<NotTested, "message">[]): string
 }
 
 /** The format version of `verdict.json`. */
-export const verdictVersion = 2;
+export const verdictVersion = 3;
 
 export interface Verdict {
   readonly version: typeof verdictVersion;

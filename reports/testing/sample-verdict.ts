@@ -110,7 +110,7 @@ export function verdictOf(
     keys: results,
   };
   return {
-    version: 2,
+    version: 3,
     valid,
     summary:
       violation !== null

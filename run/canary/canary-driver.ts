@@ -84,7 +84,16 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
       },
       noteFalsified(truth, staleMs = null) {
         const time_ns = driver.now();
-        falsified.push({ operation: numbered(), time_ns, thread, node, function: asked, key, truth, stale_ms: staleMs });
+        falsified.push({
+          operation: numbered(),
+          time_ns,
+          thread,
+          node,
+          function: asked,
+          key,
+          truth,
+          stale_ms: staleMs,
+        });
       },
     };
   }

@@ -116,7 +116,7 @@ function planOf(
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
   const waits = on.isVirtual !== true && nemesis.keepsTimes !== true && drawn.faults.length > 0;
   return {
-    version: 1,
+    version: 2,
     name: test.name ?? workload.name,
     system: system.name,
     // A release of the catalogue has a version. The store and modules have the hash of their build.

@@ -62,10 +62,21 @@ export function parsedJson(text: string): unknown {
   }
 }
 
-/** Reads a JSON file that fits the schema, and keeps its other fields. Throws DamagedFile. */
-export function readStored(path: string, schema: v.GenericSchema): unknown {
+/** Throws DamagedFile if the `version` of a parsed file is below the current one. Content without a version passes. */
+export function assertNotOutdated(content: unknown, path: string, currentVersion: number): void {
+  if (!v.is(v.object({ version: v.number() }), content) || content.version >= currentVersion) return;
+  throw new DamagedFile(path, "was written by an earlier version of Minos", "run it again with this version");
+}
+
+/**
+ * Reads a JSON file that fits the schema, and keeps its other fields. Throws DamagedFile.
+ * For a format that has a `version`, pass the current one, so that an outdated file gets an error that says so.
+ */
+export function readStored(path: string, schema: v.GenericSchema, currentVersion?: number): unknown {
   const output = parsedJson(readStoredText(path, maxBytesOf.document));
   if (output === undefined) throw new DamagedFile(path, "is cut off or is not JSON");
+  if (currentVersion !== undefined) assertNotOutdated(output, path, currentVersion);
+
   const [issue] = v.safeParse(schema, output, { abortEarly: true }).issues ?? [];
   if (issue === undefined) return output;
   const field = v.getDotPath(issue);

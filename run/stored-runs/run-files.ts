@@ -14,9 +14,12 @@ const text = v.string();
 const number = v.number();
 const named = { name: text, options: v.looseObject({}) };
 
+/** The format version of a stored plan. */
+export const planVersion = 2;
+
 /** A complete plan, in a run's folder or in a replay file. docs/schemas/plan.schema.json comes from it. */
 export const planSchema = v.object({
-  version: v.literal(1),
+  version: v.literal(planVersion),
   ...storedOptionSchemas,
   build: v.nullable(text),
   workload: v.object(named),
@@ -68,7 +71,7 @@ const verdictSchema = v.pipe(
 
 /** Throws DamagedFile. */
 export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
-  readStored(planFile, planSchema) as Plan;
+  readStored(planFile, planSchema, planVersion) as Plan;
 
 /** An operation takes up to 9 bytes in a linearization, and a verdict must stay below `maxBytesOf.document`. */
 const maxOperationsWithOrders = 10_000_000;
@@ -100,7 +103,7 @@ function* joined(pieces: readonly string[], between: readonly unknown[]): Genera
 
 /** Throws DamagedFile, also if the verdict is about another history than the stored one. */
 export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): Verdict {
-  const verdict = readStored(verdictFile, verdictSchema) as Verdict;
+  const verdict = readStored(verdictFile, verdictSchema, verdictVersion) as Verdict;
   if (verdict.historySha256 === undefined) {
     const warning = "verdict.json has no hash of its history, so Minos cannot tell whether the history has changed";
     return { ...verdict, warnings: [...verdict.warnings, warning] };
