@@ -1,7 +1,7 @@
 // minos run --dry-run: the roles of the nodes, and the faults that they can take.
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf, workloadNamed } from "../plan/index.js";
-import { prepare, scheduleLimits, type Test } from "../run/index.js";
+import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
 import { faultLines } from "./commands/systems.js";
 import { requestFrom, settingsFrom, type RunFlags } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
@@ -23,7 +23,7 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
 }
 
 /** The client was not asked what it can do, and may choose the workload. So options are wrong only if they suit none. */
-function prepareWithAnyClient(test: Test, isWorkloadGiven: boolean) {
+function prepareWithAnyClient(test: CompleteTest, isWorkloadGiven: boolean) {
   if (test.system.clientCommand === undefined) return prepare(test);
   const adminActions = { ...test.system.adminActions, any: { on: "any", perform: async () => null } } as const;
   const systems = [test.system, { ...test.system, electsLeaders: true, adminActions }];

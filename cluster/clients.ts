@@ -7,7 +7,8 @@ import type { Cluster, ClusterEvent } from "./cluster.js";
 import type { Address, NodeName } from "./names.js";
 import type { Plan } from "./plan.js";
 import type { Relay } from "./relay/relay.js";
-import type { NodeStatus, System } from "./system.js";
+import type { NodeStatus } from "./status.js";
+import type { System } from "./system.js";
 import type { Signatures } from "./clients/signature.js";
 
 /** A client's program that has been started, on this machine or in a container. */

@@ -11,7 +11,8 @@ import type { AdminActions } from "./admin-actions.js";
 import type * as parts from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
-import type { NodeStatus, System } from "./system.js";
+import type { NodeStatus } from "./status.js";
+import type { System } from "./system.js";
 import type { Versions } from "./upgrades/contract.js";
 import type { Signatures } from "./clients/signature.js";
 
@@ -179,7 +180,7 @@ export class SystemFailed extends ClusterError {}
 /** A client broke its contract in a way that leaves the run without an honest history. */
 export class ClientFailed extends SystemFailed {}
 
-/** The boot failed because the system's description gave an invalid status. */
+/** The boot failed because the system's description gave an invalid status or launch. */
 export class DescriptionError extends SystemFailed {}
 
 /** The options that all clusters take. */

@@ -1,7 +1,9 @@
 // What Minos no longer requires of a node with a damaged disk.
 import { normalize } from "node:path";
 import { panicAsNotice, type ExitRule } from "./expected-exits.js";
-import type { DiskFile, Launch, NodeStatus } from "./system.js";
+import type { Launch } from "./launch.js";
+import type { NodeStatus } from "./status.js";
+import type { DiskFile } from "./system.js";
 
 export interface DamagedFile extends Omit<DiskFile, "bytes"> {
   /** The whole file before and after the change. Null: there is no such file. */

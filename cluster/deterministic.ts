@@ -5,7 +5,7 @@
 // simulation only carries them. Neither side changes a value after handing it over.
 import type { ClientReply, ClientRequest } from "./client.js";
 import type { NodeName } from "./names.js";
-import type { Decision, NodeStatus } from "./system.js";
+import type { Decision, NodeStatus } from "./status.js";
 import type { TracedState, TraceDescriber } from "./trace.js";
 
 /** A call that waits for the disk. The name "." is the folder, whose sync makes names durable. */

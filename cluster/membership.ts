@@ -1,7 +1,8 @@
 // The contract for membership changes. A system says how to make one change, and Minos does the rest.
 import type { ClientRequest } from "./client.js";
 import type { Address, NodeName } from "./names.js";
-import type { NodeContext, System } from "./system.js";
+import type { NodeContext } from "./launch.js";
+import type { System } from "./system.js";
 
 export interface MemberChange {
   readonly how: "add" | "remove";

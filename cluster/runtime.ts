@@ -3,7 +3,7 @@
 import type { Driver } from "./driver.js";
 import type { NodeName } from "./names.js";
 import type { StatusSample } from "./real/status-sampler.js";
-import type { Decision, GroupLayout, NodeStatus } from "./system.js";
+import type { Decision, GroupLayout, NodeStatus } from "./status.js";
 
 export interface Runtime {
   /** A steady clock. Only differences are meaningful. */

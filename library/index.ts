@@ -4,7 +4,8 @@ export { prepare, run, type Load, type Run, type RunOptions, type Test } from ".
 export { all, atLeastOnceQueue, defineModel, isolation, linearizable } from "../checker/index.js";
 export type { Checker, Recorded, Result, Verdict } from "../checker/index.js";
 export { libraryClient } from "../cluster/index.js";
-export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus, System } from "../cluster/index.js";
+export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus } from "../cluster/index.js";
+export type { ShortStatus, SystemDescription as System } from "../cluster/index.js";
 export type { ChangeSite, Joined, MemberChange, Membership, MemberSite } from "../cluster/index.js";
 export type { AdminActionSite, AdminAction, UpgradeStep } from "../cluster/index.js";
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { orElse, unknownName, UsageError } from "../common/index.js";
-import { nodeNames, plainSystem, type Backend, type PlanDefaults } from "../cluster/index.js";
+import { nodeNames, completeSystem, type Backend, type PlanDefaults } from "../cluster/index.js";
 import { orRefusal, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "../plan/index.js";
 import type { Program } from "./cluster/cluster.js";
@@ -55,7 +55,22 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
   // An argument may be a path that does not exist, or a folder.
   for (const file of withImports(files)) hash.update(orElse("", () => readFileSync(file)));
   const system: SystemWithParts = {
-    ...plainSystem,
+    ...completeSystem({
+      name: basename(files[0] ?? command[0]),
+      buildHash: hash.digest("hex"),
+      functions: workload.functions,
+      guaranteesRecovery: false,
+      electsLeaders: false,
+      peerAddressing: "per-observer",
+      ports: { client: 0, peer: 0, admin: 0 },
+      // Maelstrom allows 10 s for `init`, too.
+      timing: { electionTimeoutMs: 50, bootTimeoutMs: 10_000, statusEveryMs: 500 },
+      defaults: defaultsOf(program),
+      refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
+      launch: noPorts,
+      status: noPorts,
+      connect: noPorts,
+    }),
     parts: {
       isClosed: true,
       workloads: [workload],
@@ -65,22 +80,6 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
       huntPlan: (seed, options) => huntPlan(seed, options, { program: text, system, workload }),
       deterministicSettings: ["latency-dist=constant", "loss=0"],
     },
-    name: basename(files[0] ?? command[0]),
-    version: "",
-    buildHash: hash.digest("hex"),
-    functions: workload.functions,
-    guaranteesRecovery: false,
-    electsLeaders: false,
-    peerAddressing: "per-observer",
-    ports: { client: 0, peer: 0, admin: 0 },
-    // Maelstrom allows 10 s for `init`, too.
-    timing: { electionTimeoutMs: 50, bootTimeoutMs: 10_000, statusEveryMs: 500 },
-    defaults: defaultsOf(program),
-    crashPatterns: [],
-    refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
-    launch: noPorts,
-    status: noPorts,
-    connect: noPorts,
   };
   return system;
 }

@@ -16,7 +16,7 @@ import {
   type PreparedTest,
   type Provenance,
   type SystemWithParts,
-  type Test,
+  type CompleteTest,
 } from "../run/index.js";
 import { withSyncedCopies } from "../run/synced-copies/index.js";
 import { formOf, hasTransactions } from "../workloads/index.js";
@@ -57,7 +57,11 @@ function workloadOf(request: PlanRequest, system: SystemWithParts) {
 }
 
 /** The values that a request names. `prepare` fills in all defaults. A dry run asks no client. Throws UsageError. */
-export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}, isDryRun = false): Promise<Test> {
+export async function testOf(
+  request: PlanRequest,
+  cluster: ClusterSettings = {},
+  isDryRun = false,
+): Promise<CompleteTest> {
   const given = givenOptions(request);
   const { canary, concurrency, nodes } = given;
   const source = sourceOf(given);
@@ -75,7 +79,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
   // One plan file may serve the workloads of a system with and without transactions.
   const isOther = !hasTransactions(workload) && system.functions.includes(transactionFunction);
   const isIdleLevel = isOther && promised !== "linearizable" && !isWeaker(promised);
-  const test: Test = {
+  const test: CompleteTest = {
     system: canary === undefined ? system : withCanary(system, canary),
     on: backendNamed(given.on ?? "auto", system, cluster, "--on: "),
     workload,

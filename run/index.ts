@@ -49,7 +49,7 @@ export {
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
 export * from "./stored-runs/run-files.js";
 export * from "./stored-runs/results-folder.js";
-export type { Load, PreparedTest, Test } from "./prepare/test.js";
+export type { CompleteTest, Load, PreparedTest, Test } from "./prepare/test.js";
 export { kindOfLine, sizeNames, sizesOf, type Sizes } from "./judge/states.js";
 export { afterFirstWrite } from "./prepare/prepare.js";
 export { verdictOf } from "./judge/verdict.js";

@@ -22,7 +22,7 @@ async function scaffoldWith(changes: Readonly<Record<string, string>>): Promise<
 
 test("a leader that moves and a server behind a start script: faults reach the server, and the run is valid", async () => {
   const cwd = await scaffoldWith({
-    "leader: home": "leader: nodes[Math.floor(Date.now() / 3_000) % 3] as NodeStatus['node']",
+    "leader: home": "leader: ('n' + (1 + (Math.floor(Date.now() / 3_000) % 3))) as typeof home",
     'program: { kind: "node", directory: fileURLToPath(new URL("server", import.meta.url)), entry: "server.js" }':
       'program: { kind: "executable", path: fileURLToPath(new URL("start.sh", import.meta.url)) }',
     "bootTimeoutMs: 20_000": "bootTimeoutMs: 20_000, loadAfterReturnMs: 1_000",
@@ -57,7 +57,7 @@ test("a leader that moves and a server behind a start script: faults reach the s
 
 test("a status() that throws: unknown, with what was thrown, how often, and by which module", async () => {
   const cwd = await scaffoldWith({
-    "const { node, nodes, home } =": 'throw new Error("field start is missing");\n  const { node, nodes, home } =',
+    "const { home } =": 'throw new Error("field start is missing");\n  const { home } =',
     "bootTimeoutMs: 20_000": "bootTimeoutMs: 2_000",
   });
   const ended = await minos(["run", "--plan", "plan.yaml", "--json"], { cwd });
@@ -68,7 +68,7 @@ test("a status() that throws: unknown, with what was thrown, how often, and by w
 });
 
 test("statuses that show diverged replicas end a run of an hour at once, though clients see nothing", async () => {
-  const cwd = await scaffoldWith({ "leader: home": "leader: home, decidedIndex: 1, logHash: node" });
+  const cwd = await scaffoldWith({ "leader: home": "leader: home, decidedIndex: 1, logHash: String(port)" });
   const flags = ["--nodes", "3", "--nemesis", "none", "--rate", "20", "--time-limit", "1h"];
   const ended = await minos(["run", "--system", "./system.mts", ...flags], { cwd });
   expect(ended.code, ended.err).toBe(1);

@@ -4,7 +4,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { describeWithCompose, nodeImage, writeProject } from "../docker/compose/testing/tiny-project.js";
 import { connectEngine } from "../docker/index.js";
-import { compose, docker, run, store, workloads, type System, type Test } from "../library/index.js";
+import type { System } from "../cluster/index.js";
+import { compose, docker, run, store, workloads, type Test } from "../library/index.js";
 import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
 
 async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeTo">) {

@@ -5,7 +5,8 @@ import { askStatus, errorText, Readiness } from "./ask-status.js";
 import { DescriptionError } from "../cluster.js";
 import { withLimit } from "../../common/index.js";
 import { nodeNames, type NodeName } from "../names.js";
-import type { NodeStatus, System } from "../system.js";
+import type { NodeStatus } from "../status.js";
+import type { System } from "../system.js";
 
 const nodes = nodeNames(3);
 const [n1, n2] = nodes as [NodeName, NodeName];

@@ -4,7 +4,8 @@ import { ReasonTally } from "../../history/index.js";
 import { DescriptionError, SystemFailed } from "../cluster.js";
 import { unlessAborted } from "../../common/index.js";
 import type { Address, NodeName } from "../names.js";
-import type { NodeStatus, System } from "../system.js";
+import type { NodeStatus } from "../status.js";
+import type { System } from "../system.js";
 
 export interface StatusQuestion {
   readonly system: Pick<System, "status">;

@@ -9,7 +9,8 @@ import { unlessAborted, withLimit } from "../../common/index.js";
 import type { ChangeSite, Joined, MemberChange, MemberSite, RemovedNode } from "../membership.js";
 import type { NodeName } from "../names.js";
 import type { Members, Standing } from "../parts.js";
-import type { NodeContext, System } from "../system.js";
+import type { NodeContext } from "../launch.js";
+import type { System } from "../system.js";
 
 type Nodes = Pick<Cluster, "nodes" | "clients" | "clientAddress" | "adminAddress" | "processes" | "exits">;
 

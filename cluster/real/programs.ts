@@ -1,7 +1,7 @@
 // Programs of this machine.
 import { accessSync, closeSync, constants, openSync, readSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import type { Program } from "../system.js";
+import type { Program } from "../launch.js";
 import { orElse } from "../../common/index.js";
 
 export const systemFolders: readonly string[] = ["/usr/local/bin", "/usr/bin", "/bin", "/usr/sbin", "/sbin"];

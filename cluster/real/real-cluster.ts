@@ -21,7 +21,9 @@ import { adminActionsOf, type AdminActions } from "../admin-actions.js";
 import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
 import { assertValidOptions } from "./unsupported.js";
 import { SystemMembers } from "../clients/system-members.js";
-import type { Launch, NodeContext, NodeStatus } from "../system.js";
+import { completeLaunch } from "../complete-system.js";
+import type { Launch, NodeContext } from "../launch.js";
+import type { NodeStatus } from "../status.js";
 import { nodeContext, type Addresses } from "./topology.js";
 import { RealVersions } from "./real-versions.js";
 
@@ -252,7 +254,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const settings = { node, nodes, dataDirectory, replication, clusterId, joined };
     const context = nodeContext(system, addresses, settings, plan);
     this.#contexts.set(node, context);
-    const launch = (step ?? system).launch(context);
+    const launch = completeLaunch((step ?? system).launch(context));
     this.#configurations.set(node, launch.files);
     return launch;
   }

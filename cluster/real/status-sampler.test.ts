@@ -8,7 +8,7 @@ import { eventually, inVirtualTime } from "../../test/testing/clock.js";
 import type { Cluster } from "../cluster.js";
 import { nodeNames, type NodeName } from "../names.js";
 import { LeaderWatch, sampleStatus, type LeaderChange, type StatusSample } from "./status-sampler.js";
-import type { NodeStatus } from "../system.js";
+import type { NodeStatus } from "../status.js";
 
 const [n1, n2, n3] = nodeNames(3) as [NodeName, NodeName, NodeName];
 const members = [n1, n2, n3];

@@ -6,7 +6,7 @@ import { masked } from "../../history/index.js";
 import type { Cluster } from "../cluster.js";
 import { LimitedFile } from "./limited-file.js";
 import type { NodeName } from "../names.js";
-import type { GroupStatus, NodeStatus } from "../system.js";
+import type { GroupStatus, NodeStatus } from "../status.js";
 
 /** One line of `status.jsonl`. */
 export interface StatusSample {

@@ -2,7 +2,8 @@
 import { ClusterError } from "../cluster.js";
 import type { Address, NodeName } from "../names.js";
 import type { Plan } from "../plan.js";
-import type { NodeContext, Ports, System } from "../system.js";
+import type { NodeContext, Ports } from "../launch.js";
+import type { System } from "../system.js";
 import { thresholdsIn } from "../thresholds.js";
 
 export const sharesAddresses = ({ peerAddressing }: System): boolean => peerAddressing !== "per-observer";

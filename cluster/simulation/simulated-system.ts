@@ -1,5 +1,5 @@
 // Builds a `System` for a system that exists only in simulation.
-import { plainSystem, type DeterministicSystem, type System } from "../index.js";
+import { completeSystem, type DeterministicSystem, type System } from "../index.js";
 import type { JsonValue } from "../../history/index.js";
 
 export interface SimulatedSystemDescription {
@@ -28,8 +28,7 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
   const { name, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
   const { electionTimeoutMs } = deterministic;
   const { loadAfterReturnMs = electionTimeoutMs } = description;
-  return {
-    ...plainSystem,
+  return completeSystem({
     name,
     version: "0",
     initialValue,
@@ -37,7 +36,6 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     peerAddressing: "per-observer",
     ports: { client: 7000, peer: 7001, admin: 7002 },
     timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs },
-    crashPatterns: [],
     refuses:
       refuses ??
       ((nodes, replication) =>
@@ -48,5 +46,5 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     ...(hasLog === true ? { decisions: () => onlySimulated(name) } : {}),
     groupOfKey: groupOfKey ?? ((_, groups) => groups[0]?.group ?? 0),
     deterministic: () => Promise.resolve(deterministic),
-  };
+  });
 }

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { either, unknownName, UsageError } from "../../common/index.js";
 import {
+  completeSystem,
   hideCommand,
   hideSetting,
   needsLeader,
@@ -10,6 +11,7 @@ import {
   type Backend,
   type NodeName,
   type System,
+  type SystemDescription,
   settingsText,
 } from "../../cluster/index.js";
 import {
@@ -40,7 +42,7 @@ export interface ComposeOptions extends ServiceChoice {
    * A description whose client, status and timing apply; its `launch` is not used. A function gets the
    * settings that neither the file nor `client` knows.
    */
-  readonly system?: System | ((settings: Settings) => Promise<System>) | undefined;
+  readonly system?: SystemDescription | ((settings: Settings) => Promise<SystemDescription>) | undefined;
   /** Variables for the file, and for the client's environment. */
   readonly settings?: Settings | undefined;
   /** Starts no client, and needs none. The result only tells the roles and the possible faults. */
@@ -75,7 +77,7 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
   const rest = Object.fromEntries(Object.entries(settings).filter(([one]) => others.includes(one)));
   for (const [one, value] of Object.entries(settings)) if (!others.includes(one)) hideSetting(one, value);
   const own = typeof given === "function" ? await given(rest) : given;
-  const base = withOwnClient(own, described, name);
+  const base = withOwnClient(own && completeSystem(own), described, name);
   const { nodes, allowed, thresholds } = project.roles;
   const mayHaveOldData = Object.keys(project.copies).length > 0 || allowed.includes("external-volumes");
   const withValues = async (values: Readonly<Record<string, number>>): Promise<Project> =>

@@ -52,34 +52,25 @@ class ShelfClient {
 
 async function statusOf(admin, signal) {
   const answer = await fetch(`http://${admin.host}:${admin.port}/`, { signal });
-  const { node, nodes, primary, changes } = await answer.json();
-  return { node, ready: true, groups: [{ group: 0, members: nodes, leader: primary, decidedIndex: changes }] };
+  const { primary, changes } = await answer.json();
+  return { leader: primary, decidedIndex: changes };
 }
 
 export function shelf(reads) {
   return {
     name: "shelf",
     version: "1",
-    buildHash: null,
-    initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
-    ports: { client: 7001, peer: 7002, admin: 7003 },
-    stopSignal: "SIGTERM",
     // The primary never changes, so a returning node cannot be a stale primary.
     timing: { electionTimeoutMs: 500, bootTimeoutMs: 10_000, loadAfterReturnMs: 500 },
     crashPatterns: [/Error:/],
     filesToCollect: ["changes.jsonl"],
-    wipedNodeMayRejoin: false,
-    refuses: (nodes, replication) => (nodes === replication ? null : "all nodes of a shelf are one group"),
     launch: (context) => ({
       program: { kind: "node", directory: fileURLToPath(new URL("shelf", import.meta.url)), entry: "server.js" },
       args: [JSON.stringify({ ...context, peers: Object.fromEntries(context.peers), reads })],
-      environment: {},
-      files: [],
     }),
     status: statusOf,
-    groupOfKey: () => 0,
     connect: async (address) => new ShelfClient(address),
   };
 }

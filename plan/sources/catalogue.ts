@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { packageInfo, unknownName, UsageError } from "../../common/index.js";
-import { type System } from "../../cluster/index.js";
+import { completeSystem, type System } from "../../cluster/index.js";
 import {
   catalogue,
   installedReleases,
@@ -35,7 +35,7 @@ export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): P
   const release = await releaseOf(entry, choice);
   const command = installClient(entry, settings);
   if (command !== null) throw new UsageError(`the client of ${entry.name} is not installed`, `run: ${command}`);
-  const system = await entry.describe(release, settings);
+  const system = completeSystem(await entry.describe(release, settings));
   return {
     ...system,
     async upgradeTo(wanted, from) {
@@ -43,7 +43,7 @@ export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): P
         throw new UsageError(`Minos cannot confirm which version a node of ${entry.name} runs`);
       const next = await releaseOf(entry, { ...choice, system_version: wanted });
       const warning = warningOfStep(entry.name, entry.upgradePath, from, next.version);
-      return { ...(await entry.describe(next, settings)), warning };
+      return { ...completeSystem(await entry.describe(next, settings)), warning };
     },
   };
 }

@@ -1,7 +1,7 @@
 // A user's module exports a system, and may export `settings`, `workloads`, `faults` and `backends` beside it.
 import { resolve } from "node:path";
 import * as v from "valibot";
-import type { Backend, System } from "../../cluster/index.js";
+import { completeSystem, type Backend, type SystemDescription } from "../../cluster/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
 import { hideEnvironment } from "../../history/index.js";
 import { kindsWith, type FaultDefinition } from "../../nemesis/index.js";
@@ -73,7 +73,7 @@ function withParts(file: string, exported: Exports): SystemWithParts {
   const { default: given } = exported;
   if (typeof given !== "object" || given === null || !("deterministic" in given || "launch" in given))
     throw new Error("its default export is not a system");
-  const loaded = systemOf(file, given as System);
+  const loaded = systemOf(file, completeSystem(given as SystemDescription));
   const workloads = (listOf("workloads", "begin", "create") as readonly (Workload | WorkloadDefinition)[]).map((one) =>
     workloadOf(file, one),
   );

@@ -12,6 +12,7 @@ import { fileChangesChecker, withFileCauses } from "./file-changes.js";
 import { withKnownBugs } from "./known-bugs.js";
 import { servingIn } from "../prepare/prepare.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
+import { withInitialValueCause } from "./initial-value-cause.js";
 import type { PreparedTest } from "../prepare/test.js";
 import type { SnapshotCounts } from "../execute/snapshots.js";
 import { notTestedIfBypassed } from "./broken-connections.js";
@@ -99,7 +100,9 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
   const isBeyondTolerance = faults.some(({ kind, isTolerated }) => kind.startsWith("clock-") && isTolerated !== true);
   const beyond = "a clock was more wrong than the system says that it tolerates, so this violation need not be a bug";
   const warnings = verdict.valid === false && isBeyondTolerance ? [beyond] : [];
-  const advised = withLibraryFlaws(withWarnings(explained, warnings), flaws, history);
+  const hinted =
+    canaryOf(verdict) === null ? withInitialValueCause(explained, history, system.initialValue) : explained;
+  const advised = withLibraryFlaws(withWarnings(hinted, warnings), flaws, history);
   return withKnownBugs(withDocumentation(advised, system.documentedWeaknesses ?? [], faults), test.bugs ?? [], events);
 }
 

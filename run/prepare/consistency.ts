@@ -5,10 +5,14 @@ import type { Plan, System } from "../../cluster/index.js";
 import { transactionFunction } from "../../history/index.js";
 import { hasTransactions, type Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
-import type { Test } from "./test.js";
+import type { CompleteTest } from "./test.js";
 
 /** The plan's `convergence`. Throws UsageError if nothing would be left to judge. */
-export function convergenceOf({ system: { defaults }, consistency, convergence }: Test): Pick<Plan, "convergence"> {
+export function convergenceOf({
+  system: { defaults },
+  consistency,
+  convergence,
+}: CompleteTest): Pick<Plan, "convergence"> {
   if ((convergence ?? defaults?.convergence) !== "off") return {};
   if ((consistency ?? defaults?.consistency) !== "eventual") return { convergence: "off" };
   throw new UsageError("consistency eventual promises only convergence", "use --convergence on, or another model");

@@ -12,9 +12,11 @@ test.each([
   ["system", "electLeaders", "electsLeaders"],
   ["system", "confine", "confined"],
   ["system", "unsuportedFaults", "unsupportedFaults"],
-  ["system", "canotTake", "unsupportedFaults"],
-  ["system", "owesRecovery", "guaranteesRecovery"],
-  ["workload", "followAnswers", "dependsOnAnswers"],
+  ["system", "initalValue", "initialValue"],
+  ["system", "stopSignl", "stopSignal"],
+  ["system", "crashPattern", "crashPatterns"],
+  ["system", "groupOfKeys", "groupOfKey"],
+  ["system", "refuse", "refuses"],
   ["workload", "dependOnAnswers", "dependsOnAnswers"],
   ["workload", "chekcer", "checker"],
   ["workload", "checkers", "checker"],
@@ -29,8 +31,27 @@ test.each(["system", "workload", "on", "nemesis"])("a checker in another field o
     expect(() => assertSpelling({ [part]: { verify } })).toThrow("no run calls a checker in this field");
 });
 
+test("a field that looks like `ports` in name and value is refused", () => {
+  const system = { port: { client: 1, peer: 2, admin: 3 } };
+  expect(() => assertSpelling({ system })).toThrow("test.system.port: unknown field");
+});
+
+test("a misspelt time is refused, because it would take its default", () => {
+  const system = { timing: { electionTimeoutMs: 500, bootTimeout: 120_000 } };
+  expect(() => assertSpelling({ system })).toThrow("test.system.timing.bootTimeout: unknown field");
+});
+
+test("a misspelt method that a system inherits from its class is refused", () => {
+  class Description {
+    groupOfkey(): number {
+      return 1;
+    }
+  }
+  expect(() => assertSpelling({ system: new Description() })).toThrow("test.system.groupOfkey: unknown field");
+});
+
 test("a part may have fields of its own", () => {
-  const own = { state: 1, port: 2, connection: null, checker };
+  const own = { state: 1, port: 2, parts: {}, connection: null, checker };
   expect(() => assertSpelling({ system: own, workload: own })).not.toThrow();
 });
 

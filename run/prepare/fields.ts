@@ -1,48 +1,72 @@
-// The schemas of `System` and `Workload`, for callers in JavaScript. They find missing, mistyped and misspelt fields:
-// a run would ignore a `cheker`. Other unknown fields are allowed, because a part may keep its own state.
+// Checks the fields of a system and of a workload, for users who write JavaScript and so have no compiler to do it.
+//
+// `assertFields` finds fields that are missing or have the wrong type. `assertSpelling` finds unknown fields whose names
+// are close to known ones: a run would silently ignore a `cheker`, and would take the default for an `initalValue`.
+// Other unknown fields are allowed, because a system or a workload may keep its own state in them.
 import * as v from "valibot";
-import type { System } from "../../cluster/index.js";
+import { plainCopyOf, type SystemDescription, type TimingDescription } from "../../cluster/index.js";
 import type { Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
 
 const text = v.string("expected a string");
+const number = v.number("expected a number");
 const flag = v.boolean("expected true or false");
 const list = v.array(v.unknown(), "expected an array");
 const object = v.looseObject({}, "expected an object");
 const method = v.function("expected a function");
-/** Any value is valid, or the code that reads it has a better message. */
+/** For a field in which any value is valid, or whose reader has a better message than a schema could give. */
 const anything = v.unknown();
 
-/** A field that the type has and its schema lacks is an error of the compiler. */
-type SchemaOf<Part> = Readonly<Record<keyof Part, v.GenericSchema>>;
+/** The schema of each field, by its name. */
+type Schemas = Readonly<Record<string, v.GenericSchema>>;
 
+/** Makes the compiler ask for a schema whenever a field is added to the type. */
+type SchemasOf<Type> = Readonly<Record<keyof Type, v.GenericSchema>>;
+
+/** Gives several optional fields the same schema. */
 const optional = <const Names extends string>(schema: v.GenericSchema, ...names: readonly Names[]) =>
   v.entriesFromList(names, v.nullish(schema));
 
-const upTo = (max: number) => v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(max)));
+const optionalNumberUpTo = (max: number) => v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(max)));
 
-// prettier-ignore
-const systemSchema = {
-  name: text, version: text, buildHash: v.nullable(text), initialValue: anything, functions: list,
-  peerAddressing: text, ports: object, stopSignal: text, timing: object, crashPatterns: list, filesToCollect: list,
-  wipedNodeMayRejoin: flag, refuses: method, launch: method, status: method, groupOfKey: method, connect: method,
-  ...optional(text, "settings", "confined", "clientCommand"),
-  ...optional(flag, "rejectsWipedNodes", "claimsDurability", "needsSurvivor", "repeatsRequests"),
+const clockTolerance = v.strictObject(
+  { offsetMs: optionalNumberUpTo(Infinity), drift: optionalNumberUpTo(0.9) },
+  "expected { offsetMs, drift }",
+);
+
+const timingSchemas = {
+  electionTimeoutMs: number,
+  ...optional(number, "bootTimeoutMs", "stopTimeoutMs", "loadAfterReturnMs", "redialMs", "leaseMs", "statusEveryMs"),
+} satisfies SchemasOf<TimingDescription>;
+
+const systemSchemas = {
+  name: text,
+  functions: list,
+  timing: object,
+  launch: method,
+  status: method,
+  connect: method,
+  ...optional(text, "version", "buildHash", "settings", "peerAddressing", "stopSignal", "confined", "clientCommand"),
+  ...optional(flag, "wipedNodeMayRejoin", "rejectsWipedNodes", "claimsDurability", "needsSurvivor", "repeatsRequests"),
   ...optional(flag, "electsLeaders", "onlyLeaderServes", "clientsRoute", "guaranteesRecovery"),
+  ...optional(list, "crashPatterns", "filesToCollect"),
   ...optional(list, "faults", "documentedWeaknesses", "libraryFlaws", "dataFiles", "servers", "routesTo", "buffered"),
   ...optional(object, "defaults", "damagePromise", "adminActions", "thresholds", "watchThresholds", "snapshotLines"),
-  ...optional(object, "membership", "unsupportedFaults", "services"),
-  ...optional(method, "setUp", "digest", "decisions", "clientsAt", "wrapDriver", "deterministic"),
-  ...optional(method, "upgradeTo", "runningVersion", "completeUpgrade"),
+  ...optional(object, "ports", "membership", "unsupportedFaults", "services"),
+  ...optional(method, "refuses", "groupOfKey", "setUp", "digest", "decisions", "clientsAt", "wrapDriver"),
+  ...optional(method, "deterministic", "upgradeTo", "runningVersion", "completeUpgrade"),
   ...optional(v.union([flag, v.array(text)], "expected true, false or an array of node names"), "mayExit"),
-  ...optional(v.number("expected a number"), "maxValueBytes"),
-  ...optional(v.strictObject({ offsetMs: upTo(Infinity), drift: upTo(0.9) }, "expected { offsetMs, drift }"), "clockTolerance"),
-  ...optional(anything, "checker"),
-} satisfies SchemaOf<System>;
+  ...optional(number, "maxValueBytes"),
+  ...optional(clockTolerance, "clockTolerance"),
+  ...optional(anything, "initialValue", "checker"),
+} satisfies SchemasOf<SystemDescription>;
 
-// prettier-ignore
-const workloadSchema = {
-  name: text, checker: anything, functions: list, problems: method, create: method,
+const workloadSchemas = {
+  name: text,
+  checker: anything,
+  functions: list,
+  problems: method,
+  create: method,
   ...optional(text, "description"),
   ...optional(flag, "createsKeys", "hasOwnFinalReads", "dependsOnAnswers", "repeatsValues"),
   ...optional(text, "needsIsolation"),
@@ -50,76 +74,97 @@ const workloadSchema = {
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
   ...optional(object, "signatures", "native", "prefers", "requirementsBeyond"),
   ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation"),
-} satisfies SchemaOf<Workload>;
+} satisfies SchemasOf<Workload>;
 
-const schemas = { system: systemSchema, workload: workloadSchema, on: {}, nemesis: {} };
-type Parts = Partial<Record<keyof typeof schemas, object | undefined>>;
-
-/** Throws UsageError if the system or the workload lacks a field, or has one of the wrong type. */
-export function assertFields(test: Parts): void {
-  // Without its method, a value is no such part at all, or a system that can only be simulated.
-  for (const [part, mainMethod, page] of [
-    ["system", "launch", "system-module.md#6-fill-in-the-rest"],
-    ["workload", "create", "library.md#write-a-workload"],
-  ] as const) {
-    const valueOf = (name: string): unknown => Reflect.get(Object(Reflect.get(Object(test), part)), name);
-    if (valueOf(mainMethod) === undefined) continue;
-    const fields: readonly [string, v.GenericSchema][] = Object.entries(schemas[part]);
-    const missing = fields.filter(([name, { type }]) => type !== "nullish" && valueOf(name) === undefined);
-    if (missing.length > 0)
-      throw new UsageError(`test.${part} lacks ${missing.map(([name]) => name).join(", ")}`, `see docs/${page}`);
-    for (const [name, schema] of fields) {
-      const [issue] = v.safeParse(schema, valueOf(name)).issues ?? [];
-      if (issue !== undefined) throw new UsageError(`test.${part}.${name}: ${issue.message}`, `see docs/${page}`);
-    }
-  }
+/** The objects of a test that a user may have written by hand. */
+interface TestParts {
+  readonly system?: object | undefined;
+  readonly workload?: object | undefined;
+  readonly on?: object | undefined;
+  readonly nemesis?: object | undefined;
 }
 
-/** A part may well have a `port` or `names` of its own. If it misspells one of these, it lacks a required field. */
-const nearOwnFields = ["name", "ports"];
+/** Reads a field of a value that need not be an object. */
+const fieldOf = (value: unknown, name: string): unknown => Reflect.get(Object(value), name);
 
-/** Fields under their former names, as in an old module. To ignore one could accuse a correct system. */
-const renamed: Partial<Record<keyof typeof schemas, Readonly<Record<string, string>>>> = {
-  system: {
-    cannotTake: "unsupportedFaults",
-    operations: "adminActions",
-    owesRecovery: "guaranteesRecovery",
-    refusesWipedNodes: "rejectsWipedNodes",
-  },
-  workload: { bearsKeys: "createsKeys", followsAnswers: "dependsOnAnswers" },
-};
+/** Throws UsageError if the system or the workload lacks a required field, or has a field of the wrong type. */
+export function assertFields(test: TestParts): void {
+  // A system without `launch` can only be simulated, or is no system at all, which `checkTest` reports.
+  const system = fieldOf(test, "system");
+  if (fieldOf(system, "launch") !== undefined) {
+    const hint = "see docs/system-module.md#the-required-fields";
+    assertFits(system, systemSchemas, "test.system", hint);
+    assertFits(fieldOf(system, "timing"), timingSchemas, "test.system.timing", hint);
+  }
+
+  const workload = fieldOf(test, "workload");
+  if (fieldOf(workload, "create") !== undefined)
+    assertFits(workload, workloadSchemas, "test.workload", "see docs/library.md#write-a-workload");
+}
+
+/** `path` names the value in the error's message. */
+function assertFits(value: unknown, schemas: Schemas, path: string, hint: string): void {
+  const required = Object.keys(schemas).filter((name) => schemas[name]?.type !== "nullish");
+  const missing = required.filter((name) => fieldOf(value, name) === undefined);
+  if (missing.length > 0) throw new UsageError(`${path} lacks ${missing.join(", ")}`, hint);
+
+  for (const [name, schema] of Object.entries(schemas)) {
+    const [issue] = v.safeParse(schema, fieldOf(value, name)).issues ?? [];
+    if (issue !== undefined) throw new UsageError(`${path}.${name}: ${issue.message}`, hint);
+  }
+}
 
 /** Throws UsageError for a field that nearly has a known name, or that holds a checker which no run would call. */
-export function assertSpelling(test: Parts): void {
-  for (const part of ["system", "workload", "on", "nemesis"] as const) {
-    const known = Object.keys({ ...schemas[part], ...renamed[part] }).filter((name) => !nearOwnFields.includes(name));
-    for (const [name, value] of Object.entries(test[part] ?? {})) {
-      if (Object.hasOwn(schemas[part], name)) continue;
-      const meant = known.find((one) => isNear(plain(name), plain(one), one.length < 8 ? 1 : 2));
-      if (meant !== undefined)
-        throw new UsageError(`test.${part}.${name}: unknown field`, `write "${renamed[part]?.[meant] ?? meant}"`);
-      if ([value].flat().some(isChecker))
-        throw new UsageError(
-          `test.${part}.${name}: no run calls a checker in this field`,
-          'make it the "checker" of the system or the workload; all(one, other) combines several',
-        );
-    }
+export function assertSpelling({ system = {}, workload, on, nemesis }: TestParts): void {
+  // The copy includes the methods that an instance inherits from its class.
+  assertSpellingOf(plainCopyOf(system), systemSchemas, "test.system");
+  assertSpellingOf(fieldOf(system, "timing"), timingSchemas, "test.system.timing");
+  assertSpellingOf(workload, workloadSchemas, "test.workload");
+  assertSpellingOf(on, {}, "test.on");
+  assertSpellingOf(nemesis, {}, "test.nemesis");
+}
+
+function assertSpellingOf(part: unknown, schemas: Schemas, path: string): void {
+  for (const [name, value] of Object.entries(Object(part) as object)) {
+    if (Object.hasOwn(schemas, name)) continue;
+
+    const intended = Object.keys(schemas).find((knownName) => isMisspelling(name, value, knownName));
+    if (intended !== undefined) throw new UsageError(`${path}.${name}: unknown field`, `write "${intended}"`);
+
+    if ([value].flat().some(isChecker))
+      throw new UsageError(
+        `${path}.${name}: no run calls a checker in this field`,
+        'make it the "checker" of the system or the workload; all(one, other) combines several',
+      );
   }
 }
 
-const isChecker = (value: unknown): boolean => typeof Reflect.get(Object(value), "check") === "function";
+function isMisspelling(name: string, value: unknown, knownName: string): boolean {
+  // An object may well keep `names` of its own. If it has misspelt `name`, it lacks a required field.
+  if (knownName === "name") return false;
+  // An object may also keep a `port` or `parts` of its own, so the value must look like `ports` too.
+  if (knownName === "ports" && fieldOf(value, "client") === undefined) return false;
 
-const plain = (name: string): string => name.toLowerCase().replaceAll("_", "");
+  const maxEdits = knownName.length < 8 ? 1 : 2;
+  return isWithinEdits(normalized(name), normalized(knownName), maxEdits);
+}
 
-/** Whether at most `edits` letters must be added, dropped, changed or swapped. */
-function isNear(one: string, other: string, edits: number): boolean {
-  if (one === other) return true;
-  if (one[0] === other[0]) return isNear(one.slice(1), other.slice(1), edits);
-  const rests = [
-    [one.slice(1), other],
-    [one, other.slice(1)],
-    [one.slice(1), other.slice(1)],
-    [one.charAt(1) + one.charAt(0) + one.slice(2), other],
-  ] as const;
-  return edits > 0 && rests.some(([left, right]) => isNear(left, right, edits - 1));
+const isChecker = (value: unknown): boolean => typeof fieldOf(value, "check") === "function";
+
+/** Makes `initial_value` and `initialValue` equal. */
+const normalized = (name: string): string => name.toLowerCase().replaceAll("_", "");
+
+/** Whether `from` becomes `to` by at most `maxEdits` deletions, insertions, substitutions or swaps of neighbours. */
+function isWithinEdits(from: string, to: string, maxEdits: number): boolean {
+  if (from === to) return true;
+  if (from[0] === to[0]) return isWithinEdits(from.slice(1), to.slice(1), maxEdits);
+  if (maxEdits === 0) return false;
+
+  const swapped = from.charAt(1) + from.charAt(0) + from.slice(2);
+  return (
+    isWithinEdits(from.slice(1), to, maxEdits - 1) ||
+    isWithinEdits(from, to.slice(1), maxEdits - 1) ||
+    isWithinEdits(from.slice(1), to.slice(1), maxEdits - 1) ||
+    isWithinEdits(swapped, to, maxEdits - 1)
+  );
 }

@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { assertChecker } from "../../checker/index.js";
 import {
   capabilitiesOf,
+  completeSystem,
   nodeNames,
   nodesOn,
   servingOf,
@@ -36,7 +37,7 @@ import { consistencyOf, convergenceOf } from "./consistency.js";
 import { requirementsOf } from "./requirements.js";
 import { knownBugsOf } from "./known-bugs.js";
 import { optionTable } from "./options/table.js";
-import { checkTest, type PreparedTest, type Test } from "./test.js";
+import { checkTest, type PreparedTest, type CompleteTest, type Test } from "./test.js";
 import { thresholdsOf } from "./thresholds.js";
 import { maxPlannedOperations } from "./history-limit.js";
 
@@ -49,7 +50,8 @@ export const afterFirstWrite = "after_first_write";
  */
 export async function prepare(given: Test): Promise<PreparedTest> {
   checkTest(given);
-  const test = { ...given, workload: formOf(given.workload, given.system, given.load?.options) };
+  const completed = completeSystem(given.system);
+  const test = { ...given, system: completed, workload: formOf(given.workload, completed, given.load?.options) };
   const { on, workload } = test;
   const system = withKindsOf(test);
   const numbers = numbersOf(test);
@@ -109,7 +111,7 @@ interface Decided {
 }
 
 function planOf(
-  test: Test & { readonly nemesis: Nemesis },
+  test: CompleteTest & { readonly nemesis: Nemesis },
   { numbers, upgrade, options, drawn, requirements }: Decided,
 ): Plan {
   const { system, on, workload, nemesis, labels = {} } = test;
@@ -146,7 +148,7 @@ function planOf(
 }
 
 /** A test that a hunt has drawn from a seed. */
-export interface HuntTest extends Omit<Test, "on"> {
+export interface HuntTest extends Omit<CompleteTest, "on"> {
   readonly nemesis: HuntNemesis;
   readonly requirements: Plan["requirements"];
 }
@@ -203,7 +205,12 @@ export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
 }
 
 /** Throws UsageError, because the run would otherwise be valid under faults that never were. */
-function assertHasFaults(test: Test, nemesis: Nemesis, { faults: drawn }: Schedule, whyNone: () => string): void {
+function assertHasFaults(
+  test: CompleteTest,
+  nemesis: Nemesis,
+  { faults: drawn }: Schedule,
+  whyNone: () => string,
+): void {
   if (test.upgradeTo !== undefined && !hasUpgrade(drawn))
     throw new UsageError(
       `--upgrade-to: the faults (${nemesis.name}) upgrade no node`,
@@ -216,13 +223,13 @@ function assertHasFaults(test: Test, nemesis: Nemesis, { faults: drawn }: Schedu
 }
 
 /** The plan keeps the exact versions, so that it means the same on another machine. */
-async function upgradeOf({ system, upgradeTo }: Test): Promise<Pick<Plan, "upgrade_to">> {
+async function upgradeOf({ system, upgradeTo }: CompleteTest): Promise<Pick<Plan, "upgrade_to">> {
   const steps = await upgradeStepsOf(system, upgradeTo);
   return steps.length === 0 ? {} : { upgrade_to: steps.map(({ version }) => version).join(",") };
 }
 
 /** From here on, the system has all kinds of faults that are not built in. */
-function withKindsOf({ system, nemesis }: Test): System {
+function withKindsOf({ system, nemesis }: CompleteTest): System {
   const { kinds = [] } = nemesis ?? {};
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }
@@ -249,18 +256,18 @@ export function orRefusal<T>(read: () => T, page = "faults", place = ""): T {
 }
 
 /** The number of a test's nodes. */
-const nodeCountOf = ({ system, workload, nodes }: Pick<Test, "system" | "workload" | "nodes">): number =>
+const nodeCountOf = ({ system, workload, nodes }: Pick<CompleteTest, "system" | "workload" | "nodes">): number =>
   nodes ?? workload.prefers?.nodes ?? system.defaults?.nodes ?? optionTable.nodes.default;
 
 /** How many of a test's nodes and other servers get clients. */
-export const serverCountOf = (test: Pick<Test, "system" | "workload" | "nodes">): number =>
+export const serverCountOf = (test: Pick<CompleteTest, "system" | "workload" | "nodes">): number =>
   test.system.servers?.length ?? nodeCountOf(test);
 
 /** Who gets the operations of a test. */
 export const servingIn = ({ system, on, plan }: SizedTest): Serving => servingOf(system, nodesOn(on, plan.nodes));
 
 /** The size and the load of a test, with all defaults. */
-function numbersOf(test: Test) {
+function numbersOf(test: CompleteTest) {
   const [{ defaults }, { prefers }, load = {}] = [test.system, test.workload, test.load];
   const defaultOf = (
     name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms" | "recovery_bound_ms",
@@ -281,11 +288,11 @@ function numbersOf(test: Test) {
 }
 
 /** A test whose plan has its size and its load. */
-interface SizedTest extends Pick<Test, "system" | "on"> {
+interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
   readonly plan: Pick<Plan, keyof ReturnType<typeof numbersOf> | "workload" | "consistency">;
 }
 
-interface TestToSchedule extends Pick<Test, "system" | "on">, Partial<Pick<Test, "workload">> {
+interface TestToSchedule extends Pick<CompleteTest, "system" | "on">, Partial<Pick<CompleteTest, "workload">> {
   readonly plan: Pick<Plan, "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms" | "upgrade_to">;
 }
 

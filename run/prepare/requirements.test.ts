@@ -5,7 +5,7 @@ import { nodeNames } from "../../cluster/index.js";
 import { faults, presetNames, type Fault } from "../../nemesis/index.js";
 import { workloads, type WorkloadOptions } from "../../workloads/index.js";
 import { requirementsOf, noRequirements } from "./requirements.js";
-import type { Test } from "./test.js";
+import type { CompleteTest } from "./test.js";
 
 const under = (...kinds: readonly string[]) => ({ beyondFaults: faults(...kinds).requirementsBeyond ?? {} });
 const defaults = {
@@ -36,7 +36,12 @@ function requirementsOfPreset(run: PresetRun) {
   }));
   const schedule = { timing: "timetable", faults: drawn as unknown as Fault[] } as const;
   const options = { ...run, nodes: nodeNames(3) } as unknown as WorkloadOptions;
-  const { requirements, requirements_not_asked = {} } = requirementsOf(test as unknown as Test, options, 3, schedule);
+  const { requirements, requirements_not_asked = {} } = requirementsOf(
+    test as unknown as CompleteTest,
+    options,
+    3,
+    schedule,
+  );
   const further = Object.entries(requirements).filter(
     ([name]) => !(name in noRequirements) && name !== "leaders_deposed",
   );

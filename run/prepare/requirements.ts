@@ -5,7 +5,7 @@ import { servingOf } from "../../cluster/index.js";
 import { fitsFewElections, kindsWith, unseatsLeader, type Schedule } from "../../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
-import type { Test } from "./test.js";
+import type { CompleteTest } from "./test.js";
 
 /** For runs whose own test strength does not matter, such as one of a hunt's many. */
 export const noRequirements: Requirements = {
@@ -24,7 +24,7 @@ const minRatePerS = 100;
  * The plan's requirements, the reasons for those that are waived, and whether the load must come in bursts to meet
  * them. Throws UsageError for a requirement that the test cannot measure.
  */
-export function requirementsOf(test: Test, asked: WorkloadOptions, replication: number, schedule: Schedule) {
+export function requirementsOf(test: CompleteTest, asked: WorkloadOptions, replication: number, schedule: Schedule) {
   const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: minRatePerS } : asked;
   const { workload, nemesis } = test;
   const isPreset =
@@ -53,14 +53,14 @@ export function requirementsOf(test: Test, asked: WorkloadOptions, replication: 
   return { requirements, ...(isPreset ? { requirements_not_asked: waived } : {}), needsBursts };
 }
 
-function whyNoPresetRequirements({ on }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
+function whyNoPresetRequirements({ on }: CompleteTest, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
   if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
   if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
   return ratePerS < minRatePerS && `there are fewer than ${minRatePerS} operations/s`;
 }
 
 function plannedTestOf(
-  { system, on, workload, load, requirements }: Test,
+  { system, on, workload, load, requirements }: CompleteTest,
   options: WorkloadOptions,
   replication: number,
   { timing, faults }: Schedule,
@@ -98,7 +98,7 @@ function plannedTestOf(
 }
 
 /** A requirement must not go unmeasured. */
-function assertMeasurable({ requirements = {}, workload }: Test, planned: PlannedTest): void {
+function assertMeasurable({ requirements = {}, workload }: CompleteTest, planned: PlannedTest): void {
   const perNode = requirementNames.find(
     (name) => requirementTable[name].isPerNode === true && (requirements[name] ?? 0) > 0,
   );

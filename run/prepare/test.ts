@@ -1,7 +1,14 @@
 // A test is a value: a system, where it runs, what its clients do, and what goes wrong meanwhile.
 import * as v from "valibot";
 import { consistencyModels, type Consistency, requirementNames, type Requirements } from "../../checker/index.js";
-import { thresholdsPattern, versionsPattern, type Backend, type System, type Plan } from "../../cluster/index.js";
+import {
+  thresholdsPattern,
+  versionsPattern,
+  type Backend,
+  type System,
+  type SystemDescription,
+  type Plan,
+} from "../../cluster/index.js";
 import type { Nemesis } from "../../nemesis/index.js";
 import type { Workload } from "../../workloads/index.js";
 import type { ReportSubject } from "../../reports/index.js";
@@ -14,7 +21,7 @@ import { optionTable } from "./options/table.js";
 /** What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
 export interface Test {
   /** The system under test (docs/system-module.md). */
-  readonly system: System;
+  readonly system: SystemDescription;
   /** Where the nodes run, such as `local()`. */
   readonly on: Backend;
   /** What the clients do, and what judges their answers. */
@@ -51,6 +58,11 @@ export interface Test {
   readonly labels?: CopiedOptions;
 }
 
+/** A test whose system has its defaults filled in (cluster/complete-system.ts). */
+export interface CompleteTest extends Test {
+  readonly system: System;
+}
+
 /** The `load` of a test. docs/plans.md has the range of each number. */
 export interface Load {
   /** How long clients load the system. The final heal and reads come after it. Default: 30,000. */
@@ -70,7 +82,7 @@ export interface Load {
 }
 
 /** A test whose plan decides everything. It runs exactly as the plan says, without further checks. */
-export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
+export interface PreparedTest extends Pick<CompleteTest, "system" | "on" | "workload"> {
   readonly plan: Plan;
   /** What the report says about the system. A test in code has none. */
   readonly subject?: ReportSubject;
@@ -102,7 +114,10 @@ const fields = <const T extends v.ObjectEntries>(entries: T) =>
   );
 
 const testSchema = fields({
-  system: part("refuses", "a system, such as await store()"),
+  system: v.union(
+    [part("launch", "a system"), part("deterministic", "a system")],
+    "expected a system, such as await store()",
+  ),
   on: part("create", "a backend, such as local()"),
   workload: part("create", "a workload, such as workloads.register"),
   nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),

@@ -3,7 +3,8 @@ import { appendFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { logFile, nodeNames } from "../../cluster/index.js";
-import { faults, local, prepare, simulation, store, workloads, type Test } from "../../library/index.js";
+import { faults, local, prepare, simulation, store, workloads } from "../../library/index.js";
+import type { CompleteTest } from "./test.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
@@ -11,7 +12,7 @@ import { thresholdsOf } from "./thresholds.js";
 import { watchSnapshots } from "../execute/snapshots.js";
 
 const nemesis = { ...faults("kill"), drawsThresholds: true };
-const baseTest: Test = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };
+const baseTest: CompleteTest = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };
 
 test("seeds draw different thresholds, but only if the nemesis wants them", () => {
   expect(new Set([1, 2, 3, 4].map((seed) => thresholdsOf(baseTest, seed).thresholds)).size).toBeGreaterThan(1);

@@ -2,11 +2,11 @@
 import { unknownName, UsageError, createRandom } from "../../common/index.js";
 import { thresholdsIn, type Plan } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
-import type { Test } from "./test.js";
+import type { CompleteTest } from "./test.js";
 
 /** The test's own values, and drawn ones if its nemesis wants them. Throws UsageError for one that no node would get. */
 export function thresholdsOf(
-  test: Pick<Test, "system" | "on" | "nemesis" | "thresholds"> & Partial<Pick<Test, "workload">>,
+  test: Pick<CompleteTest, "system" | "on" | "nemesis" | "thresholds"> & Partial<Pick<CompleteTest, "workload">>,
   seed: number,
 ): Pick<Plan, "thresholds"> {
   const { system, on, nemesis, workload } = test;

@@ -4,7 +4,7 @@ import type { Result } from "../../checker/index.js";
 import { UsageError, messageOf } from "../../common/index.js";
 import { made, steadyUnixMs, type Backend, type Cluster, type System } from "../../cluster/index.js";
 import { faults } from "../../nemesis/index.js";
-import type { Test } from "../index.js";
+import type { CompleteTest } from "../index.js";
 import { checkerName, countCopies, notCounted, resultOfCopies } from "./finding.js";
 import { taggableFunctions, Tags } from "./tags.js";
 import { requireStrace, trace, type EndTrace } from "./tracer.js";
@@ -18,7 +18,7 @@ const clockToleranceMs = 0.2;
  * The test without faults, and with a finding about synced copies. Its backend must start processes
  * on this machine, and it can make one run at a time. Throws UsageError.
  */
-export function withSyncedCopies(test: Test): Test {
+export function withSyncedCopies(test: CompleteTest): CompleteTest {
   const { system, on, workload, nemesis = faults("none") } = test;
   const { timeLimitMs = defaults.timeLimitMs, ratePerS = defaults.ratePerS } = test.load ?? {};
   if (nemesis.name !== "none" || (test.nemesis === undefined && workload.ownFaults != null))

@@ -1,5 +1,5 @@
 // What each real system of the catalogue provides.
-import { plainSystem, type KnownError, type System } from "../../cluster/index.js";
+import { type KnownError, type SystemDescription } from "../../cluster/index.js";
 import type { UpgradePath } from "./upgrade-path.js";
 
 /** A choice of `--set NAME=VALUE`. */
@@ -51,21 +51,20 @@ export interface CatalogueEntry<S extends Settings = Settings> {
     readonly pinnedVersion: string;
   };
   readonly upgradePath?: UpgradePath;
-  describe(release: Release, settings: Chosen<S>): Promise<System>;
+  describe(release: Release, settings: Chosen<S>): Promise<SystemDescription>;
 }
 
 /** A reason for `unsupportedFaults`. */
 export const logOfEtcd = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
 
-/** The fields that all descriptions of the catalogue begin with: one group, and keys that start absent. */
+/** The fields that all descriptions of the catalogue begin with. */
 export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version }: Release) =>
   ({
-    ...plainSystem,
     name,
     version,
     maxValueBytes: 2 ** 15,
     confined: "if-possible",
-  }) satisfies Partial<System>;
+  }) satisfies Partial<SystemDescription>;
 
 /** The kinds of faults after which a failover explains a loss. */
 export const failoverFaults: readonly string[] = [

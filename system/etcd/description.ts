@@ -4,7 +4,7 @@ import {
   type DocumentedWeakness,
   type LibraryFlaw,
   type NodeContext,
-  type System,
+  type SystemDescription,
 } from "../../cluster/index.js";
 import { logOfEtcd, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
@@ -18,15 +18,17 @@ import { statusReader } from "./status.js";
 import { progressVariables, snapshotLines, thresholdArgs, thresholdsOf, watchThresholds } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
 
-export async function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): Promise<System> {
+export async function describeEtcd(
+  entry: CatalogueEntry,
+  release: Release,
+  settings: EtcdSettings,
+): Promise<SystemDescription> {
   const clientOf = settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     ...defaultFields(entry, release),
     unsupportedFaults: { "disk-full": logOfEtcd },
     functions: ["get", "put", "cas", ...watchFunctions, ...(settings.client === "lean" ? nativeFunctions : [])],
-    // A member's id is a hash of its address, so all members must know it by the same one.
-    peerAddressing: "shared",
     ports: { client: 2379, peer: 2380, admin: 2381 },
     // A leader that is told to stop tries for up to 7 s to hand over, and as long to end requests.
     timing: {
@@ -37,7 +39,6 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
       statusEveryMs: 300,
     },
     defaults: {
-      nodes: 3,
       rate_per_s: 500,
       concurrency: 24,
       // A read that overlaps many writes can hardly be stale.
@@ -67,12 +68,10 @@ export async function describeEtcd(entry: CatalogueEntry, release: Release, sett
     watchThresholds,
     snapshotLines,
     ...upgrades,
-    refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
     launch: (context) => ({
       program,
       args: argsOf(context, release, settings),
       environment: progressVariables(release.version),
-      files: [],
     }),
     status: statusReader(),
     connect: async (address) => clientOf(address, settings),

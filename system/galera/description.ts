@@ -1,6 +1,6 @@
 // What Minos may expect of Galera, and how it observes the nodes.
 import { withLimit } from "../../common/index.js";
-import { type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
+import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
 import { asker, sqlClient, sqlDigest, sqlFunctions } from "../common/sql.js";
@@ -10,7 +10,7 @@ import { launch } from "./launch.js";
 
 const bootTimeoutMs = 180_000;
 
-export function describeGalera(entry: CatalogueEntry, release: Release, settings: GaleraSettings): System {
+export function describeGalera(entry: CatalogueEntry, release: Release, settings: GaleraSettings): SystemDescription {
   const { isolation } = settings;
   const ask = asker(dialect.driver);
   const phaseAt = async (address: Address, signal: AbortSignal): Promise<string> =>
@@ -19,7 +19,6 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     ...defaultFields(entry, release),
     confined: "never-root",
     functions: sqlFunctions,
-    peerAddressing: "shared",
     // A node that returns gets the missing transactions (IST), or a snapshot of all data (SST).
     ports: { client: 3306, admin: 3306, peer: 4567, increment: 4568, snapshot: 4444 },
     // The others go on without a silent node after 5 s.
@@ -31,7 +30,6 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       statusEveryMs: 400,
     },
     defaults: {
-      nodes: 3,
       workload: "list-append",
       consistency: isolation === "repeatable-read" ? "snapshot-isolation" : isolation,
       nemesis: "none",

@@ -4,7 +4,7 @@ import {
   type Address,
   type DocumentedWeakness,
   type LibraryFlaw,
-  type System,
+  type SystemDescription,
   type AdminAction,
 } from "../../cluster/index.js";
 import {
@@ -24,13 +24,11 @@ import { adminAt } from "./wire.js";
 
 const bootTimeoutMs = 120_000;
 
-export function describeKafka(entry: CatalogueEntry, release: Release, settings: KafkaSettings): System {
+export function describeKafka(entry: CatalogueEntry, release: Release, settings: KafkaSettings): SystemDescription {
   const isIdempotent = settings.producer === "kafkajs-idempotent";
   return {
     ...defaultFields(entry, release),
     functions: ["send", "poll"],
-    // The controller tells all followers the same address of their leader.
-    peerAddressing: "shared",
     ports: { client: 9092, admin: 9092, controller: 9093, peer: 9094 },
     timing: {
       // If the leader was also the active controller, its session begins anew after that election.
@@ -41,7 +39,6 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
       statusEveryMs: 300,
     },
     defaults: {
-      nodes: 3,
       workload: "log",
       // A killed leader has passed on nearly all its records. One that is cut off goes on alone.
       ...(settings.acks === "1" ? { nemesis: "partitions" } : {}),

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { dirname } from "node:path";
 import { scriptText } from "../../common/index.js";
-import { textOf, type Launch, type NodeContext } from "../../cluster/index.js";
+import { textOf, type LaunchDescription, type NodeContext } from "../../cluster/index.js";
 import type { Release } from "../common/entry.js";
 import { findJava, leanJavaOptions } from "../common/java.js";
 import { shellScript } from "../common/shell-script.js";
@@ -31,7 +31,7 @@ const shortTimes = {
   "socket.connection.setup.timeout.max.ms": 2_000,
 };
 
-export function launch(release: Release, settings: KafkaSettings, context: NodeContext): Launch {
+export function launch(release: Release, settings: KafkaSettings, context: NodeContext): LaunchDescription {
   const { path, runtime } = findJava();
   const jars = release.path === null ? "libs" : dirname(realpathSync(release.path));
   const clusterId = createHash("sha256").update(context.clusterId).digest().toString("base64url", 0, 16);
@@ -40,7 +40,6 @@ export function launch(release: Release, settings: KafkaSettings, context: NodeC
   const script = scriptText("system/kafka/scripts/start.sh");
   return {
     ...shellScript(script, [context.dataDirectory, clusterId, configurationFile, ...java], [path, ...runtime, jars]),
-    environment: {},
     files: [{ path: configurationFile, content: lines.join("") }],
   };
 }

@@ -1,7 +1,14 @@
 // What Minos must know about MongoDB. README.md gives the reasons.
 import { realpathSync } from "node:fs";
 import { withLimit } from "../../common/index.js";
-import { textOf, type Address, type DocumentedWeakness, type NodeContext, type System } from "../../cluster/index.js";
+import {
+  textOf,
+  type Address,
+  type DocumentedWeakness,
+  type NodeContext,
+  type System,
+  type SystemDescription,
+} from "../../cluster/index.js";
 import { defaultFields, failoverFaults, lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
@@ -48,7 +55,7 @@ const shortTimes = {
   catchUpTimeoutMillis: 300,
 };
 
-export function describeMongoDb(entry: CatalogueEntry, release: Release, settings: MongoDbSettings): System {
+export function describeMongoDb(entry: CatalogueEntry, release: Release, settings: MongoDbSettings): SystemDescription {
   // The build of conda-forge finds its libraries from its real place.
   const path = release.path === null ? null : realpathSync(release.path);
   const program = programOf(entry, { ...release, path }, { command: ["mongod"] });
@@ -58,8 +65,6 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
       "disk-full": "MongoDB's oplog grows to 64 MB, and such a disk has 32 MB",
     },
     functions,
-    // All members share one list of addresses, and one port serves everything.
-    peerAddressing: "shared",
     ports: { client: 27_017, peer: 27_017, admin: 27_017 },
     timing: {
       electionTimeoutMs: 3_000,
@@ -69,7 +74,6 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
       statusEveryMs: 300,
     },
     defaults: {
-      nodes: 3,
       // A primary that is cut off goes on alone. In a set, no later write hides what it then loses.
       ...(settings.w === "1" ? { nemesis: "partitions", workload: "set" } : {}),
       rate_per_s: 150,
@@ -96,7 +100,7 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
     snapshotLines: { taken: /saving checkpoint snapshot min/ },
     refuses: (nodes, replication) =>
       nodes === replication && nodes <= 7 ? null : "all nodes form one replica set, in which at most seven vote",
-    launch: (context) => ({ program, args: argsOf(context), environment: {}, files: [] }),
+    launch: (context) => ({ program, args: argsOf(context) }),
     setUp: (clients, signal, first) =>
       withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], first, limited)),
     async status(admin, signal, { node, nodes }) {

@@ -1,6 +1,13 @@
 // A cluster of NATS servers that all hold a replica of one stream.
 import { withLimit } from "../../common/index.js";
-import { isOlder, textOf, watchFunctions, type NodeContext, type System } from "../../cluster/index.js";
+import {
+  isOlder,
+  textOf,
+  watchFunctions,
+  type NodeContext,
+  type System,
+  type SystemDescription,
+} from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
@@ -14,7 +21,7 @@ const bootTimeoutMs = 45_000;
 const needsTwo = "before 2.15, a stream that is left with one server may stay without a quorum";
 const configurationFile = "server.conf";
 
-export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): System {
+export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): SystemDescription {
   const { version } = release;
   const isBefore = (other: string): boolean => isOlder(version, other);
   return {
@@ -26,7 +33,6 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     // Each follower waits 4 to 9 s for its leader, and no option changes that.
     timing: { electionTimeoutMs: 5_000, bootTimeoutMs, statusEveryMs: 400 },
     defaults: {
-      nodes: 3,
       time_limit_ms: 50_000,
       rate_per_s: 300,
       // Confirmed reads of one key compete with each other.
@@ -64,7 +70,6 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     launch: (context) => ({
       program: programOf(entry, release, { command: ["nats-server"] }),
       args: ["--config", `${context.dataDirectory}/${configurationFile}`],
-      environment: {},
       files: [{ path: configurationFile, content: configuration(context, settings) }],
     }),
     setUp: (clients, signal, _, functions) =>

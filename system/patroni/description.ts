@@ -6,7 +6,7 @@ import {
   type Address,
   type DocumentedWeakness,
   type NodeName,
-  type System,
+  type SystemDescription,
 } from "../../cluster/index.js";
 import {
   failoverFaults,
@@ -40,7 +40,7 @@ export async function describePatroni(
   entry: CatalogueEntry,
   release: Release,
   settings: PatroniSettings,
-): Promise<System> {
+): Promise<SystemDescription> {
   const { isolation, standby } = settings;
   const programs = {
     patroni: release.path ?? entry.server.file,
@@ -54,8 +54,6 @@ export async function describePatroni(
     unsupportedFaults: { "disk-full": logOfEtcd },
     confined: "never-root",
     functions: sqlFunctions,
-    // Each node publishes its addresses in etcd.
-    peerAddressing: "shared",
     ports: { client: 5432, peer: 5432, admin: 5432, api: 8008, etcdPeer: 2380, etcdClient: 2379 },
     timing: {
       electionTimeoutMs: leaseS * 1_000,
@@ -65,7 +63,6 @@ export async function describePatroni(
       leaseMs: leaseS * 1_000,
     },
     defaults: {
-      nodes: 3,
       workload: "list-append",
       consistency: promisedLevels[isolation],
       rate_per_s: 100,

@@ -1,6 +1,11 @@
 // How Minos starts one PostgreSQL server.
 import { scriptText, withLimit } from "../../common/index.js";
-import { type DocumentedWeakness, type Launch, type NodeContext, type System } from "../../cluster/index.js";
+import {
+  type DocumentedWeakness,
+  type LaunchDescription,
+  type NodeContext,
+  type SystemDescription,
+} from "../../cluster/index.js";
 import { lostTransactionClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { asker, createTable, sqlClient, sqlFunctions } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";
@@ -12,7 +17,11 @@ import { crashPatterns, initdbOptions, installationOf, parameters } from "./serv
 
 const bootTimeoutMs = 90_000;
 
-export function describePostgresql(entry: CatalogueEntry, release: Release, settings: PostgresqlSettings): System {
+export function describePostgresql(
+  entry: CatalogueEntry,
+  release: Release,
+  settings: PostgresqlSettings,
+): SystemDescription {
   const { isolation, synchronous_commit } = settings;
   const ask = asker(driver);
   return {
@@ -61,7 +70,7 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
 
 const flagsOf = (options: object): string[] => Object.entries(options).map(([name, value]) => `--${name}=${value}`);
 
-function launch(server: string, { synchronous_commit }: PostgresqlSettings, context: NodeContext): Launch {
+function launch(server: string, { synchronous_commit }: PostgresqlSettings, context: NodeContext): LaunchDescription {
   const { listen, dataDirectory } = context;
   const { bin, needs } = installationOf(server);
   const { host, port } = listen.client;
@@ -80,7 +89,6 @@ function launch(server: string, { synchronous_commit }: PostgresqlSettings, cont
       LANG: "C",
       TZ: "UTC",
     },
-    files: [],
   };
 }
 

@@ -9,7 +9,7 @@ import {
   type Launch,
   type NodeContext,
   type Program,
-  type System,
+  type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
@@ -18,7 +18,7 @@ import { declareQueue, rabbitMqClient } from "./client.js";
 import { homeOf, serverScript } from "./installation.js";
 import { bootExpression, moduleName, moduleSource } from "./node-module.js";
 
-export function describeRabbitMq(entry: CatalogueEntry, release: Release): System {
+export function describeRabbitMq(entry: CatalogueEntry, release: Release): SystemDescription {
   const program = programOf(entry, release, { command: [serverScript], ...hostFiles(release) });
   return {
     ...defaultFields(entry, release),
@@ -36,7 +36,6 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       statusEveryMs: 400,
     },
     defaults: {
-      nodes: 3,
       workload: "queue",
       keys: 1,
       rate_per_s: 100,
@@ -63,7 +62,6 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       },
     },
     thresholds: { wal_max_entries: [200, 1_000], segment_max_entries: [64, 256] },
-    refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
     launch: (context) => launch(program, context),
     async setUp(clients, signal) {
       const [first] = clients.values();

@@ -6,7 +6,7 @@ import {
   type DocumentedWeakness,
   type NodeContext,
   type NodeName,
-  type System,
+  type SystemDescription,
 } from "../../cluster/index.js";
 import { failoverFaults, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
@@ -19,14 +19,12 @@ import { Sentinels, service } from "./sentinels.js";
 
 const bootTimeoutMs = 30_000;
 
-export function describeRedis(entry: CatalogueEntry, release: Release, settings: RedisSettings): System {
+export function describeRedis(entry: CatalogueEntry, release: Release, settings: RedisSettings): SystemDescription {
   const program = programOf(entry, release, { command: ["redis-server"] });
   const sentinels = new Sentinels();
   return {
     ...defaultFields(entry, release),
     functions,
-    // Sentinels tell each other and the replicas where the primary is.
-    peerAddressing: "shared",
     ports: { client: 6379, peer: 6379, admin: 26_379, sentinel: 26_379 },
     // A primary waits up to 10 s for its replicas before it stops. A deposed one serves until a
     // Sentinel has watched it for 8 s, and Sentinels ask for its role only every 10 s.
@@ -38,7 +36,6 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
       statusEveryMs: 400,
     },
     defaults: {
-      nodes: 3,
       workload: "set",
       // So many sets never fill up. The final reads then show exactly which additions survived.
       keys: 48,
@@ -78,7 +75,6 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
         program,
         args: [`${dataDirectory}/redis.conf`],
         companions: [{ program, args: [`${dataDirectory}/sentinel.conf`, "--sentinel"] }],
-        environment: {},
         // Both programs keep the result of each failover in their configuration.
         files: [
           { path: "redis.conf", content: serverConfiguration(context, settings), once: true },

@@ -12,7 +12,7 @@ import {
   type NodeStatus,
   type System,
 } from "../../cluster/index.js";
-import { getJson, plainSystem } from "../../cluster/index.js";
+import { getJson, completeSystem } from "../../cluster/index.js";
 import { withBug } from "./bug-setting.js";
 import type { SystemBuild } from "./build.js";
 import { drawSettings, leaseOf } from "./draw-settings.js";
@@ -40,8 +40,7 @@ export async function storeSystem(
   const client = await loadClient(build);
   // A simulation adds the settings of its plan.
   const all = (more = ""): string => withBug(`${settings},${more}`, null);
-  return {
-    ...plainSystem,
+  const described = completeSystem({
     name: build.name,
     version: build.version,
     buildHash: build.hash,
@@ -82,14 +81,15 @@ export async function storeSystem(
     launch: (context) => ({
       program: { kind: "node", directory: build.directory, entry: build.node },
       args: [...nodeArguments(context), ...settingArguments(settings, context)],
-      environment: {},
-      files: [],
     }),
     status: async (admin, signal) => (await getJson(admin, "/status", signal)) as NodeStatus,
     groupOfKey: (key, groups) => groupOfKey(client, key, groups),
     decisions: async (admin, group, from, signal) =>
       (await getJson(admin, `/decisions?group=${group}&from=${from}`, signal)) as readonly Decision[],
     connect: async (address, signal) => client.connect(address, signal),
+  });
+  return {
+    ...described,
     deterministic: async () => {
       const module: unknown = await import(pathToFileURL(join(build.directory, build.simulation)).href);
       const system = (module as { readonly deterministicSystem: DeterministicSystem }).deterministicSystem;

@@ -1,6 +1,6 @@
 // What Minos must know about ZooKeeper. README.md gives the reasons.
 import { withLimit } from "../../common/index.js";
-import { type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
+import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";
@@ -16,7 +16,7 @@ type Entry = Pick<CatalogueEntry, "name" | "claim" | "server">;
 
 const bootTimeoutMs = 60_000;
 
-export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): System {
+export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): SystemDescription {
   return {
     ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "set-add", "set-get", "generate"],
@@ -31,7 +31,6 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
       redialMs,
     },
     defaults: {
-      nodes: 3,
       // A server that is cut off soon stops serving. Only a slow one serves old values for long.
       ...(settings.reads === "plain" ? { nemesis: "latency" } : {}),
       time_limit_ms: 50_000,
@@ -60,7 +59,6 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     membership,
     // It uses the time of day only for the stamps in `Stat` (ZooKeeper Programmer's Guide, "Time in ZooKeeper").
     clockTolerance: { offsetMs: Infinity },
-    refuses: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
     launch: (context) => launch(entry, release, settings, context),
     async setUp(clients, signal) {
       for (const address of clients.values())

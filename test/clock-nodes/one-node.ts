@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { libraryClient } from "../../cluster/index.js";
+import { completeSystem, libraryClient } from "../../cluster/index.js";
 import type { Address, Backend, Executable, JsonValue, System } from "../../cluster/index.js";
 import { schedule } from "../../nemesis/index.js";
 import { run } from "../../run/index.js";
@@ -38,31 +38,21 @@ async function ask({ host, port }: Address, path: string, signal: AbortSignal): 
 function systemOf({ args: [path, ...args], needs }: Command): System {
   const program: Executable = { kind: "executable", path, needs };
   const encoded = (value: JsonValue): string => encodeURIComponent(JSON.stringify(value));
-  return {
+  return completeSystem({
     name: "one-node",
     version: "1",
-    buildHash: null,
-    initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
     ports: { client: 7001, admin: 7001, peer: 7002 },
-    stopSignal: "SIGTERM",
-    timing: { electionTimeoutMs: 100, bootTimeoutMs: 60_000, loadAfterReturnMs: 100 },
-    crashPatterns: [],
-    filesToCollect: [],
-    wipedNodeMayRejoin: false,
+    timing: { electionTimeoutMs: 100, loadAfterReturnMs: 100 },
     electsLeaders: false,
-    refuses: () => null,
-    groupOfKey: () => 0,
     launch: ({ listen: { client } }) => ({
       program,
       args: [...args, client.host, `${client.port}`],
-      environment: {},
-      files: [],
     }),
-    async status(admin, signal, { node, nodes }) {
+    async status(admin, signal) {
       await ask(admin, "time", signal);
-      return { node, ready: true, groups: [{ group: 0, members: nodes }] };
+      return { ready: true };
     },
     connect: async (address) =>
       libraryClient({
@@ -72,7 +62,7 @@ function systemOf({ args: [path, ...args], needs }: Command): System {
           close: () => undefined,
         }),
       }),
-  };
+  });
 }
 
 /** Injects a fault of clocks, and then a pause. Returns whether the run is valid, and the confirmed stages of the faults. */

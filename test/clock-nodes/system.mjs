@@ -29,27 +29,18 @@ export default ({ variant, drift }) => {
   return {
     name: "clock-store",
     version: variant,
-    buildHash: null,
-    initialValue: null,
     functions: ["get", "put"],
     peerAddressing: "per-observer",
     ports: { client: 7001, admin: 7001, peer: 7002 },
-    stopSignal: "SIGTERM",
     electsLeaders: hasLease,
     onlyLeaderServes: hasLease,
     clockTolerance: { offsetMs: Infinity, drift: Number(drift) },
     timing: { electionTimeoutMs: hasLease ? 1_000 : 300, bootTimeoutMs: 10_000, loadAfterReturnMs: 500 },
-    defaults: { nodes: 3, workload: "read-write", rate_per_s: 300, concurrency: 9, keys: 3, recovery_bound_ms: 10_000 },
-    crashPatterns: [],
-    filesToCollect: [],
-    wipedNodeMayRejoin: false,
+    defaults: { workload: "read-write", rate_per_s: 300, concurrency: 9, keys: 3, recovery_bound_ms: 10_000 },
     refuses: (nodes, replication) => (nodes === 3 && replication === 3 ? null : "it has three nodes"),
-    groupOfKey: () => 0,
     launch: ({ node, nodes, listen, peers }) => ({
       program: { kind: "executable", path: resolve(process.env.CLOCK_STORE ?? "store") },
       args: [variant, `${nodes.indexOf(node) + 1}`, ...[listen.client, listen.peer, ...peers.values()].map(text)],
-      environment: {},
-      files: [],
     }),
     async status(admin, signal, { node, nodes }) {
       const leader = nodes[(await ask(admin, "leader", signal)) - 1] ?? null;

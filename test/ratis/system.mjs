@@ -51,27 +51,16 @@ export default ({ version }) => {
   return {
     name: "ratis",
     version,
-    buildHash: null,
-    initialValue: null,
     functions: ["get", "put", "cas"],
-    peerAddressing: "shared",
-    ports: { client: 7001, peer: 7002, admin: 7003 },
-    stopSignal: "SIGTERM",
     electsLeaders: true,
-    timing: { electionTimeoutMs: 2_000, bootTimeoutMs: 60_000 },
+    timing: { electionTimeoutMs: 2_000 },
     defaults: {
-      nodes: 3,
       rate_per_s: 100,
       concurrency: 15,
       keys: 8,
       operation_timeout_ms: 1_000,
       recovery_bound_ms: 20_000,
     },
-    crashPatterns: [],
-    filesToCollect: [],
-    wipedNodeMayRejoin: false,
-    groupOfKey: () => 0,
-    refuses: (nodes, replication) => (nodes === replication ? null : "all nodes form one group"),
     launch({ node, nodes, listen, addressOf, dataDirectory }) {
       const options = {
         name: node,
@@ -88,15 +77,13 @@ export default ({ version }) => {
       return {
         program: { kind: "executable", path: "java", needs: [folder] },
         args: [...java, ...main, ...Object.entries(options).map(([name, value]) => `${name}=${value}`)],
-        environment: {},
-        files: [],
       };
     },
-    async status(admin, signal, { node, nodes }) {
+    async status(admin, signal) {
       const { ask, close } = await open(admin, signal);
       signal.addEventListener("abort", close, { once: true });
       const leader = await ask("status").finally(close);
-      return { node, ready: true, groups: [{ group: 0, members: nodes, leader }] };
+      return { leader };
     },
     connect: async (address) =>
       libraryClient({

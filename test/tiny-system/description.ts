@@ -2,16 +2,17 @@
 import { Agent, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
-import type {
-  Address,
-  Client,
-  ClientHooks,
-  ClientInvocation,
-  ClientReply,
-  JsonValue,
-  NodeName,
-  NodeStatus,
-  System,
+import {
+  completeSystem,
+  type Address,
+  type Client,
+  type ClientHooks,
+  type ClientInvocation,
+  type ClientReply,
+  type JsonValue,
+  type NodeName,
+  type NodeStatus,
+  type System,
 } from "../../cluster/index.js";
 
 /** Lines that a node has heard from each peer since it started, over connections of either side. */
@@ -28,15 +29,11 @@ export interface TinySystemOptions {
 }
 
 export function tinySystem(options: TinySystemOptions = {}): System {
-  return {
+  return completeSystem({
     name: "tiny",
     version: "1",
-    buildHash: null,
-    initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
-    ports: { client: 7001, peer: 7002, admin: 7003 },
-    stopSignal: "SIGTERM",
     // The first node leads for ever, so one that returns has nothing to learn.
     timing: { electionTimeoutMs: 200, bootTimeoutMs: 10_000, loadAfterReturnMs: 200 },
     crashPatterns: [/\bpanic\b/],
@@ -55,9 +52,10 @@ export function tinySystem(options: TinySystemOptions = {}): System {
       files: [{ path: "tiny.conf", content: "nothing to set\n" }],
     }),
     status: readStatus,
+    // Tests may divide the nodes into groups of any size.
     groupOfKey: () => 0,
     connect: (address) => Promise.resolve(new TinyClient(address)),
-  };
+  });
 }
 
 function readStatus(admin: Address, signal: AbortSignal): Promise<NodeStatus> {

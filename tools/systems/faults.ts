@@ -1,6 +1,6 @@
 // The table of faults by real system. It comes from the code that refuses plans, on a machine that has
 // all optional tools. `minos systems` prints a stored copy, because a description needs its client installed.
-import type { Backend, System } from "../../cluster/index.js";
+import { completeSystem, type Backend, type System } from "../../cluster/index.js";
 import { whyUnable, type ScheduleLimits } from "../../nemesis/index.js";
 import { scheduleLimits } from "../../run/index.js";
 import { catalogue, type CatalogueEntry, type FaultSupport } from "../../system/index.js";
@@ -10,7 +10,9 @@ import { merged, table } from "../table.js";
 /** The system with its default settings. Its server need not be installed. */
 export function describedWithDefaults(entry: CatalogueEntry): Promise<System> {
   const settings = Object.entries(entry.settings).map(([name, { values }]) => [name, values[0]] as const);
-  return entry.describe({ version: entry.server.pinnedVersion, path: null }, Object.fromEntries(settings));
+  return entry
+    .describe({ version: entry.server.pinnedVersion, path: null }, Object.fromEntries(settings))
+    .then(completeSystem);
 }
 
 /** The limits of a long run of the system, with its default settings and size. */

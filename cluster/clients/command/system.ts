@@ -1,5 +1,12 @@
 // Makes systems of a client's description.
-import { ClusterError, plainSystem, type AdminAction, type PlanDefaults, type System } from "../../index.js";
+import {
+  ClusterError,
+  completeSystem,
+  type AdminAction,
+  type PlanDefaults,
+  type System,
+  type SystemDescription,
+} from "../../index.js";
 import { CommandClients, defaultRecoveryMs, defaultTimeoutMs } from "./clients.js";
 import type { DescribedClient } from "./describe.js";
 
@@ -19,14 +26,15 @@ function adminActionsOf({ admin_actions: offered }: DescribedClient, own: System
 }
 
 /** The same system with the command as its client. It keeps its own status, and cannot be simulated. */
-export function withClient<Given extends System>(system: Given, described: DescribedClient): Given {
+export function withClient(description: SystemDescription, described: DescribedClient): System {
+  const system = completeSystem(description);
   const { functions, routes } = described;
   // A system without defaults has groups of three, and one with defaults has a single group.
   const { workload, ...defaults }: PlanDefaults = system.defaults ?? { replication: 3 };
   const hasAll = system.functions.every((name) => functions.includes(name));
   const lacking = system.membership?.functions?.find((name) => !functions.includes(name));
   const fixed = lacking === undefined ? null : `the client lacks the function ${lacking}`;
-  const made: Given = {
+  const made: System = {
     ...system,
     ...adminActionsOf(described, system.adminActions),
     functions,
@@ -50,30 +58,25 @@ export function systemOfClient(name: string, described: DescribedClient): System
   const unknown = (what: string) => (): never => {
     throw new ClusterError(`Minos knows only the client of ${name}, so it cannot ${what}`);
   };
-  return {
-    ...plainSystem,
+  return completeSystem({
     name,
-    version: "",
     functions: described.functions,
-    peerAddressing: "shared",
     ports: { client: 0, peer: 0, admin: 0 },
-    timing: { electionTimeoutMs: 2_000, bootTimeoutMs: 60_000 },
+    timing: { electionTimeoutMs: 2_000 },
     defaults: {
       rate_per_s: 100,
       operation_timeout_ms: defaultTimeoutMs,
       recovery_bound_ms: defaultRecoveryMs,
       ...defaultsOf(described),
     },
-    crashPatterns: [],
     ...adminActionsOf(described),
     electsLeaders: described.hasStatus,
     clientCommand: described.command,
     clientsRoute: described.routes,
     buffered: described.buffered ?? [],
-    refuses: () => null,
     launch: unknown("start a node"),
     status: unknown("ask a node itself"),
     connect: unknown("connect without it"),
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: true }),
-  };
+  });
 }

@@ -28,28 +28,19 @@ async function open(address, signal) {
 export const boxOffice = ({ isCareless }) => ({
   name: isCareless ? "careless-box-office" : "box-office",
   version: "1",
-  buildHash: null,
-  initialValue: null,
   functions: ["book"],
   peerAddressing: "per-observer",
-  ports: { client: 7001, peer: 7002, admin: 7003 },
-  stopSignal: "SIGTERM",
   timing: { electionTimeoutMs: 200, bootTimeoutMs: 20_000 },
   electsLeaders: false,
   crashPatterns: [/Error:/],
-  filesToCollect: [],
-  wipedNodeMayRejoin: false,
   refuses: (nodes) => (nodes === 1 ? null : "this box office has one node"),
   launch: ({ listen }) => ({
     program: { kind: "node", directory: fileURLToPath(new URL(".", import.meta.url)), entry: "server.mjs" },
     args: [JSON.stringify({ listen, isCareless })],
-    environment: {},
-    files: [],
   }),
-  async status(admin, signal, { node, nodes }) {
+  async status(admin, signal) {
     (await socketTo(admin, signal)).destroy();
-    return { node, ready: true, groups: [{ group: 0, members: nodes }] };
+    return { ready: true };
   },
-  groupOfKey: () => 0,
   connect: async (address) => libraryClient({ open: (signal) => open(address, signal) }),
 });

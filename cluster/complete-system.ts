@@ -1,0 +1,138 @@
+// The defaults of a system's description, and of what its `launch` and `status` return.
+//
+// A default must not assume a promise that the user has not made. So it either switches a feature off (no disk is
+// wiped, there is one group), or it is a guess that cannot produce a violation when it is wrong: with the wrong ports,
+// stop signal or boot time, a node does not start or stop in time, and the run is unknown. The one other default is
+// `initialValue: null`, which repeats the protocol of all clients: a `get` of an absent key answers null.
+//
+// `functions`, `status` and the election time have no default, because a wrong guess would go unnoticed.
+import { DescriptionError } from "./cluster.js";
+import type { Launch, LaunchDescription, NodeContext } from "./launch.js";
+import { sparesOf } from "./membership.js";
+import type { NodeStatus, ShortStatus } from "./status.js";
+import type { System, SystemDescription } from "./system.js";
+
+const defaultBootTimeoutMs = 60_000;
+
+/** The default size of a system with one group: the smallest in which a majority survives the loss of a node. */
+const defaultNodeCount = 3;
+
+/**
+ * Returns a plain object with all fields of the description, and with defaults for those that it lacks.
+ * A system that is already complete keeps its meaning. The types of fields are not checked here, but by `prepare`.
+ */
+export function completeSystem(description: SystemDescription): System {
+  const fields = plainCopyOf(description);
+  const system: System = {
+    ...fields,
+    version: fields.version ?? "",
+    buildHash: fields.buildHash ?? null,
+    timing: { ...plainCopyOf(fields.timing), bootTimeoutMs: fields.timing?.bootTimeoutMs ?? defaultBootTimeoutMs },
+    ports: fields.ports ?? { client: 7001, peer: 7002, admin: 7003 },
+    peerAddressing: fields.peerAddressing ?? "shared",
+    stopSignal: fields.stopSignal ?? "SIGTERM",
+    filesToCollect: fields.filesToCollect ?? [],
+    initialValue: fields.initialValue ?? null,
+    crashPatterns: fields.crashPatterns ?? [],
+    wipedNodeMayRejoin: fields.wipedNodeMayRejoin ?? false,
+    groupOfKey: fields.groupOfKey ?? (() => 0),
+    refuses: fields.refuses ?? (() => null),
+    // With `groupOfKey` there may be several groups, and only a full status can say which one a node belongs to.
+    status: fields.status as System["status"],
+  };
+
+  return fields.groupOfKey == null ? asOneGroup(system) : system;
+}
+
+/** Makes all nodes one replication group by default, refuses any other size, and accepts short statuses. */
+function asOneGroup(system: System): System {
+  const { refuses, status } = system as Pick<System, "refuses"> & Pick<SystemDescription, "status">;
+  const hasFixedMembers = system.membership == null;
+
+  const refusesSeveralGroups: System["refuses"] = (nodes, replication, settings) => {
+    const reason = refuses(nodes, replication, settings);
+    const isOneGroup = nodes === replication || nodes - sparesOf(system) === replication;
+    if (reason !== null || isOneGroup) return reason;
+    return "all nodes of this system form one group, because it has no `groupOfKey`";
+  };
+  const fullStatus: System["status"] = async (admin, signal, asked) =>
+    completeStatus(await status(admin, signal, asked), asked, hasFixedMembers);
+
+  // A field that is no function stays as it is, so that `prepare` can name the mistake.
+  return {
+    ...system,
+    defaults: { nodes: defaultNodeCount, ...system.defaults },
+    refuses: typeof refuses === "function" ? refusesSeveralGroups : system.refuses,
+    status: typeof status === "function" ? fullStatus : system.status,
+  };
+}
+
+// prettier-ignore
+const shortStatusFields: readonly (keyof ShortStatus)[] = [
+  "ready", "incarnation", "suspected", "extra",
+  "epoch", "members", "leader", "leads", "ballot", "phase", "decidedIndex", "logHash", "snapshotIndex",
+];
+
+/** Expands a short status. Any other answer passes unchanged, and `askStatus` then says what is wrong with it. */
+function completeStatus(
+  answer: NodeStatus | ShortStatus,
+  { node, nodes }: Pick<NodeContext, "node" | "nodes">,
+  hasFixedMembers: boolean,
+): NodeStatus {
+  const isPlainObject = answer != null && Object.getPrototypeOf(answer) === Object.prototype;
+  if (!isPlainObject || "groups" in answer || "node" in answer) return answer as NodeStatus;
+
+  assertOnlyFields(answer, shortStatusFields, "a status");
+  // A default would claim that no member was ever removed, and that each new one has joined at once.
+  if (!hasFixedMembers && answer.members === undefined)
+    throw new Error("a system with `membership` must report `members`");
+
+  // `ready: undefined` is more likely a mistake in reading the node's answer than a wish for the default.
+  const { ready, incarnation, suspected, extra, members = nodes, ...group } = { ready: true, ...answer };
+  return {
+    node,
+    ready,
+    groups: [{ group: 0, members, ...group }],
+    ...(incarnation === undefined ? {} : { incarnation }),
+    ...(suspected === undefined ? {} : { suspected }),
+    ...(extra === undefined ? {} : { extra }),
+  };
+}
+
+const launchFields: readonly (keyof Launch)[] = ["program", "args", "environment", "files", "companions"];
+
+/** Fills in the defaults of what `launch` has returned. Throws DescriptionError if a field seems to be misspelt. */
+export function completeLaunch(launch: LaunchDescription): Launch {
+  const { environment = {}, files = [] } = launch;
+  // A node that silently lacks its `env` would run with other settings than its user believes.
+  if (launch.environment === undefined || launch.files === undefined)
+    assertOnlyFields(launch, launchFields, "a launch");
+  return { ...launch, environment, files };
+}
+
+function assertOnlyFields(value: object, knownFields: readonly string[], subject: string): void {
+  const unknownField = Object.keys(value).find((name) => !knownFields.includes(name));
+  if (unknownField === undefined) return;
+  throw new DescriptionError(
+    `${subject} has the unknown field "${unknownField}"`,
+    `the fields of ${subject} are ${knownFields.join(", ")}`,
+  );
+}
+
+/**
+ * Copies an object so that it survives a spread, even if it is an instance of a class. The copy has the inherited
+ * fields too. Getters are read once, and methods stay bound to the original.
+ */
+export function plainCopyOf<T extends object>(original: T): T {
+  const fields = new Map<string, unknown>();
+  let level: object | null = Object(original) as object;
+  while (level !== null && level !== Object.prototype) {
+    for (const name of Object.getOwnPropertyNames(level)) {
+      if (fields.has(name) || name === "constructor") continue;
+      const value: unknown = Reflect.get(original, name);
+      fields.set(name, typeof value === "function" ? value.bind(original) : value);
+    }
+    level = Reflect.getPrototypeOf(level);
+  }
+  return Object.fromEntries(fields) as T;
+}
