@@ -1,4 +1,8 @@
-// What the checker needs of a history, and what it takes for granted.
+// What the checker of transactions needs of a history, and what it takes for granted.
+//
+// The checker finds the writer of a value by the value itself, so each value may be written to a key only once. A
+// history must also be able to show an anomaly: if no read could have seen any write, every level would hold whatever
+// the database does. In both cases the verdict is unknown instead of valid.
 import { outcomeCodes } from "../../history/index.js";
 import type { IsolationLevel } from "../common/isolation.js";
 import { canonical, show } from "../common/values.js";
@@ -8,31 +12,38 @@ import { lastValueOf, roles, type Facts } from "./common/facts.js";
 import { allowsDirtyReads } from "./common/levels.js";
 import { Describer } from "./explain/describer.js";
 
-/** Why no level can be judged, or null. */
+/** Returns the reason why no isolation level can be judged on this history, or null if the history is usable. */
 export function whyUnusable(facts: Facts): UnknownReason | null {
   const { history, transactionOf, writtenTwice } = facts;
   const say = new Describer(facts, []);
-  const who = (step: number): string => `transaction ${transactionOf[step] ?? 0} of ${say.by(step)}`;
+  const transactionText = (step: number): string => `transaction ${transactionOf[step] ?? 0} of ${say.by(step)}`;
   const ambiguous = (cause: string): UnknownReason => ({
     code: "not-applicable",
     message: `a read does not tell which ${say.write} it shows, because ${cause}`,
   });
+
   if (writtenTwice !== null) {
-    const [one, other] = writtenTwice;
+    const [firstWrite, secondWrite] = writtenTwice;
     return ambiguous(
-      `the workload ${say.wrote} ${say.value(one)} to ${say.key(one)} twice: in ${who(one)} and in ${who(other)}`,
+      `the workload ${say.wrote} ${say.value(firstWrite)} to ${say.key(firstWrite)} twice: in ${transactionText(firstWrite)} and in ${transactionText(secondWrite)}`,
     );
   }
-  const reset = say.isList ? undefined : writeOfInitial(facts);
-  if (reset !== undefined)
-    return ambiguous(`${who(reset)} wrote the initial value ${say.value(reset)} to ${say.key(reset)}`);
+
+  const initialWrite = say.isList ? undefined : writeOfInitial(facts);
+  if (initialWrite !== undefined)
+    return ambiguous(
+      `${transactionText(initialWrite)} wrote the initial value ${say.value(initialWrite)} to ${say.key(initialWrite)}`,
+    );
+
   if (!transactionOf.some((transaction) => history.outcome[transaction] === outcomeCodes.ok))
     return { code: "nothing-to-judge", message: "no transaction with a read or a write is known to have committed" };
+
   // Writes alone can break a level only through their version numbers.
   const hasRead = history.isWrite.includes(0);
   if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts))
     // Without a flaw or a committed write, each read shows the initial value, and all levels hold whatever the system does.
     return facts.flaws.length > 0 || hasCommittedWrite(facts) ? null : unacknowledged;
+
   const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";
   return {
     code: "nothing-to-judge",
@@ -41,7 +52,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   };
 }
 
-/** An indeterminate transaction counts if a read shows one of its writes. */
+/** Whether any transaction that writes has committed. An indeterminate one counts if a read shows one of its writes. */
 const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolean =>
   history.isWrite.some((writes, step) => writes === 1 && committed[transactionOf[step] ?? 0] === 1);
 
@@ -49,24 +60,29 @@ const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolea
 function missesAllWrites({ history, committed, transactionOf }: Facts): boolean {
   const { isWrite, key, callNs, returnNs, time } = history;
   if (isWrite.some((writes, step) => writes === 0 && lastValueOf(history, step) >= 0)) return false;
+
+  // By key: the first committed write, and the next other transaction that writes the key.
   // Transactions are in the order of their calls, so a key's first write begins first.
   const firstWrite = new Int32Array(history.keyCount).fill(-1);
   const secondWriter = firstWrite.slice();
-  for (const [step, own] of key.entries()) {
-    const [writer = 0, first = -1] = [transactionOf[step], firstWrite[own]];
+  for (const [step, stepKey] of key.entries()) {
+    const writer = transactionOf[step] ?? 0;
+    const first = firstWrite[stepKey] ?? -1;
     if (isWrite[step] === 0 || committed[writer] === 0) continue;
-    if (first === -1) firstWrite[own] = step;
-    else if (secondWriter[own] === -1 && transactionOf[first] !== writer) secondWriter[own] = writer;
+    if (first === -1) firstWrite[stepKey] = step;
+    else if (secondWriter[stepKey] === -1 && transactionOf[first] !== writer) secondWriter[stepKey] = writer;
   }
-  const couldShow = (own: number, step: number): boolean => {
-    const [reader = 0, first = -1] = [transactionOf[step], firstWrite[own]];
+
+  const couldShowWrite = (stepKey: number, step: number): boolean => {
+    const reader = transactionOf[step] ?? 0;
+    const first = firstWrite[stepKey] ?? -1;
     if (isWrite[step] === 1 || first === -1) return false;
     if (first < step) return true;
     // A read cannot show a later write of its own transaction.
-    const writer = (transactionOf[first] === reader ? secondWriter[own] : transactionOf[first]) ?? -1;
+    const writer = (transactionOf[first] === reader ? secondWriter[stepKey] : transactionOf[first]) ?? -1;
     return writer >= 0 && (time === "none" || (callNs[writer] ?? 0) <= (returnNs[reader] ?? 0));
   };
-  return firstWrite.some((step) => step >= 0) && !key.some(couldShow);
+  return firstWrite.some((step) => step >= 0) && !key.some(couldShowWrite);
 }
 
 /** Whether two committed transactions give version numbers to their writes of one key. */
@@ -75,16 +91,19 @@ function ordersTwoWriters({ history, role, committed, transactionOf }: Facts): b
   return history.key.some((key, step) => {
     if (role[step] !== roles.finalWrite || committed[transactionOf[step] ?? 0] === 0) return false;
     if (Number.isNaN(history.version?.[lastValueOf(history, step)] ?? NaN)) return false;
-    return (isNumbered[key] = (isNumbered[key] ?? 0) + 1) > 1;
+    if (isNumbered[key] === 1) return true;
+    isNumbered[key] = 1;
+    return false;
   });
 }
 
-/** A write of the initial value to a register, where a read of the register returns that value. */
+/** Finds a step that writes the initial value to a register from which some read also returns that value. */
 function writeOfInitial({ history, writeOf, role }: Facts): number | undefined {
   const { initial, key } = history;
   const isReadAsInitial = new Uint8Array(history.keyCount);
   for (let step = 0; step < role.length; step++)
     if (lastValueOf(history, step) < 0) isReadAsInitial[key[step] ?? 0] = 1;
+
   return writeOf.find((write, number) => {
     if (write < 0 || isReadAsInitial[key[write] ?? 0] === 0) return false;
     const value = history.valueAt(number);
@@ -92,21 +111,29 @@ function writeOfInitial({ history, writeOf, role }: Facts): number | undefined {
   });
 }
 
+/** The sentences that tell the user what the verdict for `level` takes for granted. */
 export function assumptionsOf({ history, committed }: Facts, level: IsolationLevel): readonly string[] {
   const assumed = [
     history.model === "list-append"
       ? "Every list is empty at first."
       : `Every register holds ${show(history.initial)} at first.`,
   ];
-  let open = 0;
-  let seen = 0;
-  for (let at = -1; (at = history.outcome.indexOf(outcomeCodes.info, at + 1)) >= 0; open++) seen += committed[at] ?? 0;
-  if (open > 0)
+
+  let infoCount = 0;
+  let seenCount = 0;
+  let transaction = history.outcome.indexOf(outcomeCodes.info);
+  while (transaction >= 0) {
+    infoCount += 1;
+    seenCount += committed[transaction] ?? 0;
+    transaction = history.outcome.indexOf(outcomeCodes.info, transaction + 1);
+  }
+  if (infoCount > 0)
     assumed.push(
       allowsDirtyReads(level)
-        ? `This level allows dirty reads, so an indeterminate transaction may have failed even if a read shows it (${seen} of ${open}).`
-        : `An indeterminate transaction counts as committed if a read shows one of its writes (${seen} of ${open}).`,
+        ? `This level allows dirty reads, so an indeterminate transaction may have failed even if a read shows it (${seenCount} of ${infoCount}).`
+        : `An indeterminate transaction counts as committed if a read shows one of its writes (${seenCount} of ${infoCount}).`,
     );
+
   if (history.time === "order") assumed.push("The order of the events in the history is their order in real time.");
   if (history.version !== null) assumed.push("A value with a larger version number was written later.");
   return assumed;

@@ -1,5 +1,10 @@
-// Judges the isolation levels of a history: first by its flaws, then by an engine. Each answer
-// decides the levels that follow from it, and the verifier checks each certificate.
+// Judges which isolation levels a history of transactions satisfies.
+//
+// 1. One pass finds the anomalies that need no graph (common/facts.ts), and with them the levels that they break.
+// 2. An engine (common/engine.ts) judges the levels that are still open, one at a time. A level that holds decides all
+//    weaker ones, and a level that is broken decides all stronger ones.
+// 3. The independent verifier checks each answer: it replays the order of a level that holds, and judges the
+//    counterexample of a level that is broken.
 import type { TransactionHistory } from "../../history/index.js";
 import { Budget, BudgetExhausted } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -20,8 +25,9 @@ import { isolationChecker, type TransactionOptions, type TransactionResult } fro
 import { versionEngine } from "./versions/engine.js";
 import { versionsOf } from "./versions/versions.js";
 
-/** The limits of the first try: its share of the time, and its work for each level. */
+/** The share of the time that the first, short try of all levels may use. */
 const shortShare = 0.75;
+/** The work that the short try may spend on each level: a fixed amount, and some for each step of the history. */
 const shortWork = { min: 100_000, perStep: 20 };
 
 /**
@@ -32,7 +38,7 @@ export function judgeTransactions(history: TransactionHistory, options: Transact
   return finished(judgeLevelByLevel(history, options));
 }
 
-/** Yields the answers so far, after the flaws and after each answer of the engine. */
+/** Like `judgeTransactions`, but yields the verdicts so far: after the flaws, and after each answer of an engine. */
 export function* judgeLevelByLevel(
   history: TransactionHistory,
   options: TransactionOptions,
@@ -42,35 +48,41 @@ export function* judgeLevelByLevel(
   const facts = factsOf(history);
   const unusable = whyUnusable(facts);
   if (unusable !== null) return unusableResult(options, unusable);
+
   const judgement = new Judgement(facts, asked);
   const { levels } = judgement;
   yield levels;
+
   const isOpen = (level: IsolationLevel): boolean =>
     levels[level] === "unknown" &&
     (options.onlyLevel !== true || (levels[asked] === "unknown" && implies(asked, level)));
   const askedFirst = [...new Set([asked, ...strongestFirst])];
   const weak = strongestFirst.filter((level) => !needsSearch(levelRules[level])).reverse();
-  // A strong level that holds decides all weaker ones, and mostly does so with little work. So it
-  // gets a short try. A long search must wait until the weak levels have their answers.
+
+  // A strong level that holds decides all weaker ones, and mostly does so with little work. So each level gets a short
+  // try first. A long search must wait until the weak levels, which need none, have their answers.
   const short = budget.part({
     timeMs: shortShare * budget.leftMs,
     configurations: shortWork.min + shortWork.perStep * facts.role.length,
   });
-  for (const [round, limit] of [
-    [askedFirst, short],
-    [weak, budget],
-    [askedFirst, budget],
-  ] as const) {
+  const rounds = [
+    { round: askedFirst, limit: short },
+    { round: weak, limit: budget },
+    { round: askedFirst, limit: budget },
+  ];
+  for (const { round, limit } of rounds) {
     for (const level of round) {
       if (!isOpen(level) || !judgement.mayDecide(level, limit)) continue;
       judgement.judge(level, limit);
       yield levels;
     }
   }
+
   if (options.onlyLevel !== true) judgement.searchBehindFlaws(budget);
   return judgement.result();
 }
 
+/** The result for a history on which no level can be judged. */
 export function unusableResult(options: TransactionOptions, reason: UnknownReason): TransactionResult {
   return {
     checker: isolationChecker,
@@ -108,6 +120,7 @@ function engineOf(facts: Facts): Engine {
   return versions === null ? registerEngine(facts) : versionEngine(versions);
 }
 
+/** The verdicts on all levels of one history, as far as they are known. `asked` is the level that the user asked for. */
 class Judgement {
   readonly levels = undecidedLevels();
   readonly #flaws: readonly Finding[];
@@ -116,6 +129,7 @@ class Judgement {
   readonly #tried = new Map<IsolationLevel, Budget>();
   readonly #engines = new Map<Facts, Engine>();
   #budget: Budget | undefined;
+  /** The facts for the levels that allow dirty reads. */
   #dirtyFacts: Facts | undefined;
 
   constructor(
@@ -128,7 +142,7 @@ class Judgement {
     for (const { level } of this.#flaws) this.#decide(level, false);
   }
 
-  /** False if a try would only repeat the last one. */
+  /** Whether it is worth judging the level with this budget. False if that would only repeat the last try. */
   mayDecide(level: IsolationLevel, budget: Budget): boolean {
     const answer = this.#answers.get(level);
     return answer?.holds !== "unknown" || (answer.code === undefined && this.#tried.get(level) !== budget);
@@ -137,16 +151,22 @@ class Judgement {
   judge(level: IsolationLevel, budget: Budget): void {
     // An engine remembers the searches that gave up, and a larger budget may finish them.
     if (budget !== this.#budget) this.#engines.clear();
-    this.#tried.set(level, (this.#budget = budget));
+    this.#budget = budget;
+    this.#tried.set(level, budget);
+
     const answer = this.#ask(level, budget);
     this.#answers.set(level, answer);
+
     const refuted =
       answer.holds === true && answer.order !== null ? verifyOrder(this.facts.history, level, answer.order) : null;
     if (refuted !== null) throw new CertificateMismatch(`the order for ${level} does not replay: ${refuted}`);
     if (answer.holds !== "unknown") this.#decide(level, answer.holds);
   }
 
-  /** If a mild flaw decided the level, lists may show cycles of further classes at little cost. */
+  /**
+   * If a flaw broke the asked level, no engine was asked about it. Where read committed still holds and the keys are
+   * lists, asking anyway costs little, and may show anomalies of further classes.
+   */
   searchBehindFlaws(budget: Budget): void {
     const isMild = this.levels["read-committed"] === true;
     if (this.#answers.has(this.asked) || !isMild || this.facts.history.model !== "list-append") return;
@@ -157,9 +177,10 @@ class Judgement {
   #ask(level: IsolationLevel, budget: Budget): Answer {
     if (levelRules[level].precedence === "realtime" && this.facts.history.time === "none")
       return { holds: "unknown", code: "not-applicable", reason: "the history does not record real time" };
+
     try {
       budget.poll();
-      const facts = allowsDirtyReads(level) ? (this.#dirtyFacts ??= withoutInfos(this.facts)) : this.facts;
+      const facts = this.#factsFor(level);
       return getOrCreate(this.#engines, facts, () => engineOf(facts))(level, budget.part({}));
     } catch (error) {
       if (!(error instanceof BudgetExhausted)) throw error;
@@ -167,12 +188,19 @@ class Judgement {
     }
   }
 
-  #decide(level: IsolationLevel, holds: boolean): void {
-    for (const other of isolationLevels)
-      if (holds ? implies(level, other) : implies(other, level)) this.levels[other] = holds;
+  #factsFor(level: IsolationLevel): Facts {
+    if (!allowsDirtyReads(level)) return this.facts;
+    this.#dirtyFacts ??= withoutInfos(this.facts);
+    return this.#dirtyFacts;
   }
 
-  /** Those that break the asked level, or all if it is not broken. */
+  /** Records the verdict on a level, and on all levels that follow from it. */
+  #decide(level: IsolationLevel, holds: boolean): void {
+    for (const related of isolationLevels)
+      if (holds ? implies(level, related) : implies(related, level)) this.levels[related] = holds;
+  }
+
+  /** The findings that break the asked level. If that level is not broken: the findings for all other levels. */
   #findings(): readonly Finding[] {
     const matters = (level: IsolationLevel): boolean => this.levels[this.asked] !== false || implies(this.asked, level);
     const weakestBroken = new Map<Cycle, IsolationLevel>();

@@ -1,4 +1,4 @@
-// The question and the answer of the checker of transactions.
+// The options and the result of the checker of transactions.
 import type { WatchedLimits } from "../common/budget.js";
 import type { AnomalyClass, Counterexample, IsolationLevel } from "../common/isolation.js";
 import type { CheckerResult, Validity, Violation } from "../common/verdict.js";
@@ -23,13 +23,15 @@ export interface Anomaly extends Violation {
 }
 
 export interface TransactionResult extends CheckerResult {
+  /** The level that `valid` is about. */
   readonly level: IsolationLevel;
+  /** The verdict on every level. */
   readonly levels: Readonly<Record<IsolationLevel, Validity>>;
   /** The anomalies that break `level`: the worst first, and at most one of a class. */
   readonly violations: readonly Anomaly[];
   /** If there are no violations: the anomalies that break other levels, the worst first. */
   readonly allowed: readonly Anomaly[];
-  /** That of the first of `violations` or `allowed`. `unusable`: the history cannot be judged. */
+  /** The class of the first of `violations` or `allowed`, or `unusable` if the history cannot be judged. */
   readonly class: AnomalyClass | "none" | "unusable";
   /**
    * If valid: the committed transactions in an order that the verifier replayed. At the levels

@@ -1,5 +1,8 @@
-// Finds short cycles of a shape. The search begins in the smallest component. After its first cycle
-// it has a limit of work and not of time, so every machine gives the same answer.
+// Finds short cycles of a given shape (see levels.ts) in the graph of dependencies.
+//
+// Any cycle proves an anomaly, but a short one is easier to understand. So the search starts a breadth-first search
+// at one transaction after another, beginning with the smallest strongly connected component. Once it has a cycle,
+// it goes on for a fixed amount of work, and not of time, so that every machine reports the same cycles.
 import { Budget, withinBudget } from "../../common/budget.js";
 import { getOrCreate } from "../../common/values.js";
 import type { Edge } from "./engine.js";
@@ -19,8 +22,8 @@ import type { CycleShape, Precedence } from "./levels.js";
 import { PathFinder, type Hop, type PathRule } from "./paths.js";
 
 /** The search keeps this many cycles of any length, and then only shorter ones. */
-const samples = 12;
-/** The vertices that it may visit after the first cycle. */
+const cyclesOfAnyLength = 12;
+/** The number of vertices that the search may visit after it has found its first cycle. */
 const furtherWork = 100_000;
 
 /** Where cycles may begin, and which vertices a cycle from `start` may pass. */
@@ -29,7 +32,7 @@ interface Region {
   readonly admits: (start: number, vertex: number, isAfterRw: boolean) => boolean;
 }
 
-/** A budget that counts only work. */
+/** A budget without limits on time and memory. It ends after `configurations` units of work, such as visited vertices. */
 export function workBudget(configurations: number): Budget {
   const zero = (): number => 0;
   return new Budget({ configurations }, zero, zero);
@@ -40,14 +43,14 @@ export class CycleFinder {
   readonly #found = new Map<string, readonly Hop[][]>();
   #paths: PathFinder | null = null;
 
-  /** `firstRwHelper` is that of `splitGraph`. */
+  /** `firstRwHelper` is the first of the helper vertices that continue rw edges; see `splitGraph`. */
   constructor(
     private readonly graph: Graph,
     private readonly firstRwHelper: number,
   ) {}
 
   /**
-   * Returns no cycle only if there is none, or if G-single is asked and there is a G1c.
+   * Returns cycles of the shape. The list is empty only if there is none, or if G-single is asked and there is a G1c.
    * Only G-single can take more than linear time until the first cycle, which `budget` limits.
    */
   find(shape: CycleShape, precedence: Precedence, budget: Budget): readonly Hop[][] {
@@ -56,6 +59,7 @@ export class CycleFinder {
     );
   }
 
+  /** The strongly connected components of the edges whose kinds are in `mask`. */
   components(mask: number): Components {
     return getOrCreate(this.#components, mask, () =>
       componentsOf(this.graph, mask, mask === allKinds ? undefined : this.components(allKinds)),
@@ -65,18 +69,23 @@ export class CycleFinder {
   #search(shape: CycleShape, mask: number, budget: Budget): Hop[][] {
     const { of, sizes } = this.components(mask);
     if (sizes.length === 0) return [];
+
     const region = this.#regionOf(shape, mask);
     const starts: number[] = [];
     for (let start = 0; start < this.graph.firstHelper; start++)
       if (of[start] !== -1 && region.isStart(start)) starts.push(start);
     starts.sort((one, other) => (sizes[of[one] ?? 0] ?? 0) - (sizes[of[other] ?? 0] ?? 0));
-    const paths = (this.#paths ??= new PathFinder(this.graph));
-    const further = workBudget(furtherWork);
+
+    this.#paths ??= new PathFinder(this.graph);
+    const paths = this.#paths;
+    const furtherBudget = workBudget(furtherWork);
     const cycles: Hop[][] = [];
     let shortest = Infinity;
+
     for (const start of starts) {
-      const max = cycles.length < samples ? Infinity : shortest - 1;
-      if (max < 2 || further.spent > furtherWork) break;
+      const maxHops = cycles.length < cyclesOfAnyLength ? Infinity : shortest - 1;
+      if (maxHops < 2 || furtherBudget.spent > furtherWork) break;
+
       const rule: PathRule = {
         shape,
         mask,
@@ -85,8 +94,9 @@ export class CycleFinder {
       const walk =
         cycles.length === 0
           ? paths.find(start, start, rule, budget)
-          : withinBudget(() => paths.find(start, start, rule, further, max));
+          : withinBudget(() => paths.find(start, start, rule, furtherBudget, maxHops));
       if (walk === null) continue;
+
       const cycle = joinSessions(firstLoopOf(walk), kinds.process);
       cycles.push(cycle);
       shortest = Math.min(shortest, cycle.length);
@@ -111,6 +121,8 @@ function regionOfSingles(graph: Graph, mask: number): Region {
   const order = peel(graph, mask & ~kinds.rw);
   if (order === null) return { isStart: () => false, admits: () => false };
   const position = positionsIn(order);
+
+  // By vertex: the latest position of a transaction that has an rw edge to it, directly or through helpers.
   const lastReader = emptyColumn(vertexCount);
   for (let from = 0; from < vertexCount; from++) {
     const reader = (from < firstHelper ? position[from] : lastReader[from]) ?? -1;
@@ -119,6 +131,7 @@ function regionOfSingles(graph: Graph, mask: number): Region {
       if (kind[edge] === kinds.rw || from >= firstHelper) lastReader[to] = Math.max(lastReader[to] ?? -1, reader);
     }
   }
+
   return {
     isStart: (writer) => (lastReader[writer] ?? -1) > (position[writer] ?? 0),
     admits: (writer, vertex, isAfterRw) =>
@@ -126,12 +139,15 @@ function regionOfSingles(graph: Graph, mask: number): Region {
   };
 }
 
-/** A walk may pass a transaction twice to separate two rw edges. That detour is a cycle itself. */
+/**
+ * Returns the first simple cycle within a closed walk. A walk may pass a transaction twice in order to separate two
+ * rw edges, and that detour is a cycle itself.
+ */
 function firstLoopOf(walk: readonly Hop[]): readonly Hop[] {
-  const left = new Map<number, number>();
+  const hopLeaving = new Map<number, number>();
   for (const [at, { from, to }] of walk.entries()) {
-    left.set(from, at);
-    if (left.has(to)) return walk.slice(left.get(to), at + 1);
+    hopLeaving.set(from, at);
+    if (hopLeaving.has(to)) return walk.slice(hopLeaving.get(to), at + 1);
   }
   return walk;
 }
@@ -152,14 +168,15 @@ export function joinSessions<Link extends { readonly to: number; readonly kind: 
   return joined;
 }
 
+/** The same cycle, beginning with the edge at the index `first`. */
 export function rotated<Link>(cycle: readonly Link[], first: number): Link[] {
   return [...cycle.slice(first), ...cycle.slice(0, first)];
 }
 
-/** The smallest set of cycles that includes this one. */
+/** The narrowest of `cycleShapes` that includes this cycle. */
 export function shapeOf(edges: readonly Edge[]): CycleShape {
-  const misses = edges.filter(({ kind }) => kind === "rw").length;
-  if (misses === 0) return edges.some(({ kind }) => kind === "wr") ? "G1c" : "G0";
-  if (misses === 1) return "G-single";
+  const rwCount = edges.filter(({ kind }) => kind === "rw").length;
+  if (rwCount === 0) return edges.some(({ kind }) => kind === "wr") ? "G1c" : "G0";
+  if (rwCount === 1) return "G-single";
   return edges.some(({ kind }, at) => kind === "rw" && edges.at(at - 1)?.kind === "rw") ? "G2-item" : "G-nonadjacent";
 }

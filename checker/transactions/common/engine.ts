@@ -1,4 +1,6 @@
-// What an engine answers. Transactions and steps have their numbers in the `TransactionHistory`.
+// An engine decides whether a history satisfies an isolation level. There are two: versions/engine.ts for histories
+// that show the order of each key's writes, and registers/engine.ts for those that do not. This file has the types of
+// their answers. Transactions and steps (micro-operations) are named by their numbers in the `TransactionHistory`.
 import type { Budget } from "../../common/budget.js";
 import type { Dependency, IsolationLevel } from "../../common/isolation.js";
 import type { Facts } from "./facts.js";
@@ -28,19 +30,19 @@ export interface Cycle {
    * each register value that is read, and a read that shows each `info` transaction.
    */
   readonly support: readonly number[];
-  /** The cycle assumes an order of writes. `support` shows that every other order fails too. */
+  /** True if the cycle assumes one of several possible orders of writes. `support` shows that the others fail too. */
   readonly isOneCase?: boolean;
-  /** What its order of writes rests on, even if no edge shows that. */
+  /** Whether the assumed order of writes follows from session order or real time, even if no edge is of that kind. */
   readonly precedence?: Precedence;
 }
 
 export type Answer =
-  /** `order` is the certificate for the verifier. */
+  /** The level holds. `order` lists the committed transactions, so that the independent verifier can replay them. */
   | { readonly holds: true; readonly order: Int32Array | null }
-  /** `cycles` returns at least one. It limits its own work, and does not throw. */
+  /** The level is broken. `cycles` returns at least one cycle, limits its own work, and does not throw. */
   | { readonly holds: false; readonly cycles: () => readonly Cycle[] }
   /** `reason` is a clause, such as "the order of 12 pairs of writes stayed open". */
   | { readonly holds: "unknown"; readonly reason: string; readonly code?: "not-applicable" };
 
-/** Judges one level of one history, apart from its flaws. May throw BudgetExhausted. */
+/** Judges one level of one history, apart from the anomalies of flaws.ts. May throw BudgetExhausted. */
 export type Engine = (level: IsolationLevel, budget: Budget) => Answer;

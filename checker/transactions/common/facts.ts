@@ -1,8 +1,13 @@
-// What the steps of a history show without any graph: who wrote each value, who committed, and the
-// flaws. It reads the writes once, and then the reads. In all columns, -1 means none.
+// The first pass over a history of transactions. It finds all that needs no graph: which step wrote each value,
+// which transactions committed, and the flaws (anomalies such as an aborted read; see flaws.ts).
+//
+// A step is one read or write of a transaction. Steps, transactions, keys and values are numbers, as described at
+// `TransactionHistory`. The results are columns: typed arrays whose comment says what indexes them, as in "By step".
+// In all columns, -1 means "none". An "own write" is a write of the reader's own transaction.
 import { outcomeCodes, type TransactionHistory } from "../../../history/index.js";
 import type { Flaw, FlawName } from "./flaws.js";
 
+/** What a step is within its transaction. Only external and repeated reads and final writes concern other transactions. */
 export const roles = {
   /** A read of a key after an own write of it. */
   ownRead: 0,
@@ -10,18 +15,23 @@ export const roles = {
   externalRead: 1,
   /** A further read of a key, before any own write of it. */
   repeatedRead: 2,
+  /** A write that the same transaction overwrites or appends to later. */
   intermediateWrite: 3,
   /** A transaction's last write of a key. */
   finalWrite: 4,
 } as const;
 
-export type Facts = Readonly<Pass>;
+export type Facts = Readonly<FactFinder>;
 
+/** Indexes all writes of a history, and then checks all reads against them. */
 export function factsOf(history: TransactionHistory): Facts {
-  return new Pass(history);
+  return new FactFinder(history);
 }
 
-/** The facts if every `info` failed. They are the same object if no read shows an `info`. */
+/**
+ * The facts under the assumption that every indeterminate (`info`) transaction failed.
+ * Returns the same object if no read shows a write of such a transaction.
+ */
 export function withoutInfos(facts: Facts): Facts {
   const { history } = facts;
   const isOk = (transaction: number): boolean => history.outcome[transaction] === outcomeCodes.ok;
@@ -30,7 +40,7 @@ export function withoutInfos(facts: Facts): Facts {
   return { ...facts, committed, previousInSession: sessionsOf(history, committed) };
 }
 
-/** The value of a write or a register's read, or a list's last element. -1: the initial value. */
+/** The value of a write or of a register's read, or the last element of a list. Returns -1 for the initial value. */
 export function lastValueOf({ firstValue, values }: TransactionHistory, step: number): number {
   const end = firstValue[step + 1] ?? 0;
   return end > (firstValue[step] ?? 0) ? (values[end - 1] ?? -1) : -1;
@@ -51,7 +61,7 @@ export function emptyColumn(length: number): Int32Array {
   return new Int32Array(length).fill(-1);
 }
 
-class Pass {
+class FactFinder {
   /** By step. */
   readonly transactionOf: Int32Array;
   /** By step: one of `roles`. */
@@ -63,28 +73,31 @@ class Pass {
   /** By transaction: 1 for `ok`, and for an `info` of which a read shows a write. */
   readonly committed: Uint8Array;
   /**
-   * By committed transaction: the client's last transaction that was acknowledged before it. An
-   * `info` may take effect after the client's later ones, so several may follow one transaction.
+   * By committed transaction: the client's last transaction that was acknowledged before it. An `info` may take
+   * effect after the client's later transactions, so several transactions may have the same predecessor.
    */
   readonly previousInSession: Int32Array;
   /** By key of a list: its longest read. */
   readonly longestRead: Int32Array;
   /** The first flaw of each name. */
   readonly flaws: Flaw[] = [];
-  /** Two steps that write the same value to a key. If there are any, the rest means nothing. */
+  /** Two steps that write the same value to a key. If this is set, the other facts are unreliable. */
   writtenTwice: readonly [number, number] | null = null;
 
   readonly #isList: boolean;
   /** By step: the transaction's write of the same key before it. */
   readonly #ownWriteBefore: Int32Array;
-  /** By key: the latest write and read so far. They may belong to an earlier transaction. */
+  /** By key: the latest write and the latest read so far, which may belong to an earlier transaction. */
   readonly #lastWrite: Int32Array;
   readonly #lastRead: Int32Array;
   /** By key: the last value of another transaction that `#lastRead` shows. */
   readonly #lastSeen: Int32Array;
   /** By element: its position in the list. */
   readonly #position: Int32Array;
-  /** By value, then by key for initial values: its read by a transaction that overwrites it. */
+  /**
+   * By value: the read of it by a transaction that then overwrites it. Two such reads are a lost update.
+   * The initial value of a key has the index `valueCount + key`.
+   */
   readonly #updatingRead: Int32Array;
 
   constructor(readonly history: TransactionHistory) {
@@ -103,6 +116,7 @@ class Pass {
     this.#lastSeen = emptyColumn(keyCount);
     this.#position = emptyColumn(this.#isList ? valueCount : 0);
     this.#updatingRead = emptyColumn(valueCount + keyCount);
+
     for (let transaction = 0; transaction < count; transaction++) this.#indexWrites(transaction);
     this.#lastWrite.fill(-1);
     for (let transaction = 0; transaction < count; transaction++) this.#checkReads(transaction);
@@ -117,12 +131,14 @@ class Pass {
       const before = this.#lastWrite[key[step] ?? 0] ?? -1;
       if (before >= first) this.#ownWriteBefore[step] = before;
       if (isWrite[step] === 0) continue;
+
       if (before >= first) this.role[before] = roles.intermediateWrite;
       this.role[step] = roles.finalWrite;
       this.#lastWrite[key[step] ?? 0] = step;
+
       const value = values[firstValue[step] ?? 0] ?? 0;
-      const other = this.writeOf[value] ?? -1;
-      if (other >= 0) this.writtenTwice ??= [other, step];
+      const earlierWrite = this.writeOf[value] ?? -1;
+      if (earlierWrite >= 0) this.writtenTwice ??= [earlierWrite, step];
       this.writeOf[value] = step;
     }
   }
@@ -131,6 +147,7 @@ class Pass {
     const { firstStep, isWrite, key, outcome } = this.history;
     if (outcome[transaction] !== outcomeCodes.ok) return;
     this.committed[transaction] = 1;
+
     const first = firstStep[transaction] ?? 0;
     const end = firstStep[transaction + 1] ?? 0;
     for (let step = first; step < end; step++) if (isWrite[step] === 1) this.#lastWrite[key[step] ?? 0] = step;
@@ -142,10 +159,12 @@ class Pass {
     const finalWrite = this.#lastWrite[key] ?? -1;
     const earlier = this.#lastRead[key] ?? -1;
     const hasWritten = (this.#ownWriteBefore[read] ?? -1) >= 0;
+
     let seen = lastValueOf(this.history, read);
     if (this.#isList) this.#checkList(read, key);
     else if (seen >= 0) this.#checkValue(read, seen);
     if (finalWrite > read) this.#checkFuture(read, finalWrite);
+
     if (hasWritten) {
       seen = this.#checkOwnWrites(read);
       if (!this.#isList) return;
@@ -153,15 +172,17 @@ class Pass {
       this.role[read] = earlier < firstStep ? roles.externalRead : roles.repeatedRead;
       const write = seen < 0 ? -1 : (this.writeOf[seen] ?? -1);
       if (write >= 0 && this.role[write] === roles.intermediateWrite)
-        this.#found("intermediate read", read, write, this.#nextWrite(write));
+        this.#addFlaw("intermediate read", read, write, this.#nextWrite(write));
       if (earlier < firstStep && finalWrite > read)
         this.#checkUpdate(read, seen < 0 ? this.history.valueCount + key : seen);
     }
+
     const before = this.#lastSeen[key] ?? -1;
     if (earlier >= firstStep && before !== seen) {
       const hasShrunk = seen < 0 || (this.#position[seen] ?? 0) < (this.#position[before] ?? 0);
-      this.#found("non-repeatable read", earlier, read, this.writeOf[hasShrunk ? before : seen] ?? -1);
+      this.#addFlaw("non-repeatable read", earlier, read, this.writeOf[hasShrunk ? before : seen] ?? -1);
     }
+
     this.#lastRead[key] = read;
     this.#lastSeen[key] = seen;
   }
@@ -172,24 +193,27 @@ class Pass {
     const longest = this.longestRead[key] ?? -1;
     const start = firstValue[read] ?? 0;
     const length = (firstValue[read + 1] ?? 0) - start;
-    const otherStart = longest < 0 ? 0 : (firstValue[longest] ?? 0);
-    const shared = Math.min(length, (firstValue[longest + 1] ?? 0) - otherStart);
+    const longestStart = longest < 0 ? 0 : (firstValue[longest] ?? 0);
+    const commonLength = Math.min(length, (firstValue[longest + 1] ?? 0) - longestStart);
+
     let at = 0;
-    while (at < shared && values[start + at] === values[otherStart + at]) at++;
-    if (at < shared) {
-      const one = this.writeOf[values[otherStart + at] ?? 0] ?? -1;
-      this.#found("incompatible orders", longest, read, one, this.writeOf[values[start + at] ?? 0] ?? -1);
+    while (at < commonLength && values[start + at] === values[longestStart + at]) at++;
+    if (at < commonLength) {
+      const writeInLongest = this.writeOf[values[longestStart + at] ?? 0] ?? -1;
+      this.#addFlaw("incompatible orders", longest, read, writeInLongest, this.writeOf[values[start + at] ?? 0] ?? -1);
     }
+
     if (at < length) this.longestRead[key] = read;
     for (; at < length; at++) {
       const element = values[start + at] ?? 0;
       const write = this.#checkValue(read, element);
-      if (this.#showsBefore(start, at, element)) this.#found("duplicate append", read, write);
+      if (this.#showsBefore(start, at, element)) this.#addFlaw("duplicate append", read, write);
       else this.#position[element] = at;
+
       if (write < 0 || this.committed[this.transactionOf[write] ?? 0] === 0) continue;
       const before = this.#ownWriteBefore[write] ?? -1;
       if (before >= 0 && !this.#showsBefore(start, at, lastValueOf(this.history, before)))
-        this.#found(`appends out of order${this.#isOk(write) ? "" : " or aborted"}`, read, write, before);
+        this.#addFlaw(`appends out of order${this.#isOk(write) ? "" : " or aborted"}`, read, write, before);
     }
   }
 
@@ -197,28 +221,31 @@ class Pass {
     return this.history.outcome[this.transactionOf[step] ?? 0] === outcomeCodes.ok;
   }
 
+  /** Whether the list that begins at `values[start]` has `element` within its first `at` elements. */
   #showsBefore(start: number, at: number, element: number): boolean {
     const position = this.#position[element] ?? -1;
     return position >= 0 && position < at && this.history.values[start + position] === element;
   }
 
-  /** Returns the step that wrote the value. */
+  /** Checks that a value was written by a transaction that did not fail. Returns the step that wrote it, or -1. */
   #checkValue(read: number, value: number): number {
     const write = this.writeOf[value] ?? -1;
     if (this.readOf[value] !== -1) return write;
     this.readOf[value] = read;
-    if (write < 0) this.#found("value from nowhere", read);
+
+    if (write < 0) this.#addFlaw("value from nowhere", read);
     else if (this.history.outcome[this.transactionOf[write] ?? 0] === outcomeCodes.fail)
-      this.#found("aborted read", read, write);
+      this.#addFlaw("aborted read", read, write);
     else this.committed[this.transactionOf[write] ?? 0] = 1;
     return write;
   }
 
+  /** A read must not show a value that its own transaction writes only later. */
   #checkFuture(read: number, finalWrite: number): void {
     const { firstValue, values } = this.history;
     for (let at = firstValue[read] ?? 0, end = firstValue[read + 1] ?? 0; at < end; at++) {
       const write = this.writeOf[values[at] ?? 0] ?? -1;
-      if (write > read && write <= finalWrite) this.#found("future read", read, write);
+      if (write > read && write <= finalWrite) this.#addFlaw("future read", read, write);
     }
   }
 
@@ -227,20 +254,22 @@ class Pass {
     const { firstValue, values } = this.history;
     const start = firstValue[read] ?? 0;
     let at = (firstValue[read + 1] ?? 0) - 1;
-    for (let own = this.#ownWriteBefore[read] ?? -1; own >= 0; at--) {
+    for (let ownWrite = this.#ownWriteBefore[read] ?? -1; ownWrite >= 0; at--) {
       const shown = at < start ? -1 : (this.writeOf[values[at] ?? 0] ?? -1);
-      if (shown !== own) {
-        this.#found("own write unseen", read, own, shown);
+      if (shown !== ownWrite) {
+        this.#addFlaw("own write unseen", read, ownWrite, shown);
         break;
       }
-      own = this.#isList ? (this.#ownWriteBefore[own] ?? -1) : -1;
+      ownWrite = this.#isList ? (this.#ownWriteBefore[ownWrite] ?? -1) : -1;
     }
     return at < start ? -1 : (values[at] ?? -1);
   }
 
+  /** Notes the read of a transaction that goes on to overwrite `version`. Only one transaction may do so. */
   #checkUpdate(read: number, version: number): void {
-    const other = this.#updatingRead[version] ?? -1;
-    if (other >= 0) this.#found("lost update", other, this.#nextWrite(other), read, this.#nextWrite(read));
+    const rivalRead = this.#updatingRead[version] ?? -1;
+    if (rivalRead >= 0)
+      this.#addFlaw("lost update", rivalRead, this.#nextWrite(rivalRead), read, this.#nextWrite(read));
     this.#updatingRead[version] = read;
   }
 
@@ -252,12 +281,13 @@ class Pass {
     return next;
   }
 
-  #found(name: FlawName, ...steps: readonly number[]): void {
+  #addFlaw(name: FlawName, ...steps: readonly number[]): void {
     if (!this.flaws.some((flaw) => flaw.name === name))
       this.flaws.push({ name, steps: steps.filter((step) => step >= 0) });
   }
 }
 
+/** Computes `previousInSession`. */
 function sessionsOf({ count, process, returnNs }: TransactionHistory, committed: Uint8Array): Int32Array {
   const previous = emptyColumn(count);
   const latest = new Map<number, number>();

@@ -1,13 +1,14 @@
-// The anomalies that need no graph.
+// Flaws are the anomalies that show in single reads and writes, without a cycle of dependencies: for example, a read
+// of a value that nobody wrote. facts.ts finds them. This file says which isolation levels each one breaks.
 import { isolationLevels, type AnomalyClass, type IsolationLevel } from "../../common/isolation.js";
 
 interface FlawRule {
   readonly class: AnomalyClass;
-  /** It breaks these levels, and all that imply one of them. */
+  /** The flaw breaks these levels, and every level that implies one of them. */
   readonly breaks: readonly IsolationLevel[];
 }
 
-/** By common name, the worst first. Each comment lists the `steps` of the flaw. */
+/** The flaws by their common names, the worst first. The comment on each says what `Flaw.steps` holds for it. */
 export const flawRules = {
   /** The read. */
   "value from nowhere": { class: "garbage", breaks: isolationLevels },
@@ -37,5 +38,6 @@ export type FlawName = keyof typeof flawRules;
 
 export interface Flaw {
   readonly name: FlawName;
+  /** The steps that prove the flaw, in the order that `flawRules` gives. */
   readonly steps: readonly number[];
 }

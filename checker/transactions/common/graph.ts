@@ -1,28 +1,42 @@
-// The graph of dependencies, in typed arrays. The first vertices stand for transactions. The others
-// are helpers, which join many transactions to many others with few edges.
+// The graph of dependencies between transactions, as in Adya's thesis and in Elle, stored in typed arrays.
+//
+// The first vertices stand for transactions. The vertices from `firstHelper` on are helpers: they stand for nothing,
+// and only save edges. If each of m transactions precedes each of n others, then m edges lead to one helper and n
+// edges leave it, instead of m × n direct edges.
 import { outcomeCodes } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { emptyColumn, type Facts } from "./facts.js";
 import type { CycleShape, Precedence } from "./levels.js";
 
-/** Bits, so that a number is a set of kinds. `onward` continues the edge that led to a helper. */
+/**
+ * The kinds of edges. Each is one bit, so that a number (a `mask`) is a set of kinds.
+ * An `onward` edge leaves a helper, and counts as part of the edge that led to the helper.
+ */
 export const kinds = { ww: 1, wr: 2, rw: 4, process: 8, realtime: 16, onward: 32 } as const;
 export const allKinds = 63;
 
-/** The kinds of edges that such cycles may have. */
+/** The mask of the kinds of edges that cycles of this shape and precedence may have. */
 export function kindsOf(shape: CycleShape, precedence: Precedence): number {
-  const reads = shape === "G0" ? 0 : shape === "G1c" ? kinds.wr : kinds.wr | kinds.rw;
-  const clients = precedence === "none" ? 0 : precedence === "process" ? kinds.process : kinds.process | kinds.realtime;
-  return kinds.ww | kinds.onward | reads | clients;
+  let mask = kinds.ww | kinds.onward;
+  if (shape !== "G0") mask |= kinds.wr;
+  if (shape !== "G0" && shape !== "G1c") mask |= kinds.rw;
+  if (precedence !== "none") mask |= kinds.process;
+  if (precedence === "realtime") mask |= kinds.realtime;
+  return mask;
 }
 
-/** Edges are numbered in the order of `add`, which may replace the columns of the edges. */
+/**
+ * A directed graph in which each vertex has a linked list of its outgoing edges. Edges are numbered in the order in
+ * which they are added. `add` may replace the arrays of the edges by larger ones, so do not keep them across a call.
+ */
 export class Graph {
   /** By vertex: its newest outgoing edge, or -1. */
   readonly firstEdge: Int32Array;
   /** By edge: the next older edge from the same vertex, or -1. */
   nextEdge: Int32Array;
+  /** By edge: the vertex to which it leads. */
   target: Int32Array;
+  /** By edge: one of `kinds`. */
   kind: Uint8Array;
   edgeCount = 0;
 
@@ -56,12 +70,16 @@ export class Graph {
   #grow(): void {
     const { nextEdge, target, kind } = this;
     const length = Math.ceil(1.5 * target.length) + 16;
-    (this.nextEdge = new Int32Array(length)).set(nextEdge);
-    (this.target = new Int32Array(length)).set(target);
-    (this.kind = new Uint8Array(length)).set(kind);
+    this.nextEdge = new Int32Array(length);
+    this.nextEdge.set(nextEdge);
+    this.target = new Int32Array(length);
+    this.target.set(target);
+    this.kind = new Uint8Array(length);
+    this.kind.set(kind);
   }
 }
 
+/** Adds an edge to each committed transaction from the previous one of its client. */
 export function addSessions(graph: Pick<Graph, "add">, { previousInSession }: Facts): void {
   for (let transaction = 0; transaction < previousInSession.length; transaction++) {
     const previous = previousInSession[transaction] ?? -1;
@@ -70,8 +88,11 @@ export function addSessions(graph: Pick<Graph, "add">, { previousInSession }: Fa
 }
 
 /**
- * Adds real time as a chain of moments: at most three edges for a transaction, whatever the
- * concurrency. It uses at most one helper for each transaction, from `firstMoment` on.
+ * Adds the order of real time: a transaction precedes all that are called after it has returned.
+ *
+ * Helpers stand for moments, and form a chain. A transaction has an edge to the first moment after its return, and
+ * one from the last moment before its call. That takes at most three edges and one helper for each transaction,
+ * whatever the concurrency. The helpers are the vertices from `firstMoment` on.
  */
 export function addRealTime(graph: Pick<Graph, "add">, { history, committed }: Facts, firstMoment: number): void {
   const { count, outcome, callNs, returnNs } = history;
@@ -79,13 +100,17 @@ export function addRealTime(graph: Pick<Graph, "add">, { history, committed }: F
   const returns = indicesOf(outcome, outcomeCodes.ok, count);
   sortByTime(calls, callNs);
   sortByTime(returns, returnNs);
+
   let moment = firstMoment - 1;
   for (let call = 0, returned = 0; call < calls.length; call++) {
     const called = calls[call] ?? 0;
     const before = returned;
     while (returned < returns.length && (returnNs[returns[returned] ?? 0] ?? 0) < (callNs[called] ?? 0))
       graph.add(returns[returned++] ?? 0, moment + 1, kinds.realtime);
-    if (returned > before && ++moment > firstMoment) graph.add(moment - 1, moment, kinds.onward);
+    if (returned > before) {
+      moment += 1;
+      if (moment > firstMoment) graph.add(moment - 1, moment, kinds.onward);
+    }
     if (moment >= firstMoment) graph.add(moment, called, kinds.onward);
   }
 }
@@ -111,30 +136,36 @@ export function splitGraph(graph: Graph, mask: number, firstRwHelper: number): G
       const bit = kind[edge] ?? 0;
       if ((bit & mask) === 0) continue;
       const to = target[edge] ?? 0;
+      // An rw edge leads from a snapshot to a commit, and any other edge from a commit to a snapshot.
       const rw = bit === kinds.rw || from >= firstRwHelper ? 1 : 0;
-      split.add(from < count ? 2 * from + 1 - rw : count + from, to < count ? 2 * to + rw : count + to, bit);
+      const splitFrom = from < count ? 2 * from + 1 - rw : count + from;
+      const splitTo = to < count ? 2 * to + rw : count + to;
+      split.add(splitFrom, splitTo, bit);
     }
   }
   return split;
 }
 
 /**
- * Orders all vertices by removing those without predecessors (Kahn, 1962). Returns null if the
+ * Sorts all vertices topologically, by removing those without predecessors (Kahn, 1962). Returns null if the
  * edges of `mask` have a cycle. The order stays close to that of the transactions' numbers.
  */
 export function peel(graph: Graph, mask = allKinds): Int32Array | null {
   const { firstHelper, vertexCount, firstEdge, nextEdge, target, kind } = graph;
-  const waiting = countPredecessors(graph, mask);
+  const predecessorsLeft = countPredecessors(graph, mask);
   const order = new Int32Array(vertexCount);
   let length = 0;
-  for (let helper = firstHelper; helper < vertexCount; helper++) if (waiting[helper] === 0) order[length++] = helper;
+  for (let helper = firstHelper; helper < vertexCount; helper++)
+    if (predecessorsLeft[helper] === 0) order[length++] = helper;
+
   for (let reached = 0, done = 0; reached < firstHelper; reached++) {
-    if (waiting[reached] === 0) order[length++] = reached;
+    if (predecessorsLeft[reached] === 0) order[length++] = reached;
     while (done < length) {
       for (let edge = firstEdge[order[done++] ?? 0] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
         if (((kind[edge] ?? 0) & mask) === 0) continue;
         const to = target[edge] ?? 0;
-        const left = (waiting[to] = (waiting[to] ?? 0) - 1);
+        const left = (predecessorsLeft[to] ?? 0) - 1;
+        predecessorsLeft[to] = left;
         if (left === 0 && (to <= reached || to >= firstHelper)) order[length++] = to;
       }
     }
@@ -171,9 +202,16 @@ export function moveToEnd(
   for (let at = first; at <= last; at++) {
     const vertex = order[at] ?? 0;
     if (isMoved(vertex)) moved.push(vertex);
-    else order[(position[vertex] = free++)] = vertex;
+    else {
+      position[vertex] = free;
+      order[free++] = vertex;
+    }
   }
-  for (const vertex of moved) order[(position[vertex] = free++)] = vertex;
+
+  for (const vertex of moved) {
+    position[vertex] = free;
+    order[free++] = vertex;
+  }
 }
 
 export interface Components {
@@ -181,30 +219,34 @@ export interface Components {
   readonly of: Int32Array;
   /** By component: the number of its vertices. */
   readonly sizes: readonly number[];
-  /** By vertex that the search visited: equal within a component, and falling along other edges. */
+  /** By visited vertex: a number that is equal within a component, and falls along each edge between components. */
   readonly rank: Int32Array;
 }
 
 /**
  * Finds the strongly connected components that have a cycle (Tarjan, 1972).
- * `within` are those of a larger mask. They let the search skip all other vertices.
+ * `within` are the components for a mask with more kinds. The search skips the vertices that are in none of them.
  */
 export function componentsOf(graph: Graph, mask = allKinds, within?: Components): Components {
   const { vertexCount, nextEdge, target, kind } = graph;
   const of = emptyColumn(vertexCount);
   const sizes: number[] = [];
+  // By vertex: the next of its edges to follow.
   const unexplored = graph.firstEdge.slice();
-  // The lowest height in `open`, from 1, that a vertex reaches. It is 0 before the visit, and
-  // becomes the rank, which exceeds every height.
+  // By vertex: Tarjan's low-link, as a height in `stack` that counts from 1. The entry is 0 before the visit.
+  // Once the vertex's component is complete, the entry becomes its rank, which exceeds every height.
   const lowest = new Int32Array(vertexCount);
   let rank = vertexCount;
-  const open: number[] = [];
+  // The visited vertices whose component is not complete yet.
+  const stack: number[] = [];
+  // The path of the depth-first search, which replaces recursion.
   const path: number[] = [];
+
   for (let root = 0; root < graph.firstHelper; root++) {
     if (lowest[root] === 0 && within?.of[root] !== -1) path.push(root);
     while (path.length > 0) {
       const vertex = path[path.length - 1] ?? 0;
-      let low = lowest[vertex] || open.push(vertex);
+      let low = lowest[vertex] || stack.push(vertex);
       let edge = unexplored[vertex] ?? -1;
       for (; edge >= 0; edge = nextEdge[edge] ?? -1) {
         const to = target[edge] ?? 0;
@@ -215,11 +257,11 @@ export function componentsOf(graph: Graph, mask = allKinds, within?: Components)
       lowest[vertex] = low;
       unexplored[vertex] = edge;
       if (edge >= 0) path.push(target[edge] ?? 0);
-      else if (path.pop() === open[low - 1]) {
-        const component = open.length > low ? sizes.push(open.length - low + 1) - 1 : -1;
+      else if (path.pop() === stack[low - 1]) {
+        const component = stack.length > low ? sizes.push(stack.length - low + 1) - 1 : -1;
         rank += 1;
-        while (open.length >= low) {
-          const member = open.pop() ?? 0;
+        while (stack.length >= low) {
+          const member = stack.pop() ?? 0;
           of[member] = component;
           lowest[member] = rank;
         }

@@ -13,7 +13,10 @@ import { isolationLevels, type IsolationLevel } from "../../common/isolation.js"
 export const cycleShapes = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"] as const;
 export type CycleShape = (typeof cycleShapes)[number];
 
-/** What orders transactions besides their reads and writes. Each includes those before it. */
+/**
+ * What orders transactions besides their reads and writes: nothing, the order of each client's own transactions
+ * (`process`), or real time. Each includes those before it.
+ */
 export const precedences = ["none", "process", "realtime"] as const;
 export type Precedence = (typeof precedences)[number];
 
@@ -21,7 +24,12 @@ export interface LevelRule {
   /** The forbidden cycles. Null for a session guarantee, which is about one client and one key. */
   readonly forbids: CycleShape | null;
   readonly precedence: Precedence;
-  /** Whose writes a read must not miss: those that its transaction read from before it, or in any read, or all of its causal past. */
+  /**
+   * The transactions whose writes a read must not miss. A source of a transaction is one from which it reads a value.
+   * - `earlier sources`: the sources of the reads before this one in its transaction.
+   * - `sources`: the sources of all reads of its transaction.
+   * - `past`: its whole causal past, which follows sources and session order transitively.
+   */
   readonly mustSee?: "earlier sources" | "sources" | "past";
   /** The next weaker levels. */
   readonly implies: readonly IsolationLevel[];
@@ -77,7 +85,7 @@ export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
   "writes-follow-reads": sessionGuarantee,
 };
 
-/** From parallel snapshot isolation up, the order of writes may take a search. */
+/** Whether an unknown order of writes takes a search. That is so from parallel snapshot isolation up. */
 export function needsSearch({ forbids }: Pick<LevelRule, "forbids">): boolean {
   return forbids === "G-single" || forbids === "G-nonadjacent" || forbids === "G2-item";
 }
@@ -85,20 +93,21 @@ export function needsSearch({ forbids }: Pick<LevelRule, "forbids">): boolean {
 /** No level comes after a strictly weaker one. */
 export const strongestFirst = Object.keys(levelRules) as readonly IsolationLevel[];
 
+/** By level: all levels that it implies, directly or not. */
 const implied = new Map(
   isolationLevels.map((level) => {
     const reached = new Set([level]);
-    for (const one of reached) for (const weaker of levelRules[one].implies) reached.add(weaker);
+    for (const stronger of reached) for (const weaker of levelRules[stronger].implies) reached.add(weaker);
     return [level, reached];
   }),
 );
 
-/** Whether every history that satisfies `level` satisfies `other`. A level implies itself. */
-export function implies(level: IsolationLevel, other: IsolationLevel): boolean {
-  return implied.get(level)?.has(other) === true;
+/** Whether every history that satisfies `level` satisfies `weakerLevel`. A level implies itself. */
+export function implies(level: IsolationLevel, weakerLevel: IsolationLevel): boolean {
+  return implied.get(level)?.has(weakerLevel) === true;
 }
 
-/** At such a level, a read of a write does not prove that its transaction committed. */
+/** Whether the level is too weak to forbid aborted reads. A read then does not prove that the writer committed. */
 export function allowsDirtyReads(level: IsolationLevel): boolean {
   return !implies(level, "read-committed");
 }

@@ -1,10 +1,13 @@
-// Shortest paths between transactions, breadth first. A state is a vertex with one bit, which says
-// whether the path may not take an rw edge next.
+// Finds shortest paths between transactions by breadth-first search.
+//
+// Some shapes of cycles limit the rw edges: G-single allows one, and G-nonadjacent none directly after another. So
+// the search visits states instead of vertices. The state `2 * vertex` may take an rw edge next, and the state
+// `2 * vertex + 1` may not.
 import type { Budget } from "../../common/budget.js";
 import { kinds, type Graph } from "./graph.js";
 import type { CycleShape } from "./levels.js";
 
-/** A way from one transaction to another, perhaps through helpers. `edge` is its first edge. */
+/** A dependency of one transaction on another, perhaps through helper vertices. `edge` is its first edge in the graph. */
 export interface Hop {
   readonly from: number;
   readonly to: number;
@@ -13,15 +16,16 @@ export interface Hop {
 }
 
 export interface PathRule {
-  /** Limits the rw edges. */
+  /** The shape that the path must fit, which limits its rw edges. */
   readonly shape: CycleShape;
+  /** The kinds of edges that the path may take. */
   readonly mask: number;
   /** Whether a path may pass this vertex. */
   readonly admits: (vertex: number, isAfterRw: boolean) => boolean;
 }
 
 export class PathFinder {
-  /** By state: the number of the last search that reached it, and from where. */
+  /** By state: the number of the last search that reached it, and the state and the edge by which it came. */
   readonly #search: Int32Array;
   readonly #previous: Int32Array;
   readonly #edge: Int32Array;
@@ -33,38 +37,51 @@ export class PathFinder {
     this.#edge = new Int32Array(2 * graph.vertexCount);
   }
 
-  /** Finds a path of at most `max` hops, or null. A run of process edges counts as one hop. */
-  find(start: number, goal: number, { shape, mask, admits }: PathRule, budget: Budget, max = Infinity): Hop[] | null {
+  /** Finds a path of at most `maxHops` hops, or returns null. A run of process edges counts as one hop. */
+  find(
+    start: number,
+    goal: number,
+    { shape, mask, admits }: PathRule,
+    budget: Budget,
+    maxHops = Infinity,
+  ): Hop[] | null {
     const { firstHelper, firstEdge, nextEdge, target, kind } = this.graph;
-    const setBy = shape === "G2-item" ? 0 : kinds.rw;
-    const keptBy = shape === "G-single" ? mask : kinds.onward;
-    const search = (this.#search[2 * start] = ++this.#searches);
+    // After an edge of `forbiddingKind`, no rw edge may follow for as long as the path takes edges of `keepingKinds`.
+    const forbiddingKind = shape === "G2-item" ? 0 : kinds.rw;
+    const keepingKinds = shape === "G-single" ? mask : kinds.onward;
+    const search = ++this.#searches;
+    this.#search[2 * start] = search;
+
     let frontier = [2 * start];
-    for (let length = 1; length <= max && frontier.length > 0; length++) {
-      const further: number[] = [];
+    for (let length = 1; length <= maxHops && frontier.length > 0; length++) {
+      const nextFrontier: number[] = [];
       for (const state of frontier) {
         const isInSession = length > 1 && kind[this.#edge[state] ?? 0] === kinds.process;
         for (let edge = firstEdge[state >> 1] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
           const bit = (kind[edge] ?? 0) & mask;
           if (bit === 0 || (bit === kinds.rw && state % 2 === 1)) continue;
           const to = target[edge] ?? 0;
-          const isAfterRw = bit === setBy || (state % 2 === 1 && (bit & keptBy) !== 0);
+          const isAfterRw = bit === forbiddingKind || (state % 2 === 1 && (bit & keepingKinds) !== 0);
           if (to === goal && !(isAfterRw && shape === "G-nonadjacent")) return this.#trace(start, state, edge);
+
           const next = 2 * to + Number(isAfterRw);
           if (this.#search[next] === search || this.#search[2 * to] === search || !admits(to, isAfterRw)) continue;
           this.#search[next] = search;
           this.#previous[next] = state;
           this.#edge[next] = edge;
-          (to >= firstHelper || (isInSession && bit === kinds.process) ? frontier : further).push(next);
+          // Passing a helper, or going on in a session, does not make the path longer.
+          const isSameHop = to >= firstHelper || (isInSession && bit === kinds.process);
+          if (isSameHop) frontier.push(next);
+          else nextFrontier.push(next);
         }
       }
       budget.spend(frontier.length);
-      frontier = further;
+      frontier = nextFrontier;
     }
     return null;
   }
 
-  /** Whether the last search, of the shape G2-item, came to this vertex. */
+  /** Whether the last search came to this vertex. That search must have had the shape G2-item. */
   hasReached(vertex: number): boolean {
     return this.#search[2 * vertex] === this.#searches;
   }

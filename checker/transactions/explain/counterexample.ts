@@ -1,4 +1,7 @@
-// Makes a finding a small history of its own, and lets the verifier judge that history alone.
+// Turns a finding (see findings.ts) into the anomaly that the user sees.
+//
+// The counterexample has only the transactions and steps that the proof needs. Together they are a small history, and
+// the independent verifier judges that history alone. So a bug in an engine cannot cause a false alarm unnoticed.
 import { outcomes, stepsOf, type TransactionHistory } from "../../../history/index.js";
 import { CertificateMismatch } from "../../common/certificate.js";
 import { timeLeftMs } from "../../common/deadline.js";
@@ -15,13 +18,15 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const { history, transactionOf } = facts;
   const say = new Describer(facts, finding.named);
   const { name, message, edges } = finding.describe(say);
+
   const steps = grouped(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),
     (step) => transactionOf[step] ?? 0,
   );
   const operations = [...new Set([...edges.map(({ from }) => from), ...finding.named, ...steps.keys()])];
   const kept = new Map(operations.map((transaction) => [transaction, steps.get(transaction) ?? []]));
-  // Its work has a bound, so it needs the clock only before it begins.
+
+  // The verifier's work is bounded, so the deadline is checked only before it begins.
   const verdict = timeLeftMs() > 0 ? verifyCounterexample(history, finding.level, kept) : "not checked";
   if (verdict === "refuted")
     throw new CertificateMismatch(`transactions ${operations.join(", ")} do not break ${finding.level}: ${message}`);
@@ -38,11 +43,13 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
     toStep: positionOf(edge.toStep),
     reason: say.reason(edge),
   }));
-  const transactions = [...kept].map(([transaction, own]) => shown(history, transaction, own));
+
+  const transactions = [...kept].map(([transaction, keptSteps]) => toShownTransaction(history, transaction, keptSteps));
   const lastNs = transactions.reduce(
     (last, { callNs, returnNs }) => Math.max(last, returnNs ?? callNs ?? last),
     -Infinity,
   );
+
   return {
     class: finding.class,
     checker: isolationChecker,
@@ -62,25 +69,30 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   };
 }
 
-/** Adds the write of each register value that is read, and a read that shows each `info`. */
+/**
+ * The steps of a finding, and two kinds of steps without which it would not stand alone: the write of each register
+ * value that is read, and for each indeterminate transaction a read that proves that it committed.
+ */
 function neededSteps({ history, transactionOf, writeOf, readOf }: Facts, finding: Finding): ReadonlySet<number> {
   const steps = new Set(finding.steps);
-  const showing = finding.steps.filter((step) => history.isWrite[step] === 0);
-  const writes = showing.flatMap((read) => Array.from(valuesOf(history, read), (value) => writeOf[value] ?? -1));
+  const reads = finding.steps.filter((step) => history.isWrite[step] === 0);
+  const writes = reads.flatMap((read) => Array.from(valuesOf(history, read), (value) => writeOf[value] ?? -1));
   if (history.model === "rw-register") for (const write of writes) if (write >= 0) steps.add(write);
   const proved = new Set(writes.filter((write) => steps.has(write)).map((write) => transactionOf[write]));
+
   const firstRead = (write: number): number => readOf[lastValueOf(history, write)] ?? -1;
+
   for (const transaction of new Set([...finding.named, ...[...steps].map((step) => transactionOf[step] ?? 0)])) {
     if (outcomes[history.outcome[transaction] ?? 0] !== "info" || proved.has(transaction)) continue;
     const seen = stepsIn(history, transaction).filter((write) => firstRead(write) >= 0);
-    const write = seen.findLast((one) => steps.has(one)) ?? seen.at(-1);
+    const write = seen.findLast((step) => steps.has(step)) ?? seen.at(-1);
     if (write !== undefined) steps.add(write).add(firstRead(write));
   }
   return steps;
 }
 
-function shown(history: TransactionHistory, index: number, kept: readonly number[]): ShownTransaction {
-  const all = stepsOf(history, index);
+function toShownTransaction(history: TransactionHistory, index: number, kept: readonly number[]): ShownTransaction {
+  const allSteps = stepsOf(history, index);
   const outcome = outcomes[history.outcome[index] ?? 0] ?? "ok";
   const hasClock = history.time === "nanoseconds";
   return {
@@ -90,7 +102,7 @@ function shown(history: TransactionHistory, index: number, kept: readonly number
     outcome,
     callNs: hasClock ? (history.callNs[index] ?? 0) : null,
     returnNs: hasClock && outcome !== "info" ? (history.returnNs[index] ?? 0) : null,
-    steps: all.filter((_, at) => kept.includes((history.firstStep[index] ?? 0) + at)),
-    omittedSteps: all.length - kept.length,
+    steps: allSteps.filter((_, at) => kept.includes((history.firstStep[index] ?? 0) + at)),
+    omittedSteps: allSteps.length - kept.length,
   };
 }

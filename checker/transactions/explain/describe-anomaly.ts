@@ -1,4 +1,7 @@
-// The common name and the sentence of each anomaly. A sentence names the effect before its cause.
+// Gives each anomaly its common name, such as "write skew", and one sentence that explains it.
+//
+// A flaw has a fixed sentence. A cycle is matched against `patterns` by the kinds of its edges, and if none fits, the
+// sentence lists its dependencies. Each sentence names what a client observed first, and why that is wrong second.
 import { outcomeCodes } from "../../../history/index.js";
 import { show } from "../../common/values.js";
 import { rotated, shapeOf } from "../common/cycles.js";
@@ -10,14 +13,15 @@ import { asMessage, type Describer } from "./describer.js";
 export interface Description {
   readonly name: string;
   readonly message: string;
-  /** They begin where the sentence begins. */
+  /** The edges of the anomaly, rotated so that the first belongs to the transaction with which the sentence begins. */
   readonly edges: readonly Edge[];
 }
 
+/** By flaw: its sentence, without capital and full stop. The arguments are the steps that `flawRules` lists. */
 const flawClauses: Readonly<Record<FlawName, (say: Describer, ...steps: number[]) => string>> = {
   "value from nowhere": (say, read) => {
     const { history, writeOf } = say.facts;
-    const value = show(history.valueAt(valuesOf(history, read).find((one) => writeOf[one] === -1) ?? 0));
+    const value = show(history.valueAt(valuesOf(history, read).find((element) => writeOf[element] === -1) ?? 0));
     // In Go and other languages, a map returns 0 for a missing key.
     const hint = value === "0" && !say.isList ? ". A key without a value must be read as null, not as 0" : "";
     return `${say.by(read)} read ${value} from ${say.key(read)}, but no transaction ${say.wrote} that value${hint}`;
@@ -70,25 +74,28 @@ function edgesOf({ facts }: Describer, { name, steps }: Flaw): readonly Edge[] {
     .map((read) => edgeOfSteps(facts, "wr", write, read));
 }
 
+/** Describes a cycle of a known form. The arguments are its edges, in order. */
 type Pattern = (say: Describer, ...edges: Edge[]) => readonly [name: string, clause: string];
 
-function isOneKey({ facts: { history } }: Describer, one: Edge, other: Edge): boolean {
-  return history.key[one.fromStep] === history.key[other.fromStep];
+function isOneKey({ facts: { history } }: Describer, first: Edge, second: Edge): boolean {
+  return history.key[first.fromStep] === history.key[second.fromStep];
 }
 
-const missedAfterSeen: Pattern = (say, missed, seen, then) => {
-  const what = missed.toStep === seen.fromStep ? "it" : `the same transaction's ${say.effect(seen.fromStep)}`;
+/** A read misses a write that an earlier read has seen. */
+const missedAfterSeen: Pattern = (say, missed, seen, order) => {
+  const seenText = missed.toStep === seen.fromStep ? "it" : `the same transaction's ${say.effect(seen.fromStep)}`;
   const effect = `${say.actor(missed.from)} missed ${say.whoseEffect(missed.toStep)}`;
   // Only in one list, and with a certain commit, does this cycle always break the level monotonic-reads.
   const isCertain = say.facts.history.outcome[seen.from] === outcomeCodes.ok;
   const name = say.isList && isCertain && isOneKey(say, missed, seen) ? "non-monotonic read" : "causality violation";
-  return then.kind === "process"
-    ? [name, `${effect}, although ${say.actor(seen.to)} had seen ${what} before`]
-    : ["stale read", `${effect} ${say.gap(then, "after")} ${say.actor(seen.to)} had seen ${what}`];
+  return order.kind === "process"
+    ? [name, `${effect}, although ${say.actor(seen.to)} had seen ${seenText} before`]
+    : ["stale read", `${effect} ${say.gap(order, "after")} ${say.actor(seen.to)} had seen ${seenText}`];
 };
 
-const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, then) => {
-  const cause = `${say.whoseEffect(earlier)} was acknowledged ${say.gap(then, "before")} ${say.actor(then.to)} began to ${say.write} ${say.value(later)}`;
+/** A write took effect before one that had been acknowledged earlier. */
+const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, order) => {
+  const cause = `${say.whoseEffect(earlier)} was acknowledged ${say.gap(order, "before")} ${say.actor(order.to)} began to ${say.write} ${say.value(later)}`;
   return say.isList && say.facts.readOf[lastValueOf(say.facts.history, earlier)] === -1
     ? [
         "lost append",
@@ -100,12 +107,13 @@ const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, then
       ];
 };
 
-const seenTooEarly: Pattern = (say, seen, then) => [
+/** A read shows a write whose transaction began only later. */
+const seenTooEarly: Pattern = (say, seen, order) => [
   "read from the future",
-  `${say.actor(seen.to)} saw ${say.whoseEffect(seen.fromStep)} ${say.gap(then, "before")} the transaction of that ${say.write} began`,
+  `${say.actor(seen.to)} saw ${say.whoseEffect(seen.fromStep)} ${say.gap(order, "before")} the transaction of that ${say.write} began`,
 ];
 
-/** By the kinds of a cycle's edges. */
+/** The cycles that have a sentence of their own, by the kinds of their edges. */
 const patterns: Readonly<Record<string, Pattern>> = {
   "rw wr": (say, missed, seen) =>
     isOneKey(say, missed, seen)
@@ -121,13 +129,13 @@ const patterns: Readonly<Record<string, Pattern>> = {
     isOneKey(say, missed, followed) ? "lost update" : "read skew",
     `${say.who(missed.from)} missed ${say.whoseEffect(missed.toStep)}, but its own ${say.effect(followed.toStep)} came after that transaction's ${say.value(followed.fromStep)}`,
   ],
-  "rw rw": (say, one, other) => [
-    isOneKey(say, one, other) ? "lost update" : "write skew",
-    `${say.who(one.from)} missed ${say.whoseEffect(one.toStep)}, and ${say.who(other.from)} missed ${say.whoseEffect(other.toStep)}: neither transaction can have come first`,
+  "rw rw": (say, first, second) => [
+    isOneKey(say, first, second) ? "lost update" : "write skew",
+    `${say.who(first.from)} missed ${say.whoseEffect(first.toStep)}, and ${say.who(second.from)} missed ${say.whoseEffect(second.toStep)}: neither transaction can have come first`,
   ],
-  "rw realtime": (say, missed, then) => [
+  "rw realtime": (say, missed, order) => [
     "stale read",
-    `${say.actor(missed.from)} ${say.staleRead(missed)}, ${say.gap(then, "after")} ${say.client(missed.to)}'s ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
+    `${say.actor(missed.from)} ${say.staleRead(missed)}, ${say.gap(order, "after")} ${say.client(missed.to)}'s ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
   ],
   "rw process": (say, missed) => [
     "own write missed",
@@ -143,9 +151,9 @@ const patterns: Readonly<Record<string, Pattern>> = {
     "long fork",
     `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)} but not ${say.whoseEffect(missed.toStep)}, and ${say.who(otherSeen.to)} saw ${say.whoseEffect(otherSeen.fromStep)} but not ${say.whoseEffect(otherMissed.toStep)}: they disagree on which transaction came first`,
   ],
-  "wr wr": (say, one, other) => [
+  "wr wr": (say, first, second) => [
     "circular information flow",
-    `${say.who(one.from)} saw ${say.whoseEffect(other.fromStep)}, and ${say.who(one.to)} saw ${say.whoseEffect(one.fromStep)}: neither transaction can have come first`,
+    `${say.who(first.from)} saw ${say.whoseEffect(second.fromStep)}, and ${say.who(first.to)} saw ${say.whoseEffect(first.fromStep)}: neither transaction can have come first`,
   ],
   "ww process": writesReversed,
   "ww realtime": writesReversed,
@@ -156,54 +164,65 @@ const patterns: Readonly<Record<string, Pattern>> = {
 /** A sentence spells out a cycle up to this length. */
 const maxClauses = 4;
 
-export function describeCycle(say: Describer, { edges: given, support, isOneCase = false }: Cycle): Description {
-  const rotations = isOneCase || given.length > maxClauses ? 0 : given.length;
+export function describeCycle(say: Describer, { edges: cycle, support, isOneCase = false }: Cycle): Description {
+  const rotations = isOneCase || cycle.length > maxClauses ? 0 : cycle.length;
   for (let first = 0; first < rotations; first++) {
-    const edges = rotated(given, first);
+    const edges = rotated(cycle, first);
     const described = patterns[edges.map(({ kind }) => kind).join(" ")]?.(say, ...edges);
     if (described !== undefined) return { name: described[0], message: asMessage(described[1]), edges };
   }
+
   if (isOneCase) {
     const message = asMessage(
-      disagreementOf(say, given, support) ??
-        `every order of the ${say.write}s makes a cycle. In one order, ${circleOf(say, given)}`,
+      disagreementOf(say, cycle, support) ??
+        `every order of the ${say.write}s makes a cycle. In one order, ${cycleText(say, cycle)}`,
     );
-    return { name: "conflicting writes", message, edges: given };
+    return { name: "conflicting writes", message, edges: cycle };
   }
-  const firstMiss = given.findIndex(({ kind }) => kind === "rw");
-  const edges = rotated(given, Math.max(0, firstMiss));
-  const none = edges.length === 2 ? "Neither of two" : `None of ${edges.length}`;
-  return { name: nameOf(edges), message: `${none} transactions can have come first: ${circleOf(say, edges)}.`, edges };
+
+  const firstMiss = cycle.findIndex(({ kind }) => kind === "rw");
+  const edges = rotated(cycle, Math.max(0, firstMiss));
+  const subject = edges.length === 2 ? "Neither of two" : `None of ${edges.length}`;
+  return {
+    name: nameOf(edges),
+    message: `${subject} transactions can have come first: ${cycleText(say, edges)}.`,
+    edges,
+  };
 }
 
-/** Two writes, and two reads in each of two sessions. */
+/** A disagreement involves at most two writes, and two reads in each of two sessions. */
 const maxStepsOfDisagreement = 6;
 
 /** The clause for sessions that meet two values of one register in opposite orders, or null. */
 function disagreementOf(say: Describer, edges: readonly Edge[], steps: readonly number[]): string | null {
   if (say.isList || steps.length > maxStepsOfDisagreement || edges.every(({ kind }) => kind !== "process")) return null;
+
   const { history, transactionOf } = say.facts;
   if (new Set(steps.map((step) => history.key[step])).size > 1) return null;
   const client = (step: number): string => say.client(transactionOf[step] ?? 0);
-  const isSame = (one: number, other: number): boolean => lastValueOf(history, one) === lastValueOf(history, other);
-  const did = (step: number): string =>
+  const isSame = (step: number, otherStep: number): boolean =>
+    lastValueOf(history, step) === lastValueOf(history, otherStep);
+  const actionText = (step: number): string =>
     `${history.isWrite[step] === 1 ? "wrote" : "read"} ${say.value(step)}${say.atStep(step)}`;
+
   const pairs = steps.flatMap((first) =>
     steps
       .filter((next) => first < next && client(first) === client(next) && !isSame(first, next))
-      .map((next) => ({ first, next, text: `${client(first)} ${did(first)} and then ${did(next)}` })),
+      .map((next) => ({ first, next, text: `${client(first)} ${actionText(first)} and then ${actionText(next)}` })),
   );
+
   for (const { first, next, text } of pairs) {
-    const other = pairs.find((pair) => isSame(pair.first, next) && isSame(pair.next, first));
-    if (other === undefined) continue;
-    return client(first) === client(other.first)
-      ? `${client(first)} saw an old value of ${say.key(first)} return: it ${did(first)}, then ${did(next)}, and then ${did(other.next)}`
-      : `two clients disagree on the order of the writes to ${say.key(first)}: ${text}, but ${other.text}`;
+    const opposite = pairs.find((pair) => isSame(pair.first, next) && isSame(pair.next, first));
+    if (opposite === undefined) continue;
+    return client(first) === client(opposite.first)
+      ? `${client(first)} saw an old value of ${say.key(first)} return: it ${actionText(first)}, then ${actionText(next)}, and then ${actionText(opposite.next)}`
+      : `two clients disagree on the order of the writes to ${say.key(first)}: ${text}, but ${opposite.text}`;
   }
   return null;
 }
 
-function circleOf(say: Describer, edges: readonly Edge[]): string {
+/** Lists the dependencies of a short cycle. Of a long one, it gives the first and counts the rest. */
+function cycleText(say: Describer, edges: readonly Edge[]): string {
   const clauses = edges
     .slice(0, edges.length > maxClauses ? 1 : undefined)
     .map((edge) => `${say.who(edge.from)} ${say.reason(edge)}`);
@@ -215,8 +234,10 @@ function circleOf(say: Describer, edges: readonly Edge[]): string {
 function nameOf(edges: readonly Edge[]): string {
   const has = (wanted: Edge["kind"]): boolean => edges.some(({ kind }) => kind === wanted);
   const shape = shapeOf(edges);
-  if (shape === "G-single")
-    return has("realtime") ? "stale read" : has("process") ? "causality violation" : "read skew";
+  if (shape === "G-single") {
+    if (has("realtime")) return "stale read";
+    return has("process") ? "causality violation" : "read skew";
+  }
   if (has("process") || has("realtime") || shape === "G-nonadjacent") return "dependency cycle";
   return { G0: "write cycle", G1c: "circular information flow", "G2-item": "write skew" }[shape];
 }

@@ -1,4 +1,5 @@
-// Describes the steps and transactions of one counterexample.
+// The phrases from which the sentences about an anomaly are built. Most methods take the number of a step or of a
+// transaction, and their comments give an example of the text that they return.
 import { stepFormatter } from "../../../history/index.js";
 import { show } from "../../common/values.js";
 import type { Edge } from "../common/engine.js";
@@ -11,6 +12,7 @@ const lastElements = 4;
 
 export class Describer {
   readonly isList: boolean;
+  /** The noun and the past tense for a write: "append" and "appended" for lists, "write" and "wrote" for registers. */
   readonly write: string;
   readonly wrote: string;
 
@@ -35,7 +37,7 @@ export class Describer {
     return placeOf === null ? "" : ` (${placeOf(transaction)})`;
   }
 
-  /** The place of a step's transaction. */
+  /** ` (line 12)` for the transaction of a step. */
   atStep(step: number): string {
     return this.at(this.facts.transactionOf[step] ?? 0);
   }
@@ -48,13 +50,13 @@ export class Describer {
   /** `client 3 (line 12)`. Without a file: `client 3's transaction 17` if the text has several of that client. */
   who(transaction: number): string {
     const { process, placeOf } = this.facts.history;
-    const isAlone = this.named.every((other) => other === transaction || process[other] !== process[transaction]);
+    const isAlone = this.named.every((named) => named === transaction || process[named] !== process[transaction]);
     return isAlone || placeOf !== null
       ? this.actor(transaction)
       : `${this.client(transaction)}'s transaction ${transaction}`;
   }
 
-  /** Who took a step. */
+  /** The same text as `who`, for the transaction of a step. */
   by(step: number): string {
     return this.who(this.facts.transactionOf[step] ?? 0);
   }
@@ -102,7 +104,9 @@ export class Describer {
     const { time, callNs, returnNs } = this.facts.history;
     if (time !== "nanoseconds" || kind !== "realtime") return preposition;
     const ms = ((callNs[to] ?? 0) - (returnNs[from] ?? 0)) / 1e6;
-    return `${Number((ms < 1000 ? ms : ms / 1000).toPrecision(3))} ${ms < 1000 ? "ms" : "s"} ${preposition}`;
+    const unit = ms < 1000 ? "ms" : "s";
+    const amount = ms < 1000 ? ms : ms / 1000;
+    return `${Number(amount.toPrecision(3))} ${unit} ${preposition}`;
   }
 
   /** What `from` did that puts it before `to`. */
@@ -110,12 +114,15 @@ export class Describer {
     const { to, kind, fromStep, toStep } = edge;
     if (kind === "process") return `ended before the same client began transaction ${to}${this.at(to)}`;
     if (kind === "realtime") return `ended ${this.gap(edge, "before")} ${this.who(to)} began`;
-    const did =
+
+    const earlierAction =
       kind === "rw" ? `read ${this.key(fromStep)}` : `${this.wrote} ${this.value(fromStep)} to ${this.key(fromStep)}`;
-    return `${did} before ${this.who(to)} ${kind === "wr" ? "read it" : `${this.wrote} ${this.value(toStep)}`}`;
+    const laterAction = kind === "wr" ? "read it" : `${this.wrote} ${this.value(toStep)}`;
+    return `${earlierAction} before ${this.who(to)} ${laterAction}`;
   }
 }
 
+/** Makes a clause a sentence. */
 export function asMessage(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 }

@@ -1,4 +1,6 @@
-// Gives flaws and cycles their classes, ranks them, and chooses those that are worth showing.
+// A finding is a flaw or a cycle that breaks some level, before it has been put into words. One bug of a database
+// usually causes many. This file gives each its class, such as G1a or G-single-realtime, ranks them, and chooses the
+// few that are worth showing.
 import type { AnomalyClass, IsolationLevel } from "../../common/isolation.js";
 import { joinSessions, shapeOf } from "../common/cycles.js";
 import type { Cycle } from "../common/engine.js";
@@ -10,18 +12,18 @@ import { Describer } from "./describer.js";
 
 export interface Finding {
   readonly class: AnomalyClass;
-  /** A level that it breaks. */
+  /** A level that the finding breaks. */
   readonly level: IsolationLevel;
-  /** Compared from the left. Less is worse, or simpler. */
+  /** The key for sorting, compared from the left. A worse or simpler finding has smaller numbers. */
   readonly rank: readonly number[];
-  /** The transactions that it is about. */
+  /** The transactions that the sentence names. */
   readonly named: readonly number[];
-  /** The steps that prove it. */
+  /** The steps that prove the finding. */
   readonly steps: readonly number[];
   describe(say: Describer): Description;
 }
 
-/** The flaws that break every level come before these. */
+/** Flaws and shapes of cycles by severity. The flaws that break every level are not listed, and so come first. */
 const worstFirst = [
   "G0",
   "aborted read",
@@ -49,9 +51,13 @@ export function findingOfFlaw({ transactionOf }: Facts, flaw: Flaw, level: Isola
 export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
   const edges = joinSessions(cycle.edges, "process");
   const shape = shapeOf(edges);
-  // The other cases may need all that the level requires.
-  const hidden = cycle.precedence ?? (cycle.isOneCase === true ? levelRules[level].precedence : "none");
-  const precedence = precedences.findLast((one) => one === hidden || edges.some(({ kind }) => kind === one)) ?? "none";
+
+  // If the cycle is one of several cases, the other cases may need all the precedence that the level has.
+  const assumed = cycle.precedence ?? (cycle.isOneCase === true ? levelRules[level].precedence : "none");
+  const isNeeded = (candidate: string): boolean =>
+    candidate === assumed || edges.some(({ kind }) => kind === candidate);
+  const precedence = precedences.findLast(isNeeded) ?? "none";
+
   return {
     class: precedence === "none" ? shape : `${shape}-${precedence}`,
     level,

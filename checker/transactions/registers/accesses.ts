@@ -1,5 +1,8 @@
-// The reads and writes that other transactions can notice, and the edges that hold in every order
-// of versions.
+// What all checks of registers start from: the accesses, which are the reads and writes that other transactions can
+// notice, and the graph of the dependencies that hold whatever the order of each key's writes was.
+//
+// A version is the value that the final write of a committed transaction gives to a key. A version is named by the
+// number of that write's step.
 import { placesBelow } from "../../../history/index.js";
 import { grouped } from "../../common/values.js";
 import { lastValueOf, roles, type Facts } from "../common/facts.js";
@@ -7,7 +10,7 @@ import { addRealTime, addSessions } from "../common/graph.js";
 import type { LevelRule } from "../common/levels.js";
 import { ProofGraph } from "./proof-graph.js";
 
-/** What a level requires. Explanations also try combinations that have no name. */
+/** What a level requires. The search for an explanation also tries combinations that are no named level. */
 export type Requirement = Omit<LevelRule, "implies">;
 
 export interface Accesses extends Facts {
@@ -15,7 +18,7 @@ export interface Accesses extends Facts {
   readonly writes: Int32Array;
   /** The reads of versions and initial values, before any own write of their key. */
   readonly reads: Int32Array;
-  /** The reads of their own transaction's versions. */
+  /** The reads that follow a write of the same key in their own transaction. */
   readonly ownReads: readonly number[];
   /** By step of a read: the write that it shows, or -1 for the initial value. */
   readonly shown: Int32Array;
@@ -31,11 +34,13 @@ export function accessesOf(facts: Facts): Accesses {
   const ownReads: number[] = [];
   let writeCount = 0;
   let readCount = 0;
+
   for (let step = 0; step < role.length; step++) {
     if (isVersion(step)) writes[writeCount++] = step;
     if (history.isWrite[step] === 1) continue;
     const value = lastValueOf(history, step);
-    const write = (shown[step] = value < 0 ? -1 : (writeOf[value] ?? -1));
+    const write = value < 0 ? -1 : (writeOf[value] ?? -1);
+    shown[step] = write;
     if (value >= 0 && !isVersion(write)) continue;
     if (role[step] === roles.ownRead) ownReads.push(step);
     else reads[readCount++] = step;
@@ -43,29 +48,32 @@ export function accessesOf(facts: Facts): Accesses {
   return { ...facts, writes: writes.subarray(0, writeCount), reads: reads.subarray(0, readCount), ownReads, shown };
 }
 
-/** Group g has the items from `first[g]` to before `first[g + 1]`. */
+/** Numbers that are sorted into groups. Group g has the `items` from index `first[g]` to before `first[g + 1]`. */
 export interface Groups {
   readonly first: Int32Array;
   readonly items: Int32Array;
 }
 
-/** A stable counting sort. `groupOf` has the group of each item. */
-export function groupsOf(all: Int32Array, groupOf: Int32Array | Uint8Array, groupCount: number): Groups {
+/** Sorts numbers into groups by a stable counting sort. `groupOf[item]` is the group of an item. */
+export function groupsOf(unsorted: Int32Array, groupOf: Int32Array | Uint8Array, groupCount: number): Groups {
   const first = new Int32Array(groupCount + 1);
-  const items = new Int32Array(all.length);
-  for (let at = 0; at < all.length; at++) {
-    const group = groupOf[all[at] ?? 0] ?? 0;
+  const items = new Int32Array(unsorted.length);
+  for (let at = 0; at < unsorted.length; at++) {
+    const group = groupOf[unsorted[at] ?? 0] ?? 0;
     first[group] = (first[group] ?? 0) + 1;
   }
   for (let group = 0; group < groupCount; group++) first[group + 1] = (first[group + 1] ?? 0) + (first[group] ?? 0);
-  for (let at = all.length - 1; at >= 0; at--) {
-    const group = groupOf[all[at] ?? 0] ?? 0;
-    items[(first[group] = (first[group] ?? 0) - 1)] = all[at] ?? 0;
+
+  for (let at = unsorted.length - 1; at >= 0; at--) {
+    const group = groupOf[unsorted[at] ?? 0] ?? 0;
+    const slot = (first[group] ?? 0) - 1;
+    first[group] = slot;
+    items[slot] = unsorted[at] ?? 0;
   }
   return { first, items };
 }
 
-/** The last place from `from` to before `to` whose number is below `limit`, or `from - 1`. */
+/** Binary search: the last index from `from` to before `to` whose number is below `limit`, or else `from - 1`. */
 export function lastBelow(ascending: Int32Array, from: number, to: number, limit: number): number {
   while (from < to) {
     const middle = (from + to) >> 1;
@@ -84,9 +92,9 @@ export function numberOf({ history }: Facts, write: number): number {
 export function* numberedPairs(accesses: Accesses): Generator<readonly [number, number]> {
   if (accesses.history.version === null) return;
   const number = (write: number): number => numberOf(accesses, write);
-  const numbered = [...accesses.writes].filter((write) => !Number.isNaN(number(write)));
-  numbered.sort((one, other) => number(one) - number(other));
-  for (const writes of grouped(numbered, (write) => accesses.history.key[write]).values()) {
+  const numberedWrites = [...accesses.writes].filter((write) => !Number.isNaN(number(write)));
+  numberedWrites.sort((one, other) => number(one) - number(other));
+  for (const writes of grouped(numberedWrites, (write) => accesses.history.key[write]).values()) {
     let before: readonly number[] = [];
     for (const equals of grouped(writes, number).values()) {
       for (const earlier of before) for (const later of equals) yield [earlier, later];
@@ -95,7 +103,10 @@ export function* numberedPairs(accesses: Accesses): Generator<readonly [number, 
   }
 }
 
-/** By transaction: the vertices at which it reads and writes. They differ only with snapshots. */
+/**
+ * By transaction: the vertex at which it reads (`snapshot`) and the one at which it writes (`commit`).
+ * The two differ only at the levels of snapshot isolation. `count` is the number of all these vertices.
+ */
 export interface Vertices {
   readonly count: number;
   readonly snapshot: Int32Array;
@@ -103,11 +114,14 @@ export interface Vertices {
 }
 
 function oneVertexEach({ history: { count } }: Facts): Vertices {
-  const numbers = placesBelow(count);
-  return { count, snapshot: numbers, commit: numbers };
+  const identity = placesBelow(count);
+  return { count, snapshot: identity, commit: identity };
 }
 
-/** The graph of wr, sessions, real time and version numbers. Its first `helpers` stay unused. */
+/**
+ * The graph of the dependencies that the history shows directly: wr edges, session order, real time and version
+ * numbers, as far as the requirement counts them. `helpers` is the number of helper vertices to reserve for the caller.
+ */
 export function knownGraph(
   accesses: Accesses,
   { forbids, precedence }: Requirement,
@@ -124,6 +138,7 @@ export function knownGraph(
     graph.link(commit[transactionOf[from] ?? 0] ?? 0, snapshot[transactionOf[to] ?? 0] ?? 0, from, to);
   const add = (from: number, to: number): void =>
     graph.link(from < count ? (commit[from] ?? 0) : from, to < count ? (snapshot[to] ?? 0) : to);
+
   if (vertices.count > count) snapshot.forEach((vertex, transaction) => graph.link(vertex, commit[transaction] ?? 0));
   for (let at = 0, end = forbids === "G0" ? 0 : reads.length; at < end; at++) {
     const read = reads[at] ?? 0;

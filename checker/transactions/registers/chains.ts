@@ -1,6 +1,13 @@
-// From parallel snapshot isolation up, a transaction that reads a key and then writes it makes the
-// very next version. So the versions of a key form chains (Tan and others, "Cobra", 2020), and only
-// the order of the chains is open.
+// Groups the versions of each register into chains (Tan and others, "Cobra", 2020).
+//
+// From parallel snapshot isolation up, lost updates are forbidden. So a transaction that reads a key and then writes it
+// makes the very next version. A chain begins with the initial value or with a blind write (one without such a read),
+// and goes on through these updates:
+//
+//   chain a:  T1 writes 1  →  T2 reads 1, writes 2  →  T3 reads 2, writes 3
+//   chain b:  T4 writes 7  →  T5 reads 7, writes 8
+//
+// Chains of one key cannot interleave. So a search need only find out whether all of a precedes all of b, or the reverse.
 import { placesBelow } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { emptyColumn, lastValueOf, roles } from "../common/facts.js";
@@ -16,22 +23,22 @@ import {
 } from "./accesses.js";
 import type { ProofGraph } from "./proof-graph.js";
 
-/** Two columns of vertices. If chain a precedes chain b, then `from[a]` precedes `to[b]`. */
+/** The edge that an order of two chains implies: if chain a precedes chain b, vertex `from[a]` precedes vertex `to[b]`. */
 export interface Link {
   readonly from: Int32Array;
   readonly to: Int32Array;
 }
 
 /**
- * A version has the number of the step that wrote it. The initial values follow, by key.
- * The chains below `count` begin with a blind write. Those of the initial values follow, by key.
+ * Versions are numbered by the step that wrote them, and the initial values of the keys follow after the last step.
+ * The chains with numbers below `count` begin with a blind write. The chains of the initial values follow, by key.
  * The history must have no lost update and no non-repeatable read.
  */
 export class Chains {
   readonly count: number;
   readonly vertices: Vertices;
   readonly graph: ProofGraph;
-  /** By chain. */
+  /** By chain: its key. */
   readonly key: Int32Array;
   /** From after the readers of a chain's last version to the commit of a chain's first. */
   readonly rw: Link;
@@ -39,7 +46,7 @@ export class Chains {
   readonly ww: Link;
   /** The edges that an order of two chains adds to the graph. */
   readonly links: readonly Link[];
-  /** By step of a read. */
+  /** By step of a read: the version that it shows. */
   readonly versionOf: Int32Array;
   /** By version: its chain, and the next version in that. */
   readonly chainOf: Int32Array;
@@ -63,6 +70,7 @@ export class Chains {
     this.chainOf = emptyColumn(versionCount);
     this.next = emptyColumn(versionCount);
     this.#updatingRead = emptyColumn(versionCount);
+
     const heads = this.#joinUpdates(reads);
     this.count = heads.length;
     for (let initial = shown.length; initial < versionCount; initial++) heads.push(initial);
@@ -70,19 +78,24 @@ export class Chains {
     this.key = this.#head.map((head, chain) => (chain < this.count ? (key[head] ?? 0) : chain - this.count));
     const tails = this.#head.map((head, chain) => this.#markChain(head, chain));
 
-    const { snapshot, commit } = (this.vertices = likelyOrder(accesses, requirement.forbids === "G-nonadjacent"));
+    this.vertices = likelyOrder(accesses, requirement.forbids === "G-nonadjacent");
+    const { snapshot, commit } = this.vertices;
     const helpers = tails.filter((tail) => this.#readCount(tail) > 1).length;
     this.graph = knownGraph(accesses, requirement, this.vertices, helpers);
-    const at = (column: Int32Array, versions: Int32Array) => versions.map((version) => this.vertexOf(column, version));
-    this.ww = { from: at(commit, tails), to: at(snapshot, this.#head) };
-    this.rw = { from: this.#gatherReaders(tails), to: at(commit, this.#head) };
+    const verticesOf = (column: Int32Array, versions: Int32Array) =>
+      versions.map((version) => this.vertexOf(column, version));
+    this.ww = { from: verticesOf(commit, tails), to: verticesOf(snapshot, this.#head) };
+    this.rw = { from: this.#gatherReaders(tails), to: verticesOf(commit, this.#head) };
+
     const { forbids } = requirement;
-    this.links = forbids === "G2-item" ? [this.rw] : forbids === "G-single" ? [this.ww] : [this.rw, this.ww];
+    if (forbids === "G2-item") this.links = [this.rw];
+    else if (forbids === "G-single") this.links = [this.ww];
+    else this.links = [this.rw, this.ww];
     if (forbids !== "G-single") this.#linkWithinChains(reads);
     this.#linkInitialValues();
   }
 
-  /** The snapshot or commit of a step's transaction. -1 for an initial value. */
+  /** The vertex of a step's transaction in `column`, which has snapshots or commits. Returns -1 for an initial value. */
   vertexOf(column: Int32Array, step: number): number {
     const { transactionOf } = this.accesses;
     return step < transactionOf.length ? (column[transactionOf[step] ?? 0] ?? 0) : -1;
@@ -106,7 +119,7 @@ export class Chains {
     return (this.#reads.first[version + 1] ?? 0) - (this.#reads.first[version] ?? 0);
   }
 
-  /** Returns the blind writes. */
+  /** Links each version to the update that overwrites it. Returns the blind writes, which begin chains. */
   #joinUpdates(reads: Int32Array): number[] {
     const { history, writes, transactionOf } = this.accesses;
     const lastRead = emptyColumn(history.keyCount);
@@ -125,7 +138,7 @@ export class Chains {
     return blind;
   }
 
-  /** Returns the last version. */
+  /** Fills `chainOf` for the chain that begins with the version `head`. Returns its last version. */
   #markChain(head: number, chain: number): number {
     for (let version = head; ; version = this.next[version] ?? 0) {
       this.chainOf[version] = chain;
@@ -133,7 +146,7 @@ export class Chains {
     }
   }
 
-  /** For each version, a vertex that follows just its writer and its readers. */
+  /** For each version, a vertex that follows just its writer and its readers. Several readers need a helper vertex. */
   #gatherReaders(versions: Int32Array): Int32Array {
     const { snapshot, commit } = this.vertices;
     const { first, items } = this.#reads;
@@ -147,6 +160,7 @@ export class Chains {
     });
   }
 
+  /** Adds an rw edge from each reader of a version to the writer of the next version in the chain. */
   #linkWithinChains(reads: Int32Array): void {
     const { snapshot, commit } = this.vertices;
     this.graph.explainNext((read, version) => ({ steps: [read, ...this.updateOf(version)], edges: [] }));
@@ -157,6 +171,7 @@ export class Chains {
     }
   }
 
+  /** Puts the chain of each key's initial value before all other chains of the key. */
   #linkInitialValues(): void {
     this.graph.explainNext((initial, write) => ({ steps: [...this.stepsOf(initial), write], edges: [] }));
     for (const { from, to } of this.links)
@@ -175,28 +190,38 @@ export class Chains {
 function likelyOrder(accesses: Accesses, hasSnapshots: boolean): Vertices {
   const { history, writes, transactionOf, readOf } = accesses;
   const { callNs, returnNs } = history.time === "none" ? evenPace(accesses) : history;
-  const width = hasSnapshots ? 2 : 1;
-  const times = new Float64Array(width * history.count).fill(-Number.MAX_VALUE);
+  const verticesEach = hasSnapshots ? 2 : 1;
+  const times = new Float64Array(verticesEach * history.count).fill(-Number.MAX_VALUE);
   const commitNs = returnNs.slice();
+
   for (const write of writes) {
     const writer = transactionOf[write] ?? 0;
     const read = readOf[lastValueOf(history, write)] ?? -1;
     if (read >= 0) commitNs[writer] = Math.min(commitNs[writer] ?? 0, returnNs[transactionOf[read] ?? 0] ?? 0);
-    times[width * writer] = (returnNs[writer] === Infinity ? commitNs : callNs)[writer] ?? 0;
-    times[width * writer + width - 1] = commitNs[writer] ?? 0;
+    times[verticesEach * writer] = (returnNs[writer] === Infinity ? commitNs : callNs)[writer] ?? 0;
+    times[verticesEach * writer + verticesEach - 1] = commitNs[writer] ?? 0;
   }
+
   const order = placesBelow(times.length);
   sortByTime(order, times);
   const vertex = positionsIn(order);
-  const column = (offset: number) => placesBelow(history.count).map((one) => vertex[width * one + offset] ?? 0);
-  return { count: times.length, snapshot: column(0), commit: column(width - 1) };
+  const column = (offset: number) =>
+    placesBelow(history.count).map((transaction) => vertex[verticesEach * transaction + offset] ?? 0);
+  return { count: times.length, snapshot: column(0), commit: column(verticesEach - 1) };
 }
 
 /** Without a clock, the guess is that all sessions begin together and end together. */
 function evenPace({ previousInSession }: Accesses): { callNs: Float64Array; returnNs: Float64Array } {
   const sessions = sessionsFrom(previousInSession);
   const lengths = new Int32Array(sessions.length);
-  const places = sessions.map((session) => (lengths[session] = (lengths[session] ?? 0) + 1));
-  const times = Float64Array.from(sessions, (session, one) => (places[one] ?? 0) / ((lengths[session] ?? 0) + 1));
+  const ordinals = sessions.map((session) => {
+    const ordinal = (lengths[session] ?? 0) + 1;
+    lengths[session] = ordinal;
+    return ordinal;
+  });
+  const times = Float64Array.from(
+    sessions,
+    (session, transaction) => (ordinals[transaction] ?? 0) / ((lengths[session] ?? 0) + 1),
+  );
   return { callNs: times, returnNs: times };
 }

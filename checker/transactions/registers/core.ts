@@ -1,5 +1,8 @@
-// Makes a cycle of the steps that break a level. It drops the steps that are not needed, and gives
-// the rest the order of versions with the mildest anomaly. So the class never overstates the fault.
+// Explains a broken level of registers by one cycle.
+//
+// The search only returns a core: a set of steps that no order of versions can satisfy. To show a cycle, this file
+// drops the steps that are not needed, chooses an order of versions for the rest, and lets the engine for known orders
+// find the cycle. It chooses the order with the mildest anomaly, so the reported class never overstates the bug.
 import { TransactionHistoryBuilder } from "../../../history/index.js";
 import { withinBudget, type Budget } from "../../common/budget.js";
 import type { IsolationLevel } from "../../common/isolation.js";
@@ -14,28 +17,30 @@ import { accessesOf, knownGraph, numberOf, type Accesses, type Requirement } fro
 import { decide } from "./decide.js";
 import { decideGuarantee } from "./session-guarantees.js";
 
-/** Limits the dropping of steps, and each search for a mild order. */
+/** The limit of work for shrinking the core, and for each search for a mild order. */
 const maxWork = 300_000;
 
-/** Returns one cycle, if `core` breaks the level. */
+/** Returns a list of one cycle if the steps of `core` break the level, and else an empty list. */
 export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readonly number[]): Cycle[] {
   const rule = levelRules[level];
-  const { steps, precedence } = reduced(whole, level, core);
+  const { steps, precedence } = shrinkCore(whole, level, core);
   const part = partOf(whole, steps);
   const versions = versionsOf(withMildestOrder(part, needsSearch(rule) ? { ...rule, precedence } : rule));
   const answer = versions === null ? null : versionEngine(versions)(level, workBudget(Infinity));
-  const needless = new Set<string>(precedences.slice(precedences.indexOf(precedence) + 1));
+
+  const unneededKinds = new Set<string>(precedences.slice(precedences.indexOf(precedence) + 1));
   const rank = ({ edges }: Cycle): number =>
-    edges.some(({ kind }) => needless.has(kind)) ? cycleShapes.length : cycleShapes.indexOf(shapeOf(edges));
-  const inWhole = (transaction: number): number =>
+    edges.some(({ kind }) => unneededKinds.has(kind)) ? cycleShapes.length : cycleShapes.indexOf(shapeOf(edges));
+  const transactionInWhole = (transaction: number): number =>
     whole.transactionOf[steps[part.history.firstStep[transaction] ?? 0] ?? 0] ?? 0;
+
   return (answer?.holds === false ? answer.cycles() : [])
     .toSorted((one, other) => rank(one) - rank(other) || one.edges.length - other.edges.length)
     .slice(0, 1)
     .map(({ edges }) => ({
       edges: edges.map(({ from, to, kind, fromStep, toStep }) => ({
-        from: inWhole(from),
-        to: inWhole(to),
+        from: transactionInWhole(from),
+        to: transactionInWhole(to),
         kind,
         fromStep: steps[fromStep] ?? -1,
         toStep: steps[toStep] ?? -1,
@@ -46,18 +51,18 @@ export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readon
     }));
 }
 
-/** Drops ever smaller runs of steps, and finds the least precedence that the rest needs. */
-function reduced(
+/** Drops ever smaller runs of steps while the rest still breaks the level, and finds the weakest precedence it needs. */
+function shrinkCore(
   whole: Accesses,
   level: IsolationLevel,
   core: readonly number[],
 ): { steps: number[]; precedence: Precedence } {
   const rule = levelRules[level];
   const sourceOf = (step: number): number => (whole.history.isWrite[step] === 1 ? -1 : (whole.shown[step] ?? -1));
-  const breaks = (some: readonly number[], precedence: Precedence, budget: Budget): boolean =>
+  const breaks = (candidate: readonly number[], precedence: Precedence, budget: Budget): boolean =>
     withinBudget(() => {
-      budget.spend(some.length);
-      const part = partOf(whole, some);
+      budget.spend(candidate.length);
+      const part = partOf(whole, candidate);
       return (rule.forbids === null ? decideGuarantee(part, level) : decide(part, { ...rule, precedence }, budget))
         .holds;
     }) === false;
@@ -66,7 +71,8 @@ function reduced(
     .filter((step) => step >= 0)
     .sort((one, other) => one - other);
   const weaker = rule.forbids === null ? [] : precedences.slice(0, precedences.indexOf(rule.precedence));
-  const precedence = weaker.find((one) => breaks(steps, one, workBudget(maxWork))) ?? rule.precedence;
+  const precedence = weaker.find((candidate) => breaks(steps, candidate, workBudget(maxWork))) ?? rule.precedence;
+
   const budget = workBudget(maxWork);
   for (let length = Math.ceil(steps.length / 4); length >= 1; length >>= 1)
     for (let end = steps.length; end > 0 && budget.spent <= maxWork;) {
@@ -79,14 +85,14 @@ function reduced(
   return { steps, precedence };
 }
 
-/** The history of some ascending steps. An `info` counts as committed, and still never returns. */
+/** A history of only these steps, which must ascend. An `info` counts as committed in it, and still never returns. */
 function partOf(whole: Accesses, steps: readonly number[]): Accesses {
   const { history, transactionOf } = whole;
   const builder = new TransactionHistoryBuilder({ model: "rw-register" });
-  for (const [transaction, own] of grouped(steps, (step) => transactionOf[step] ?? 0)) {
+  for (const [transaction, ownSteps] of grouped(steps, (step) => transactionOf[step] ?? 0)) {
     const called = builder.call(history.process[transaction] ?? 0, history.callNs[transaction] ?? 0);
     builder.complete(called, "ok", history.returnNs[transaction] ?? 0);
-    for (const step of own) {
+    for (const step of ownSteps) {
       const value = lastValueOf(history, step);
       builder.step([history.isWrite[step] === 1 ? "w" : "r", history.key[step] ?? 0, value < 0 ? null : value]);
       if (!Number.isNaN(numberOf(whole, step))) builder.setVersion(numberOf(whole, step));
@@ -100,17 +106,19 @@ function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
   const { history, writes, transactionOf } = part;
   const forbidden = needsSearch(requirement) ? (requirement.forbids ?? "G0") : "G-single";
   const avoidable = cycleShapes.slice(0, cycleShapes.indexOf(forbidden));
+
   // If no order avoids even G0, the database's own numbers are at fault.
-  let placeOf = (write: number): number => numberOf(part, write) || 0;
+  let sortKeyOf = (write: number): number => numberOf(part, write) || 0;
   for (const forbids of avoidable.toReversed()) {
     const decision = decide(part, { forbids, precedence: requirement.precedence }, workBudget(maxWork));
     if (decision.holds !== true) continue;
     const commits = new Map(Array.from(decision.order ?? [], (transaction, at) => [transaction, at]));
-    placeOf = (write) => commits.get(transactionOf[write] ?? 0) ?? 0;
+    sortKeyOf = (write) => commits.get(transactionOf[write] ?? 0) ?? 0;
     break;
   }
+
   const version = new Float64Array(history.valueCount);
-  for (const [at, write] of writes.toSorted((one, other) => placeOf(one) - placeOf(other)).entries())
+  for (const [at, write] of writes.toSorted((one, other) => sortKeyOf(one) - sortKeyOf(other)).entries())
     version[lastValueOf(history, write)] = at + 1;
   return { ...part, history: { ...history, version } };
 }

@@ -1,5 +1,8 @@
-// Decides whether some order of versions meets a requirement. From parallel snapshot isolation up, that
-// takes a search: serializability is NP-complete (Papadimitriou, 1979).
+// Decides whether some order of versions meets a requirement.
+//
+// The levels up to causal consistency need no search (weak-levels.ts). The stronger ones do: serializability is
+// NP-complete (Papadimitriou, 1979). To keep that search small, the versions are grouped into chains (chains.ts), and
+// the orders of chains that have no alternative are derived first (forced-orders.ts). search.ts tries the rest.
 import { plural } from "../../../common/index.js";
 import { BudgetExhausted, type Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
@@ -12,15 +15,21 @@ import { ParallelSchedule, Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { decideWeakLevel } from "./weak-levels.js";
 
-/** Not for session guarantees. Only a requirement that needs no search may throw BudgetExhausted. */
+/**
+ * The requirement must not be a session guarantee. If the budget ends during a search, the decision is unknown.
+ * A requirement that needs no search throws BudgetExhausted instead.
+ */
 export function decide(accesses: Accesses, requirement: Requirement, budget: Budget): Decision {
   if (!needsSearch(requirement)) return decideWeakLevel(accesses, requirement, budget);
+
   const chains = new Chains(accesses, requirement);
   const forced = new ForcedOrders(chains);
   try {
     const order = forced.derive(budget);
     if (order === null) return chains.graph.refutedByCycle();
-    const schedule = new (requirement.forbids === "G-single" ? ParallelSchedule : Schedule)(chains, order, budget);
+
+    const ScheduleOfLevel = requirement.forbids === "G-single" ? ParallelSchedule : Schedule;
+    const schedule = new ScheduleOfLevel(chains, order, budget);
     const contradiction = new Search(schedule, budget).run();
     if (contradiction !== null) return chains.graph.refutedBy(() => contradiction);
     return { holds: true, order: transactionsIn(schedule) };
@@ -31,11 +40,13 @@ export function decide(accesses: Accesses, requirement: Requirement, budget: Bud
   }
 }
 
+/** Turns the schedule's order of vertices into an order of the committed transactions. */
 function transactionsIn({ chains: { accesses, vertices }, order }: Schedule): Int32Array {
   const owner = emptyColumn(order.length);
   accesses.committed.forEach((isCommitted, transaction) => {
-    if (isCommitted === 1)
-      owner[vertices.snapshot[transaction] ?? 0] = owner[vertices.commit[transaction] ?? 0] = transaction;
+    if (isCommitted !== 1) return;
+    owner[vertices.snapshot[transaction] ?? 0] = transaction;
+    owner[vertices.commit[transaction] ?? 0] = transaction;
   });
   return order.map((vertex) => owner[vertex] ?? -1).filter((transaction) => transaction >= 0);
 }

@@ -1,4 +1,5 @@
-// Judges registers whose order of versions is unknown. A level holds if some order satisfies it.
+// The engine for registers without version numbers. A read of a register shows only its latest value, so the history
+// does not tell in which order the writes of a key took effect. A level holds if some such order satisfies it.
 import type { Budget } from "../../common/budget.js";
 import type { IsolationLevel } from "../../common/isolation.js";
 import { getOrCreate } from "../../common/values.js";
@@ -15,7 +16,10 @@ export function registerEngine(facts: Facts): Engine {
   const accesses = accessesOf(facts);
   const searched = new Map<string, Decision>();
 
-  /** Sessions and real time leave fewer orders to try, and most databases respect them anyway. */
+  /**
+   * Tries a stricter requirement first, and takes its order if it holds. Session order and real time leave fewer
+   * orders to try, and most databases respect them anyway.
+   */
   const search = ({ forbids, precedence }: Requirement, budget: Budget): Decision =>
     getOrCreate(searched, `${forbids} ${precedence}`, () => {
       const stricter = precedences[precedences.indexOf(precedence) + 1];
@@ -43,7 +47,7 @@ export function registerEngine(facts: Facts): Engine {
   };
 }
 
-/** Keeps the second appearance of each transaction. */
+/** In an order for snapshot isolation, each transaction appears twice. Keeps the second appearance: its commit. */
 function commitsIn(order: Int32Array): Int32Array {
   const running = new Set<number>();
   return order.filter((transaction) => {

@@ -1,5 +1,7 @@
-// One chain must precede another if the opposite order would close a cycle. Each such order adds
-// edges, which may force further orders. In a long history, only chains that lie close together are
+// Derives the orders of chains (see chains.ts) that have no alternative, so that the search need not guess them.
+//
+// One chain must precede another if the opposite order would close a cycle. Each such order adds edges, which may
+// force further orders, so the derivation runs in rounds. In a long history, only chains that lie close together are
 // compared. The search finds the other forced orders when it needs them.
 import { placesBelow } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
@@ -7,18 +9,22 @@ import { peel, positionsIn, type Graph } from "../common/graph.js";
 import { groupsOf, lastBelow } from "./accesses.js";
 import type { Chains } from "./chains.js";
 
-/** The words of 32 bits for all vertices together, and the least for one vertex. */
+/** The bit sets of all vertices together have at most this many 32-bit words, unless `minWordsEach` needs more. */
 const maxWords = 1 << 22;
 const minWordsEach = 8;
-/** A chain is compared with this many before it, or until this many add nothing. */
+/** A chain is compared with at most this many chains before it. */
 const maxCompared = 64;
+/** The comparing also ends after this many chains whose order already follows from that of nearer ones. */
 const maxImplied = 6;
 
 /** For each vertex, the set of its ancestors among those shortly before it in an order. */
 class Ancestors {
   position: Int32Array = new Int32Array();
   readonly #words: number;
-  /** A row for each position. Its first word has that position's bit, and the others go back. */
+  /**
+   * One row of `#words` words for each position in the order, with a bit for each ancestor. The first word of a row
+   * covers the 32 positions among which the row's own lies, and each further word covers the 32 positions before.
+   */
   readonly #bits: Int32Array;
 
   constructor(private readonly graph: Graph) {
@@ -29,10 +35,12 @@ class Ancestors {
 
   compute(order: Int32Array): void {
     const { firstEdge, nextEdge, target } = this.graph;
-    const position = (this.position = positionsIn(order));
+    const position = positionsIn(order);
+    this.position = position;
     const words = this.#words;
     const bits = this.#bits.fill(0);
-    for (let from = 0, row = 0; from < order.length; from++, row += words) {
+    for (let from = 0; from < order.length; from++) {
+      const row = from * words;
       bits[row] = (bits[row] ?? 0) | (1 << from);
       for (let edge = firstEdge[order[from] ?? 0] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
         const to = position[target[edge] ?? 0] ?? 0;
@@ -58,6 +66,7 @@ export class ForcedOrders {
   /** The pairs of neighbouring chains for which the last round found no forced order. */
   openPairs = 0;
   readonly #ancestors: Ancestors;
+  /** For `#orderBefore`: the first vertices of the chains that it has already put before the current one. */
   readonly #earlier = new Int32Array(maxCompared);
 
   constructor(private readonly chains: Chains) {
@@ -66,10 +75,10 @@ export class ForcedOrders {
     graph.explainNext((earlier, later, before) => {
       // One of the two paths is short, and the other may not exist.
       for (let maxVisits = 256; ; maxVisits *= 4) {
-        const [one, other] = [ww, rw].map(({ from, to }) =>
+        const [wwPath, rwPath] = [ww, rw].map(({ from, to }) =>
           graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, maxVisits }),
         );
-        const edges = one ?? other;
+        const edges = wwPath ?? rwPath;
         if (edges || maxVisits > graph.vertexCount)
           return { steps: [...chains.stepsOf(earlier), ...chains.stepsOf(later)], edges: edges ?? [] };
       }
@@ -97,6 +106,7 @@ export class ForcedOrders {
     const inOrder = groupsOf(placesBelow(count), begins, position.length).items;
     const { first, items } = groupsOf(inOrder, key, accesses.history.keyCount);
     const ascending = items.map((chain) => begins[chain] ?? 0);
+
     this.openPairs = 0;
     for (let at = 0; at < count; at++) {
       const chain = items[at] ?? 0;
@@ -108,28 +118,33 @@ export class ForcedOrders {
     }
   }
 
-  #mustPrecede(one: number, other: number): boolean {
+  #mustPrecede(earlier: number, later: number): boolean {
     const { rw, ww } = this.chains;
-    return this.#ancestors.reaches(rw.to[one], rw.from[other]) || this.#ancestors.reaches(ww.to[one], ww.from[other]);
+    return (
+      this.#ancestors.reaches(rw.to[earlier], rw.from[later]) || this.#ancestors.reaches(ww.to[earlier], ww.from[later])
+    );
   }
 
-  /** Leaves out a candidate that precedes a nearer one, whose edges then serve both. */
+  /**
+   * Adds the edges to `chain` from those `candidates`, between the indices `first` and `last`, that must precede it.
+   * A candidate that precedes a nearer one is left out, because the nearer one's edges serve both.
+   */
   #orderBefore(chain: number, candidates: Int32Array, first: number, last: number): void {
     const { graph, links, rw } = this.chains;
     const ancestors = this.#ancestors;
     for (let at = last, found = 0, implied = 0; at >= first && implied < maxImplied; at--) {
-      const other = candidates[at] ?? 0;
-      if (other === chain || !this.#mustPrecede(other, chain)) continue;
+      const candidate = candidates[at] ?? 0;
+      if (candidate === chain || !this.#mustPrecede(candidate, chain)) continue;
       let nearer = 0;
-      while (nearer < found && !ancestors.reaches(rw.to[other], this.#earlier[nearer])) nearer++;
+      while (nearer < found && !ancestors.reaches(rw.to[candidate], this.#earlier[nearer])) nearer++;
       if (nearer < found) {
         implied += 1;
         continue;
       }
-      this.#earlier[found++] = rw.to[other] ?? 0;
+      this.#earlier[found++] = rw.to[candidate] ?? 0;
       for (const { from, to } of links)
-        if (!ancestors.reaches(from[other], to[chain], true))
-          graph.link(from[other] ?? 0, to[chain] ?? 0, other, chain);
+        if (!ancestors.reaches(from[candidate], to[chain], true))
+          graph.link(from[candidate] ?? 0, to[chain] ?? 0, candidate, chain);
     }
   }
 }

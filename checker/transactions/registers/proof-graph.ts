@@ -1,16 +1,20 @@
-// A graph whose edges know why they hold. The steps behind a cycle break the level on their own.
+// A graph of dependencies that remembers why each edge holds.
+//
+// An edge follows from some steps of the history, and perhaps from older edges. Storing that for millions of edges
+// would be too costly, so each edge has only two numbers, its notes. A function turns them into the grounds of the edge
+// on demand. If the graph gets a cycle, the steps behind its edges form a core: they break the level on their own.
 import { grown } from "../../../history/index.js";
 import type { Answer } from "../common/engine.js";
 import { componentsOf, Graph, kinds } from "../common/graph.js";
 
-/** A claim follows from these steps of the history and these edges. A step of -1 is none. */
+/** The steps of the history and the edges of the graph from which a claim follows. A step of -1 is ignored. */
 export interface Grounds {
   readonly steps: readonly number[];
   readonly edges: readonly number[];
 }
 
 /** Gives the grounds of an edge from the two numbers that were noted with it. */
-type Explain = (one: number, other: number, edge: number) => Grounds;
+type Explain = (firstNote: number, secondNote: number, edge: number) => Grounds;
 
 export type Decision =
   | Exclude<Answer, { holds: false }>
@@ -18,11 +22,11 @@ export type Decision =
   | { readonly holds: false; readonly core: () => readonly number[] };
 
 interface PathLimits {
-  /** The path has only edges older than this one. */
+  /** The path uses only edges with a smaller number than this, which are the older ones. */
   readonly before?: number;
-  /** It has as few edges as possible from this one on. */
+  /** The path uses as few edges as possible whose number is this or larger. */
   readonly avoidFrom?: number;
-  /** By vertex: a number. The path has no vertex with a larger one than its goal. */
+  /** By vertex: its position in an order. The path passes no vertex that comes after its goal. */
   readonly position?: Int32Array;
   /** The search gives up after this many vertices. */
   readonly maxVisits?: number;
@@ -37,19 +41,22 @@ export class ProofGraph extends Graph {
   visited: number[] = [];
   /** By edge: its source and two numbers for its explanation. */
   #notes = new Int32Array(3 * this.target.length + 3);
-  readonly #sections: [firstEdge: number, Explain][] = [[0, (one, other) => ({ steps: [one, other], edges: [] })]];
+  /** The function that explains the edges from `firstEdge` on, up to the next section. */
+  readonly #sections: [firstEdge: number, Explain][] = [
+    [0, (fromStep, toStep) => ({ steps: [fromStep, toStep], edges: [] })],
+  ];
   /** By vertex: the last search that reached it, and by which edge. */
   readonly #search = new Int32Array(this.vertexCount);
   readonly #via = new Int32Array(this.vertexCount);
   #searches = 0;
 
-  /** Adds an edge. Until the first `explainNext`, `one` and `other` are the steps behind it. */
-  link(from: number, to: number, one = -1, other = -1): void {
+  /** Adds an edge with its two notes. Until the first `explainNext`, the notes are the steps behind the edge. */
+  link(from: number, to: number, firstNote = -1, secondNote = -1): void {
     const at = 3 * this.edgeCount;
     if (at === this.#notes.length) this.#notes = grown(this.#notes);
     this.#notes[at] = from;
-    this.#notes[at + 1] = one;
-    this.#notes[at + 2] = other;
+    this.#notes[at + 1] = firstNote;
+    this.#notes[at + 2] = secondNote;
     this.add(from, to, kinds.onward);
   }
 
@@ -75,10 +82,14 @@ export class ProofGraph extends Graph {
   path(start: number, goal: number, limits: PathLimits = {}): number[] | null {
     const { firstEdge, nextEdge, target, edgeCount } = this;
     const { before = edgeCount, avoidFrom = edgeCount, position, maxVisits = this.vertexCount } = limits;
-    const search = (this.#search[start] = ++this.#searches);
-    const visited = (this.visited = [start]);
+    const search = ++this.#searches;
+    this.#search[start] = search;
+    const visited = [start];
+    this.visited = visited;
+
     const lastPosition = position?.[goal] ?? 0;
     const avoided: number[] = [];
+    /** Follows an edge, and returns whether it ends at the goal. */
     const arrives = (edge: number): boolean => {
       const to = target[edge] ?? 0;
       if (to === goal) return true;
@@ -88,11 +99,13 @@ export class ProofGraph extends Graph {
       visited.push(to);
       return false;
     };
+
     for (let done = 0, taken = 0; done < visited.length && done < maxVisits;) {
       for (let edge = firstEdge[visited[done++] ?? 0] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
         if (edge >= avoidFrom) avoided.push(edge);
         else if (edge < before && arrives(edge)) return this.#trace(start, edge);
       }
+      // An avoided edge is taken only when nothing else is left to visit.
       for (; done === visited.length && taken < avoided.length; taken++)
         if (arrives(avoided[taken] ?? 0)) return this.#trace(start, avoided[taken] ?? 0);
     }
@@ -116,6 +129,7 @@ export class ProofGraph extends Graph {
     return this.refutedBy(() => ({ steps: [], edges: this.#shortCycle() }));
   }
 
+  /** The decision that the level is broken. `contradiction` is called only if an explanation is needed. */
   refutedBy(contradiction: () => Grounds): Decision {
     return { holds: false, core: () => this.#stepsBehind(contradiction()) };
   }

@@ -1,5 +1,9 @@
-// A topological order of the graph that follows each new edge (Marchetti-Spaccamela, Nanni and
-// Rohnert, 1996), and its replay. After a change, the replay repeats only from the first move on.
+// A schedule is the search's current candidate for the order in which the transactions took effect.
+//
+// The schedule is a topological order of the graph, which is repaired whenever the search adds an edge
+// (Marchetti-Spaccamela, Nanni and Rohnert, 1996). To replay it means to walk along it, and to check that no chain of
+// versions (see chains.ts) begins before the previous chain of its key has ended. The first failure is an obstacle,
+// which the search must remove. After a change, the replay resumes at the first vertex that has moved.
 import { placesBelow } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
@@ -11,21 +15,24 @@ import { ProofGraph, type Grounds } from "./proof-graph.js";
 /** Two chains of one key, in an order. */
 export type Pair = readonly [earlier: number, later: number];
 
-/** Why the replay fails. Every solution has one of `remedies`. The most promising comes first. */
+/** Why the replay fails. Every solution orders at least one pair as in `remedies`, which lists the most promising first. */
 export interface Obstacle extends Grounds {
   readonly remedies: readonly Pair[];
 }
 
 export class Schedule {
+  /** By vertex: its index in `order`. */
   protected readonly position: Int32Array;
   /** By replayed chain: the next replayed chain of its key. */
   protected readonly following: Int32Array;
+  /** By replayed chain: the chain of its key before it. */
   readonly #preceding: Int32Array;
   /** By key: its last replayed chain. */
   readonly #current: Int32Array;
   /** By vertex: the chains that begin there. */
   readonly #beginning: Groups;
   readonly #replayed: number[] = [];
+  /** The position in `order` up to which the replay has come. */
   #cursor = 0;
 
   constructor(
@@ -42,8 +49,8 @@ export class Schedule {
   }
 
   /**
-   * Moves `to` and its descendants behind `from`. If that is impossible, it returns the path from
-   * `to` to `from` with the fewest edges from `avoidFrom` on.
+   * Makes room for an edge from `from` to `to`, by moving `to` and its descendants behind `from`, and returns null.
+   * If the edge would close a cycle, it returns the path from `to` to `from` with the fewest edges from `avoidFrom` on.
    */
   makeRoom(from: number, to: number, avoidFrom: number): number[] | null {
     const { order, position } = this;
@@ -51,9 +58,11 @@ export class Schedule {
     const first = position[to] ?? 0;
     const last = position[from] ?? 0;
     if (last < first) return null;
+
     const path = graph.path(to, from, { avoidFrom, position });
     this.budget.spend(1 + (graph.visited.length >> 2));
     if (path !== null) return path;
+
     this.#rewind(first);
     moveToEnd(order, position, first, last, (vertex) => graph.wasVisited(vertex));
     this.budget.spend((last - first) >> 4);
@@ -82,12 +91,15 @@ export class Schedule {
     return null;
   }
 
+  /** Records that the replay has reached `chain`, which follows the chain `before` of the same key. */
   protected enter(before: number, chain: number): void {
     this.#preceding[chain] = before;
-    this.following[before] = this.#current[this.chains.key[chain] ?? 0] = chain;
+    this.#current[this.chains.key[chain] ?? 0] = chain;
+    this.following[before] = chain;
     this.#replayed.push(chain);
   }
 
+  /** Undoes `enter`. */
   protected leave(before: number, chain: number): void {
     this.#current[this.chains.key[chain] ?? 0] = before;
     this.following[before] = -1;
@@ -113,12 +125,13 @@ export class Schedule {
     return max;
   }
 
-  #separate(one: number, other: number): Obstacle {
+  /** The obstacle of two chains that overlap: one of them must precede the other. */
+  #separate(first: number, second: number): Obstacle {
     const remedies: Pair[] = [
-      [one, other],
-      [other, one],
+      [first, second],
+      [second, first],
     ];
-    if (this.overlap(other, one) < this.overlap(one, other)) remedies.reverse();
+    if (this.overlap(second, first) < this.overlap(first, second)) remedies.reverse();
     return { remedies, steps: [], edges: [] };
   }
 }
@@ -130,8 +143,9 @@ export class Schedule {
 export class ParallelSchedule extends Schedule {
   /** The edges from before the search, and then the ww edges between the replayed chains. */
   readonly #dependencies: ProofGraph;
+  /** The number of edges that the graph had before the search. */
   readonly #givenEdges: number;
-  /** By vertex. */
+  /** By vertex: the reads of its transaction. */
   readonly #reads: Groups;
 
   constructor(chains: Chains, order: Int32Array, budget: Budget) {
@@ -165,19 +179,23 @@ export class ParallelSchedule extends Schedule {
     return null;
   }
 
+  /** The obstacle if a read misses the next version of its key although its transaction depends on that writer. */
   #missedDependency(reader: number, read: number): Obstacle | null {
     const { chains, position } = this;
     const graph = this.#dependencies;
+
     const version = chains.versionOf[read] ?? 0;
     const chain = chains.chainOf[version] ?? 0;
     const update = chains.next[version] ?? -1;
     const following = this.following[chain] ?? -1;
     if (update < 0 && following < 0) return null;
+
     const writer = update < 0 ? (chains.ww.to[following] ?? 0) : chains.vertexOf(chains.vertices.commit, update);
     if ((position[writer] ?? 0) >= (position[reader] ?? 0)) return null;
     const path = graph.path(writer, reader, { avoidFrom: this.#givenEdges, position });
     this.budget.spend(1 + (graph.visited.length >> 2));
     if (path === null) return null;
+
     const remedies = path
       .filter((edge) => edge >= this.#givenEdges)
       .map((edge): Pair => [graph.noteOf(edge, 1), graph.noteOf(edge, 0)]);

@@ -1,12 +1,16 @@
-// Searches for an order of the chains by conflict-driven clause learning (Marques-Silva and
-// Sakallah, "GRASP", 1999). A pair of chains becomes a variable only when it obstructs the replay.
-// A jump back removes edges but keeps the schedule, so it loses no progress in other places.
+// Searches for an order of the chains of versions (see chains.ts) as a SAT solver would, by conflict-driven clause
+// learning (Marques-Silva and Sakallah, "GRASP", 1999). A literal says that one chain precedes another.
+//
+// The search replays the schedule (see schedule.ts) up to its first obstacle, guesses an order that removes it, and adds
+// the edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses behind the
+// cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back removes edges
+// but keeps the schedule, so it loses no progress elsewhere in the history.
 import type { Budget } from "../../common/budget.js";
 import { getOrCreate } from "../../common/values.js";
 import type { Grounds } from "./proof-graph.js";
 import type { Pair, Schedule } from "./schedule.js";
 
-/** Every solution has one of the literals. That follows from the grounds and the parents. */
+/** Every solution makes one of the `literals` true. That follows from the grounds, and from the clauses in `parents`. */
 interface Clause extends Grounds {
   readonly literals: Literal[];
   readonly parents: readonly Clause[];
@@ -15,11 +19,11 @@ interface Clause extends Grounds {
 /** The claim that one chain precedes another. */
 class Literal {
   readonly opposite: Literal;
-  /** The number of guesses at which it became true, or -1. */
+  /** The decision level: the number of guesses that had been made when the literal became true. Else -1. */
   depth = -1;
-  /** The clause that made it true. Null for a guess. */
+  /** The clause that made the literal true, or null for a guess. */
   cause: Clause | null = null;
-  /** The learned clauses that have it among their first two literals. */
+  /** The learned clauses that watch this literal, which means that it is one of their first two. */
   watchers: Clause[] = [];
 
   constructor(
@@ -39,11 +43,12 @@ const none: readonly never[] = [];
 
 export class Search {
   readonly #literals = new Map<number, Literal>();
-  /** The true literals. The graph has the edges of the first `#applied`. */
+  /** The true literals, in the order of their assignment. The graph has the edges of the first `#applied` of them. */
   readonly #trail: Literal[] = [];
   #applied = 0;
-  /** For each guess: its place in the trail. */
+  /** For each guess: its index in the trail. */
   readonly #guesses: number[] = [];
+  /** The number of edges that the graph had before the search. */
   readonly #givenEdges: number;
 
   constructor(
@@ -69,6 +74,7 @@ export class Search {
         }
         conflict = { literals, parents: none, steps: obstacle.steps, edges: obstacle.edges };
       }
+
       const depth = conflict.literals.reduce((max, { opposite }) => Math.max(max, opposite.depth), 0);
       this.#jumpBack(depth);
       if (depth === 0) return this.#groundsOf(conflict);
@@ -87,7 +93,7 @@ export class Search {
     this.#trail.push(literal);
   }
 
-  /** The first edge of the literal at a place in the trail. */
+  /** The number of the first edge that the literal at this index of the trail adds to the graph. */
   #edgeAt(place: number): number {
     return this.#givenEdges + place * this.schedule.chains.links.length;
   }
@@ -101,13 +107,14 @@ export class Search {
     this.schedule.chains.graph.truncate(this.#edgeAt(place));
   }
 
-  /** Returns a clause whose literals are all false, if one appears. */
+  /** Applies the new literals of the trail (unit propagation). Returns a clause whose literals are all false, if any. */
   #propagate(): Clause | null {
-    for (let literal; (literal = this.#trail[this.#applied]) !== undefined; this.#applied++) {
+    for (; ; this.#applied++) {
+      const literal = this.#trail[this.#applied];
+      if (literal === undefined) return null;
       const conflict = this.#notifyWatchers(literal.opposite) ?? this.#addEdges(literal);
       if (conflict !== null) return conflict;
     }
-    return null;
   }
 
   #addEdges({ earlier, later, opposite }: Literal): Clause | null {
@@ -127,21 +134,23 @@ export class Search {
     return null;
   }
 
-  /** Each clause watches another literal instead, or makes its last one true. */
+  /** Each clause that watches the false literal watches another one instead, or makes its last open literal true. */
   #notifyWatchers(refuted: Literal): Clause | null {
     let conflict: Clause | null = null;
     this.budget.spend(1 + refuted.watchers.length);
     refuted.watchers = refuted.watchers.filter((clause) => {
       const { literals } = clause;
-      const own = literals[0] === refuted ? 0 : 1;
-      const other = literals[1 - own] ?? refuted;
-      if (conflict !== null || other.depth >= 0) return true;
+      const refutedSlot = literals[0] === refuted ? 0 : 1;
+      const otherWatched = literals[1 - refutedSlot] ?? refuted;
+      if (conflict !== null || otherWatched.depth >= 0) return true;
       const free = literals.findIndex(({ isFalse }, at) => at > 1 && !isFalse);
       if (free >= 0) {
-        (literals[own] = literals[free] ?? refuted).watchers.push(clause);
+        const replacement = literals[free] ?? refuted;
+        literals[refutedSlot] = replacement;
+        replacement.watchers.push(clause);
         literals[free] = refuted;
-      } else if (other.isFalse) conflict = clause;
-      else this.#assign(other, clause);
+      } else if (otherWatched.isFalse) conflict = clause;
+      else this.#assign(otherWatched, clause);
       return free < 0;
     });
     return conflict;
@@ -149,21 +158,24 @@ export class Search {
 
   /** Replaces literals by their causes, until only one depends on the last guess. */
   #resolve(conflict: Clause): Clause {
-    const open = new Set<Literal>();
+    const atLastDepth = new Set<Literal>();
     const older = new Set<Literal>();
     const parents: Clause[] = [];
     const include = (clause: Clause): void => {
       parents.push(clause);
       this.budget.spend(4 * clause.literals.length);
       for (const literal of clause.literals)
-        if (literal.opposite.depth > 0) (literal.opposite.depth === this.#guesses.length ? open : older).add(literal);
+        if (literal.opposite.depth > 0)
+          (literal.opposite.depth === this.#guesses.length ? atLastDepth : older).add(literal);
     };
+
     include(conflict);
-    for (let place = this.#trail.length - 1; open.size > 1; place--) {
+    for (let place = this.#trail.length - 1; atLastDepth.size > 1; place--) {
       const literal = this.#trail[place];
-      if (literal?.cause && open.delete(literal.opposite)) include(literal.cause);
+      if (literal?.cause && atLastDepth.delete(literal.opposite)) include(literal.cause);
     }
-    const literals = [...open, ...older].sort((one, other) => other.opposite.depth - one.opposite.depth);
+
+    const literals = [...atLastDepth, ...older].sort((one, other) => other.opposite.depth - one.opposite.depth);
     return { literals, parents, steps: none, edges: none };
   }
 
@@ -174,7 +186,7 @@ export class Search {
     if (first !== undefined) this.#assign(first, clause);
   }
 
-  /** The conflict must depend on no guess. */
+  /** Collects the grounds of a conflict that depends on no guess, and so proves that there is no solution. */
   #groundsOf(conflict: Clause): Grounds {
     const clauses = new Set([conflict]);
     const chains = new Set<number>();

@@ -1,6 +1,9 @@
-// A session guarantee is broken if no order of each key's versions satisfies it. It holds if an
-// order does in which each write follows its client's earlier steps on the key. In this graph, a path
-// from one version to another says that the first is not the later one.
+// Decides the four session guarantees, such as read-your-writes, for registers whose order of versions is unknown.
+//
+// The vertices of the graph here are versions, not transactions. A path from one version to another says that the
+// first is not the later one. A guarantee is broken if these demands contradict each other, so that no order of a
+// key's versions satisfies it. It holds if an order satisfies it in which each write also follows its client's earlier
+// steps on the key. Between these two cases, the decision is unknown.
 import type { IsolationLevel } from "../../common/isolation.js";
 import { grouped } from "../../common/values.js";
 import { emptyColumn } from "../common/facts.js";
@@ -8,15 +11,18 @@ import { componentsOf, peel } from "../common/graph.js";
 import { groupsOf, lastBelow, numberedPairs, sessionsFrom, type Accesses } from "./accesses.js";
 import { ProofGraph, type Decision } from "./proof-graph.js";
 
-/** No `info` may count as committed. */
+/** In `accesses`, no indeterminate transaction may count as committed. */
 export function decideGuarantee(accesses: Accesses, level: IsolationLevel): Decision {
   const { writes } = accesses;
   const reads = new Int32Array([...accesses.reads, ...accesses.ownReads]).sort();
+  // Each guarantee says that a client's `later` steps must not fall behind its `earlier` ones.
   const earlier = level === "read-your-writes" || level === "monotonic-writes" ? writes : reads;
   const later = level === "monotonic-writes" || level === "writes-follow-reads" ? writes : reads;
+
   const graph = graphOfVersions(accesses, earlier, later);
   const inAnyOrder = decideGraph(graph, later === reads);
   if (inAnyOrder.holds === false) return inAnyOrder;
+
   followClients(accesses, graph);
   if (decideGraph(graph, true).holds === true) return inAnyOrder;
   return {
@@ -42,18 +48,20 @@ function followClients(accesses: Accesses, graph: ProofGraph): void {
     }
 }
 
+/** Looks for a contradiction. With `mayRepeat`, the later step may have the same version as the earlier one. */
 function decideGraph(graph: ProofGraph, mayRepeat: boolean): Decision {
   if (!mayRepeat) return peel(graph) === null ? graph.refutedByCycle() : { holds: true, order: null };
+
   // A read may show the same version again, so a cycle counts only if it has two versions.
   const { of, sizes } = componentsOf(graph);
   const member = emptyColumn(sizes.length);
   for (let version = 0; version < graph.firstHelper; version++) {
     if (of[version] === -1) continue;
-    const other = member[of[version] ?? 0] ?? -1;
-    if (other >= 0)
+    const earlierMember = member[of[version] ?? 0] ?? -1;
+    if (earlierMember >= 0)
       return graph.refutedBy(() => ({
         steps: [],
-        edges: [...(graph.path(version, other) ?? []), ...(graph.path(other, version) ?? [])],
+        edges: [...(graph.path(version, earlierMember) ?? []), ...(graph.path(earlierMember, version) ?? [])],
       }));
     member[of[version] ?? 0] = version;
   }
@@ -68,22 +76,26 @@ function graphOfVersions(accesses: Accesses, earlier: Int32Array, later: Int32Ar
   const { history, transactionOf, shown, writes, previousInSession } = accesses;
   const { count, keyCount, key, isWrite } = history;
   const initialOf = (step: number): number => shown.length + (key[step] ?? 0);
-  const versionOf = (step: number): number =>
-    isWrite[step] === 1 ? step : shown[step] === -1 ? initialOf(step) : (shown[step] ?? 0);
+  const versionOf = (step: number): number => {
+    if (isWrite[step] === 1) return step;
+    return shown[step] === -1 ? initialOf(step) : (shown[step] ?? 0);
+  };
   const firstHelper = shown.length + keyCount;
   const graph = new ProofGraph(firstHelper, firstHelper + earlier.length, 2 * shown.length);
   for (const write of writes) graph.link(initialOf(write), write);
-  for (const [one, other] of numberedPairs(accesses)) graph.link(one, other, one, other);
+  for (const [earlierWrite, laterWrite] of numberedPairs(accesses))
+    graph.link(earlierWrite, laterWrite, earlierWrite, laterWrite);
 
   const sessions = sessionsFrom(previousInSession);
   const sessionOf = transactionOf.map((transaction) => sessions[transaction] ?? 0);
   const { first, items } = groupsOf(earlier, sessionOf, count);
+
   const latest = emptyColumn(keyCount);
   let at = 0;
   for (const step of groupsOf(later, sessionOf, count).items) {
     const start = first[sessionOf[step] ?? 0] ?? 0;
-    const ownFirst = history.firstStep[transactionOf[step] ?? 0] ?? 0;
-    const end = lastBelow(items, start, first[(sessionOf[step] ?? 0) + 1] ?? 0, ownFirst);
+    const firstStepOfTransaction = history.firstStep[transactionOf[step] ?? 0] ?? 0;
+    const end = lastBelow(items, start, first[(sessionOf[step] ?? 0) + 1] ?? 0, firstStepOfTransaction);
     for (at = Math.max(at, start); at <= end; at++) {
       const past = items[at] ?? 0;
       const before = latest[key[past] ?? 0] ?? -1;

@@ -1,6 +1,9 @@
-// The levels up to causal consistency need no search (Biswas and Enea, "On the Complexity of
-// Checking Transactional Consistency", 2019). If a reader must see a write but shows another, the
-// shown one is the later. The level holds if these orders have no cycle.
+// Decides the levels up to causal consistency for registers. These need no search (Biswas and Enea, "On the Complexity
+// of Checking Transactional Consistency", 2019).
+//
+// Each level says which writes a reader must see (`LevelRule.mustSee`). If a reader must see one write of a key but
+// returns another, then the returned one is the later, which is an edge between the two writers. The level holds if the
+// graph has no cycle with these edges. A source of a transaction is a transaction from which it reads a value.
 import type { Budget } from "../../common/budget.js";
 import { emptyColumn, roles, stepsIn } from "../common/facts.js";
 import { peel, positionsIn } from "../common/graph.js";
@@ -24,10 +27,11 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
   const graph = knownGraph(accesses, requirement);
   let order = peel(graph);
   if (order !== null && requirement.mustSee !== undefined) {
-    // The edges of version numbers come last. They make no write visible.
+    // The edges of version numbers are the newest. They make no write visible, so an explanation must not use them.
     const before = graph.edgeCount - [...numberedPairs(accesses)].length;
     graph.explainNext((read, write) => {
-      const [reader = 0, writer = 0] = [transactionOf[read], transactionOf[write]];
+      const reader = transactionOf[read] ?? 0;
+      const writer = transactionOf[write] ?? 0;
       if (requirement.mustSee === "past")
         return { steps: [read, write], edges: graph.path(writer, reader, { before }) ?? [] };
       const showing = stepsIn(history, reader).find(
@@ -35,62 +39,77 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
       );
       return { steps: [read, write, showing ?? -1], edges: [] };
     });
+
     const mustSee: MustSee = (read, write) => {
       const writer = transactionOf[write] ?? 0;
       // No write precedes the initial value, so this rw edge closes a cycle.
       if (shown[read] === -1) graph.link(transactionOf[read] ?? 0, writer, read, write);
       else graph.link(writer, transactionOf[shown[read] ?? 0] ?? 0, read, write);
     };
+
     const previous = requirement.precedence === "none" ? emptyColumn(history.count) : accesses.previousInSession;
-    if (requirement.mustSee !== "past") seeSources(accesses, mustSee, requirement.mustSee === "sources", budget);
+    if (requirement.mustSee !== "past")
+      reportWritesOfSources(accesses, mustSee, requirement.mustSee === "sources", budget);
     else new CausalPast(accesses, previous, order, mustSee).see(budget);
     order = peel(graph);
   }
+
   if (order === null) return graph.refutedByCycle();
-  // This takes a fraction of the time of `filter`.
+  // Grouping by `committed` keeps only the committed transactions, in a fraction of the time that `filter` takes.
   const { first, items } = groupsOf(order, committed, 2);
   return { holds: true, order: items.subarray(first[1]) };
 }
 
-/** A source with this many steps for each read of its reader is searched by bisection. */
+/** A source with more than this many steps for each read of its reader is searched by bisection, and not step by step. */
 const longSource = 16;
 
-/** With `bindsEarlier`, a source also binds the reads before the first one that shows it. */
-function seeSources(accesses: Accesses, mustSee: MustSee, bindsEarlier: boolean, budget: Budget): void {
+/**
+ * Reports, for each read, the writes of its key by the sources of its transaction. Without `bindsEarlier`, a source
+ * counts only from the first read that shows it. With it, a source also counts for the reads before that one.
+ */
+function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlier: boolean, budget: Budget): void {
   const { history, reads, writes, shown, transactionOf, role } = accesses;
   const { count, keyCount, key, firstStep } = history;
   const readOfKey = emptyColumn(keyCount);
-  /** By place in `reads`: that of the key's read before it. */
+  /** By index in `reads`: the index of the previous read of the same key. */
   const readBefore = new Int32Array(reads.length);
   const lastReader = emptyColumn(count);
   let byKey: Groups | undefined;
   const bisect = (read: number, source: number): void => {
-    const { first, items } = (byKey ??= groupsOf(writes, key, keyCount));
+    byKey ??= groupsOf(writes, key, keyCount);
+    const { first, items } = byKey;
     const from = first[key[read] ?? 0] ?? 0;
     const at = lastBelow(items, from, first[(key[read] ?? 0) + 1] ?? 0, firstStep[source + 1] ?? 0);
     if (at >= from && transactionOf[items[at] ?? 0] === source) mustSee(read, items[at] ?? 0);
   };
+
   for (let from = 0, to = 0; from < reads.length; from = to) {
     const reader = transactionOf[reads[from] ?? 0] ?? 0;
     for (; to < reads.length && transactionOf[reads[to] ?? 0] === reader; to++) {
       readBefore[to] = readOfKey[key[reads[to] ?? 0] ?? 0] ?? -1;
       readOfKey[key[reads[to] ?? 0] ?? 0] = to;
     }
+
     for (let at = from; at < to; at++) {
       const write = shown[reads[at] ?? 0] ?? -1;
       const source = write < 0 ? -1 : (transactionOf[write] ?? 0);
       if (source < 0 || lastReader[source] === reader) continue;
       lastReader[source] = reader;
+
       const end = firstStep[source + 1] ?? 0;
       const bound = bindsEarlier ? from : at;
       if (end - (firstStep[source] ?? 0) > longSource * (to - from)) {
-        for (let other = bound; other < to; other++) bisect(reads[other] ?? 0, source);
+        for (let readIndex = bound; readIndex < to; readIndex++) bisect(reads[readIndex] ?? 0, source);
         continue;
       }
       for (let step = firstStep[source] ?? 0; step < end; step++) {
         if (role[step] !== roles.finalWrite) continue;
-        for (let other = readOfKey[key[step] ?? 0] ?? -1; other >= bound; other = readBefore[other] ?? -1)
-          mustSee(reads[other] ?? 0, step);
+        for (
+          let readIndex = readOfKey[key[step] ?? 0] ?? -1;
+          readIndex >= bound;
+          readIndex = readBefore[readIndex] ?? -1
+        )
+          mustSee(reads[readIndex] ?? 0, step);
       }
     }
     budget.spend(1);
@@ -98,18 +117,21 @@ function seeSources(accesses: Accesses, mustSee: MustSee, bindsEarlier: boolean,
 }
 
 /**
- * Computes vector clocks for one session at a time, so memory does not grow with the sessions.
- * Only a session's latest visible write of a key needs an edge (Møldrup and Pavlogiannis, "AWDIT",
- * 2025). The columns follow the topological order. Position 0 stands for the initial values.
+ * Reports, for each read, the writes of its key in its transaction's causal past.
+ *
+ * The class computes one component of the vector clocks, that of one session, at a time, so memory does not grow with
+ * the number of sessions. Only a session's latest visible write of a key needs an edge (Møldrup and Pavlogiannis,
+ * "AWDIT", 2025). A position is a transaction's index in the topological order, from 1. Position 0 stands for the
+ * initial values.
  */
 class CausalPast {
   readonly #position: Int32Array;
   readonly #previous: Int32Array;
-  /** By position, and for each of these reads its key and the position of its source. */
+  /** The reads, grouped by position. `#key` and `#source` have the key and the position of the source of each. */
   readonly #reads: Groups;
   readonly #key: Int32Array;
   readonly #source: Int32Array;
-  /** By session and then by key, and for each of these writes its position. */
+  /** The writes, grouped by session and sorted by key. `#writer` has the position of each. */
   readonly #writes: Groups;
   readonly #writer: Int32Array;
   /** By position: the current session's latest writer in its past, including itself. */
@@ -127,14 +149,14 @@ class CausalPast {
     const { history, reads, writes, shown, transactionOf } = accesses;
     const { count, keyCount, key } = history;
     this.#position = positionsIn(order).map((position) => position + 1);
-    const positionOfStep = lookedUp(transactionOf, this.#position);
-    this.#previous = lookedUp(lookedUp(order, previous), this.#position);
+    const positionOfStep = gather(transactionOf, this.#position);
+    this.#previous = gather(gather(order, previous), this.#position);
     this.#reads = groupsOf(reads, positionOfStep, count + 1);
-    this.#key = lookedUp(this.#reads.items, key);
-    this.#source = lookedUp(lookedUp(this.#reads.items, shown), positionOfStep);
-    const sessionOfStep = lookedUp(transactionOf, sessionsFrom(previous));
+    this.#key = gather(this.#reads.items, key);
+    this.#source = gather(gather(this.#reads.items, shown), positionOfStep);
+    const sessionOfStep = gather(transactionOf, sessionsFrom(previous));
     this.#writes = groupsOf(groupsOf(writes, key, keyCount).items, sessionOfStep, count);
-    this.#writer = lookedUp(this.#writes.items, positionOfStep);
+    this.#writer = gather(this.#writes.items, positionOfStep);
     this.#clock = new Int32Array(count + 1);
     this.#from = new Int32Array(keyCount);
     this.#to = new Int32Array(keyCount);
@@ -166,6 +188,7 @@ class CausalPast {
     let latest = clock[this.#previous[position - 1] ?? 0] ?? 0;
     for (let read = start; read < end; read++) latest = Math.max(latest, clock[source[read] ?? 0] ?? 0);
     clock[position] ||= latest;
+
     for (let read = start; read < end; read++) {
       const known = clock[source[read] ?? 0] ?? 0;
       if (known === latest) continue;
@@ -179,7 +202,7 @@ class CausalPast {
 }
 
 /** The entry of `column` at each index, and 0 at -1. */
-function lookedUp(indices: Int32Array, column: Int32Array): Int32Array {
+function gather(indices: Int32Array, column: Int32Array): Int32Array {
   const entries = new Int32Array(indices.length);
   for (let at = 0; at < indices.length; at++) if (indices[at] !== -1) entries[at] = column[indices[at] ?? 0] ?? 0;
   return entries;

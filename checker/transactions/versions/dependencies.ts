@@ -1,4 +1,7 @@
-// The edges that follow from the order of versions. The graph holds only their kinds, and
+// Builds the graph of dependencies for a history whose order of versions is known (see versions.ts).
+//
+// A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and an
+// rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its edges.
 // `cycleOf` finds the steps behind the few edges of a cycle again.
 import { grouped } from "../../common/values.js";
 import type { Cycle, Edge } from "../common/engine.js";
@@ -7,7 +10,10 @@ import { addRealTime, addSessions, Graph, kinds } from "../common/graph.js";
 import type { Hop } from "../common/paths.js";
 import { writerAt, type Versions } from "./versions.js";
 
-/** After the transactions and the moments, each key has a helper for its unseen appends. */
+/**
+ * The vertices are the transactions, then as many helpers for real time, and then one helper for each key, which leads
+ * to the key's unseen appends. Returns the first of the last group.
+ */
 export function firstRwHelperOf({ facts }: Versions): number {
   return 2 * facts.history.count;
 }
@@ -33,7 +39,7 @@ function addWrites(graph: Graph, versions: Versions, key: number): void {
   }
 }
 
-/** A read after an own write adds no edge: the write has the same neighbours. */
+/** Adds the wr and rw edges. A read after an own write adds none, because the write has the same neighbours. */
 function addReads(graph: Graph, versions: Versions): void {
   const { facts, firstWrite, firstUnseen, place } = versions;
   const { role, transactionOf, history } = facts;
@@ -42,17 +48,19 @@ function addReads(graph: Graph, versions: Versions): void {
   for (let step = place.length - 1; step >= 0; step--) {
     const missed = place[step] ?? -1;
     const key = history.key[step] ?? 0;
-    const own = transactionOf[step] ?? 0;
-    if (role[step] === roles.finalWrite) lastWriter[key] = own;
+    const transaction = transactionOf[step] ?? 0;
+    if (role[step] === roles.finalWrite) lastWriter[key] = transaction;
     if (missed < 0 || (role[step] !== roles.externalRead && role[step] !== roles.repeatedRead)) continue;
-    if (missed > (firstWrite[key] ?? 0)) graph.add(writerAt(versions, missed - 1), own, kinds.wr);
-    if (missed < (firstUnseen[key] ?? 0)) graph.add(own, writerAt(versions, missed), kinds.rw);
-    else if (lastWriter[key] !== own) graph.add(own, firstRwHelperOf(versions) + key, kinds.rw);
+
+    if (missed > (firstWrite[key] ?? 0)) graph.add(writerAt(versions, missed - 1), transaction, kinds.wr);
+    if (missed < (firstUnseen[key] ?? 0)) graph.add(transaction, writerAt(versions, missed), kinds.rw);
+    else if (lastWriter[key] !== transaction) graph.add(transaction, firstRwHelperOf(versions) + key, kinds.rw);
     else if (isUpdated[key] === 0) {
       // The helper would lead this reader back to itself. A second such reader has a flaw, which
       // already breaks every level that counts rw edges.
       isUpdated[key] = 1;
-      for (let at = missed; at < (firstWrite[key + 1] ?? 0); at++) graph.add(own, writerAt(versions, at), kinds.rw);
+      for (let at = missed; at < (firstWrite[key + 1] ?? 0); at++)
+        graph.add(transaction, writerAt(versions, at), kinds.rw);
     }
   }
 }
@@ -71,6 +79,7 @@ export function conflictOf(
   const later = grouped(stepsOf(to, kind[1]), (step) => history.key[step]);
   const min = kind === "rw" ? 0 : 1;
   const max = kind === "wr" && history.model === "rw-register" ? 1 : Infinity;
+
   for (const fromStep of stepsOf(from, kind[0])) {
     for (const toStep of later.get(history.key[fromStep]) ?? []) {
       const distance = (place[toStep] ?? 0) - (place[fromStep] ?? 0);
@@ -80,12 +89,15 @@ export function conflictOf(
   return null;
 }
 
-/** Prefers wr, which needs no further read as proof, and avoids rw, which makes a class milder. */
-export function edgeOf(versions: Versions, { from, to, kind }: Omit<Hop, "edge">, isAboutWrites = false): Edge {
+/**
+ * Finds the steps behind a hop. If two transactions conflict in several ways, wr is preferred, because it needs no
+ * further read as proof. rw comes last, because it would make the class of the anomaly milder.
+ */
+export function edgeOf(versions: Versions, { from, to, kind }: Omit<Hop, "edge">, isWriteCycle = false): Edge {
   if (kind >= kinds.process)
     return { from, to, kind: kind === kinds.process ? "process" : "realtime", fromStep: -1, toStep: -1 };
   const edge =
-    (isAboutWrites ? null : conflictOf(versions, from, to, "wr")) ??
+    (isWriteCycle ? null : conflictOf(versions, from, to, "wr")) ??
     conflictOf(versions, from, to, "ww") ??
     conflictOf(versions, from, to, "rw");
   if (edge === null) throw new Error("invariant: every edge has two steps that conflict");
@@ -93,8 +105,8 @@ export function edgeOf(versions: Versions, { from, to, kind }: Omit<Hop, "edge">
 }
 
 export function cycleOf(versions: Versions, hops: readonly Hop[]): Cycle {
-  const isAboutWrites = hops.every(({ kind }) => kind !== kinds.wr && kind !== kinds.rw);
-  const edges = hops.map((hop) => edgeOf(versions, hop, isAboutWrites));
+  const isWriteCycle = hops.every(({ kind }) => kind !== kinds.wr && kind !== kinds.rw);
+  const edges = hops.map((hop) => edgeOf(versions, hop, isWriteCycle));
   return withProof(versions, withShortcuts(versions, edges));
 }
 
@@ -109,12 +121,25 @@ function withShortcuts(versions: Versions, cycle: readonly Edge[]): readonly Edg
       ? conflictOf(versions, first.from, second.to, "rw")
       : null;
   };
+
   const edges: Edge[] = [];
   for (let edge of cycle) {
-    for (let joined; (joined = join(edges.at(-1), edge)) !== null; edges.pop()) edge = joined;
+    let joined = join(edges.at(-1), edge);
+    while (joined !== null) {
+      edges.pop();
+      edge = joined;
+      joined = join(edges.at(-1), edge);
+    }
     edges.push(edge);
   }
-  for (let joined; (joined = join(edges.at(-1), edges[0])) !== null; edges.pop()) edges[0] = joined;
+
+  // The last edge and the first are neighbours too.
+  let closing = join(edges.at(-1), edges[0]);
+  while (closing !== null) {
+    edges[0] = closing;
+    edges.pop();
+    closing = join(edges.at(-1), edges[0]);
+  }
   return edges;
 }
 

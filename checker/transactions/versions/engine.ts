@@ -1,4 +1,5 @@
-// Judges lists, and registers with version numbers. One graph serves all levels.
+// The engine for histories that show the order of each key's writes: lists, and registers with version numbers.
+// As in Elle, it builds one graph of dependencies, and looks in it for the cycles that each level forbids.
 import { withinBudget } from "../../common/budget.js";
 import { getOrCreate } from "../../common/values.js";
 import { CycleFinder, workBudget } from "../common/cycles.js";
@@ -20,15 +21,16 @@ export function versionEngine(versions: Versions): Engine {
       const cycles = withinBudget(() => finder.find(shape, precedence, workBudget(1e6 + 8 * graph.vertexCount)));
       return (cycles ?? []).map((hops) => cycleOf(versions, hops));
     });
-  /** Keeps the committed transactions of an order in which each has `width` vertices. */
-  const certified = (answer: Answer, width: 1 | 2 = 1): Answer =>
+  /** Turns an answer's order of vertices into one of committed transactions. Each transaction has `width` vertices. */
+  const withTransactionOrder = (answer: Answer, width: 1 | 2 = 1): Answer =>
     answer.holds === true && answer.order !== null
       ? { holds: true, order: committedIn(answer.order, versions.facts.committed, width) }
       : answer;
 
   return (level, budget) => {
     const { forbids, precedence, mustSee } = levelRules[level];
-    if (forbids === null) return unless(brokenGuarantee(versions, level), null);
+    if (forbids === null) return answerOf(brokenGuarantee(versions, level), null);
+
     const mask = kindsOf(forbids, precedence);
     const broken: Answer = {
       holds: false,
@@ -37,24 +39,27 @@ export function versionEngine(versions: Versions): Engine {
           upTo(cycleShapes, forbids).flatMap((shape) => cyclesOf(shape, weaker)),
         ),
     };
+
     if (forbids === "G-nonadjacent") {
       const split = splitGraph(graph, mask, firstRwHelperOf(versions));
       const order = peel(split);
-      return order === null ? broken : certified(separateWriters(versions, split, order, budget), 2);
+      return order === null ? broken : withTransactionOrder(separateWriters(versions, split, order, budget), 2);
     }
+
     const order = peel(graph, forbids === "G-single" ? mask & ~kinds.rw : mask);
     if (order === null) return broken;
     if (forbids === "G-single")
       return finder.find(forbids, precedence, budget).length > 0
         ? broken
-        : certified(orderWriters(versions, graph, mask, budget));
-    return certified(
-      unless(mustSee === undefined ? null : new MissedWrites(versions, order, mustSee).find(budget), order),
-    );
+        : withTransactionOrder(orderWriters(versions, graph, mask, budget));
+
+    const missedWrite = mustSee === undefined ? null : new MissedWrites(versions, order, mustSee).find(budget);
+    return withTransactionOrder(answerOf(missedWrite, order));
   };
 }
 
-function unless(cycle: Cycle | null, order: Int32Array | null): Answer {
+/** The level is broken if there is a cycle, and else it holds with this order. */
+function answerOf(cycle: Cycle | null, order: Int32Array | null): Answer {
   return cycle === null ? { holds: true, order } : { holds: false, cycles: () => [cycle] };
 }
 

@@ -1,5 +1,8 @@
-// From monotonic atomic view to causal consistency, a reader must not miss a write of a transaction
-// in its past. A read of a list shows the writers of all its elements.
+// Checks the levels from monotonic atomic view to causal consistency, where the order of versions is known.
+//
+// At these levels, a reader must not miss a write of a transaction in its past. `LevelRule.mustSee` says how far that
+// past reaches. It begins with the reader's sources: the transactions whose writes it reads. A read of a list has the
+// writers of all its elements as sources.
 import type { Budget } from "../../common/budget.js";
 import { edgeOfSteps, type Cycle, type Edge } from "../common/engine.js";
 import { emptyColumn } from "../common/facts.js";
@@ -10,6 +13,7 @@ import { writerAt, type Versions } from "./versions.js";
 
 /** Searches backwards from each reader, as far as the earliest write that it misses. */
 export class MissedWrites {
+  /** By transaction: its position in the topological order. */
   readonly #position: Int32Array;
   /** By key: the least position of an unseen append. */
   readonly #earliestUnseen: Int32Array;
@@ -17,14 +21,14 @@ export class MissedWrites {
   readonly #read: Int32Array;
   /** By step of a read: its transaction's next read of the key. */
   readonly #nextRead: Int32Array;
-  /** By transaction: the latest reader in whose past it is, and the next one on the way there. */
+  /** By transaction: the latest reader in whose past it is, and the next transaction on the path to that reader. */
   readonly #reader: Int32Array;
   readonly #next: Int32Array;
   /** By transaction that a read shows: the first such read, and the write that it shows. */
   readonly #shownBy: Int32Array;
   readonly #shownWrite: Int32Array;
 
-  /** `order` respects all edges but rw. */
+  /** `order` is a topological order of the graph without its rw edges. */
   constructor(
     private readonly versions: Versions,
     order: Int32Array,
@@ -65,7 +69,7 @@ export class MissedWrites {
     return this.#position[writerAt(this.versions, place)] ?? 0;
   }
 
-  /** Returns the least position of a writer that the reader misses. */
+  /** Indexes a transaction's reads by key. Returns the least position of a writer that the transaction misses. */
   #noteReads(reader: number): number {
     const { place, firstUnseen } = this.versions;
     const { history } = this.versions.facts;
@@ -84,6 +88,7 @@ export class MissedWrites {
     return earliest;
   }
 
+  /** Adds the direct predecessors of `transaction` to the reader's `past`, unless they lie before the position `earliest`. */
   #addSources(reader: number, transaction: number, earliest: number, past: number[]): void {
     const { place, writes, firstWrite } = this.versions;
     const { history, previousInSession } = this.versions.facts;
@@ -95,6 +100,7 @@ export class MissedWrites {
       this.#shownWrite[source] = write;
       past.push(source);
     };
+
     const previous = this.mustSee === "past" ? (previousInSession[transaction] ?? -1) : -1;
     if (previous >= 0 && (this.#position[previous] ?? 0) >= earliest) add(previous);
     for (let step = history.firstStep[transaction] ?? 0; step < (history.firstStep[transaction + 1] ?? 0); step++) {
@@ -106,6 +112,7 @@ export class MissedWrites {
     }
   }
 
+  /** The rw edge for a write of `writer` that `reader` misses, or null if it misses none. */
   #missedWrite(reader: number, writer: number): Edge | null {
     const { place } = this.versions;
     const { history } = this.versions.facts;

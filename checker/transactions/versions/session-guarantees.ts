@@ -1,12 +1,22 @@
-// The session guarantees of Terry and others (1994). Each compares the places of one client's steps
-// on one key.
+// Checks the four session guarantees of Terry and others (1994), where the order of versions is known.
+//
+// Each guarantee says that a client's later step on a key must not fall behind its earlier one in the order of versions:
+//
+//   guarantee             earlier   later
+//   read-your-writes      write     read
+//   monotonic-reads       read      read
+//   monotonic-writes      write     write
+//   writes-follow-reads   read      write
 import type { IsolationLevel } from "../../common/isolation.js";
 import { edgeOfSteps, type Cycle } from "../common/engine.js";
 import { emptyColumn } from "../common/facts.js";
 import { withProof } from "./dependencies.js";
 import type { Versions } from "./versions.js";
 
-/** Finds a step that lies before a step of the client's earlier transaction. No `info` may count as committed. */
+/**
+ * Returns the cycle of a step that falls behind a step of the client's earlier transaction, or null if there is none.
+ * No indeterminate transaction may count as committed.
+ */
 export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycle | null {
   const { place } = versions;
   const { history, committed, previousInSession } = versions.facts;
@@ -15,21 +25,29 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
   const laterWrites = Number(level === "monotonic-writes" || level === "writes-follow-reads");
   const minDistance = Number(level === "read-your-writes");
   const isDone = new Uint8Array(count);
-  // Each session goes backwards. By key: its later step with the least place.
+
+  // Each session is walked backwards, and is named by its last transaction. By key: the later step that lies furthest
+  // back in the order of versions, and the session to which that step belongs.
   const lowest = emptyColumn(keyCount);
   const sessionOf = emptyColumn(keyCount);
-  const lowestPlace = (session: number, step: number): number =>
+  const lowestVersionIndex = (session: number, step: number): number =>
     sessionOf[key[step] ?? 0] === session ? (place[lowest[key[step] ?? 0] ?? 0] ?? 0) : Infinity;
+
   for (let session = count - 1; session >= 0; session--) {
     if (committed[session] === 0 || isDone[session] === 1) continue;
     for (let transaction = session; transaction >= 0; transaction = previousInSession[transaction] ?? -1) {
       isDone[transaction] = 1;
       const end = firstStep[transaction + 1] ?? 0;
       for (let step = firstStep[transaction] ?? 0; step < end; step++)
-        if (isWrite[step] === earlierWrites && lowestPlace(session, step) < (place[step] ?? -1) + minDistance)
+        if (isWrite[step] === earlierWrites && lowestVersionIndex(session, step) < (place[step] ?? -1) + minDistance)
           return cycleThrough(versions, step, lowest[key[step] ?? 0] ?? 0);
+
       for (let step = firstStep[transaction] ?? 0; step < end; step++) {
-        if (isWrite[step] !== laterWrites || place[step] === -1 || lowestPlace(session, step) < (place[step] ?? 0))
+        if (
+          isWrite[step] !== laterWrites ||
+          place[step] === -1 ||
+          lowestVersionIndex(session, step) < (place[step] ?? 0)
+        )
           continue;
         lowest[key[step] ?? 0] = step;
         sessionOf[key[step] ?? 0] = session;

@@ -1,6 +1,9 @@
-// Under the snapshot levels, one of two writers of a key commits before the other begins. No read
-// orders two unseen appends, so a search does. At a dead end it returns to the latest choice that
-// has a part in it (Prosser, "Hybrid Algorithms for the Constraint Satisfaction Problem", 1993).
+// Orders the unseen appends: those that committed, but that no read shows.
+//
+// Under the snapshot levels, one of two writers of a key commits before the other begins. No read tells which of two
+// unseen appends came first, so a backtracking search chooses an order for each pair. If both orders of a pair close a
+// forbidden cycle, the search returns to the latest choice that has a part in those cycles. That is conflict-directed
+// backjumping (Prosser, "Hybrid Algorithms for the Constraint Satisfaction Problem", 1993).
 import type { Budget } from "../../common/budget.js";
 import { grouped } from "../../common/values.js";
 import { edgeOfSteps, type Answer, type Edge } from "../common/engine.js";
@@ -9,10 +12,10 @@ import { PathFinder, type Hop } from "../common/paths.js";
 import { edgeOf, withProof } from "./dependencies.js";
 import type { Versions } from "./versions.js";
 
-/** What differs between levels. A pair of appends is a ww edge in the direction to try first. */
+/** The part of the search that differs between levels. A pair of appends is a ww edge in the direction to try first. */
 interface Problem {
   readonly graph: Graph;
-  /** A pair that still needs an order after so many choices. */
+  /** Returns a pair that still needs an order. `choices` is the number of choices so far. */
   nextPair(choices: number): Edge | undefined;
   /** Adds one edge to the graph, or returns the path that would make it a forbidden cycle. */
   add(pair: Edge): readonly Hop[] | null;
@@ -20,11 +23,13 @@ interface Problem {
   order(): Int32Array | null;
 }
 
+/** Why an order of a pair is impossible. */
 interface DeadEnd {
-  /** The positions of the choices that lead to it. */
+  /** The indices of the earlier choices that lead to the dead end. */
   readonly causes: Set<number>;
+  /** The steps that prove it. */
   readonly steps: ReadonlySet<number>;
-  /** The longest of its cycles. The shorter ones tend to rule out what is plainly impossible. */
+  /** The longest of the cycles that it closes. The shorter ones tend to rule out what is plainly impossible. */
   readonly edges: readonly Edge[];
 }
 
@@ -34,7 +39,7 @@ interface Choice {
   readonly opposite: DeadEnd | null;
 }
 
-/** Leaves the graph as it was. */
+/** Searches for an order of all pairs that closes no forbidden cycle. Leaves the graph as it was. */
 function solve(versions: Versions, problem: Problem, budget: Budget): Answer {
   const firstChosenEdge = problem.graph.edgeCount;
   const choices: Choice[] = [];
@@ -53,11 +58,13 @@ function solve(versions: Versions, problem: Problem, budget: Budget): Answer {
       edges,
     };
   };
+
   try {
-    for (let pair; (pair = problem.nextPair(choices.length)) !== undefined;) {
+    for (let pair = problem.nextPair(0); pair !== undefined; pair = problem.nextPair(choices.length)) {
       let choice: Choice = { pair, opposite: null };
-      for (let path; (path = problem.add(choice.pair)) !== null;) {
+      for (let path = problem.add(choice.pair); path !== null; path = problem.add(choice.pair)) {
         let deadEnd = deadEndOf(choice.pair, path);
+        // While both orders of a pair have failed, jump back to the latest choice that is a cause.
         while (choice.opposite !== null) {
           deadEnd = joinDeadEnds(choice.opposite, deadEnd);
           const { causes, steps, edges } = deadEnd;
@@ -83,11 +90,11 @@ function solve(versions: Versions, problem: Problem, budget: Budget): Answer {
   }
 }
 
-function joinDeadEnds(one: DeadEnd, other: DeadEnd): DeadEnd {
+function joinDeadEnds(first: DeadEnd, second: DeadEnd): DeadEnd {
   return {
-    causes: new Set([...one.causes, ...other.causes]),
-    steps: new Set([...one.steps, ...other.steps]),
-    edges: other.edges.length > one.edges.length ? other.edges : one.edges,
+    causes: new Set([...first.causes, ...second.causes]),
+    steps: new Set([...first.steps, ...second.steps]),
+    edges: second.edges.length > first.edges.length ? second.edges : first.edges,
   };
 }
 
@@ -116,6 +123,7 @@ export function separateWriters(versions: Versions, graph: Graph, order: Int32Ar
       return path
         .filter(({ kind }) => kind !== kinds.onward)
         .map((hop) => ({ ...hop, from: hop.from >> 1, to: hop.to >> 1 }));
+
     budget.spend(Math.max(0, last - first) >> 4);
     moveToEnd(order, position, first, last, (vertex) => paths.hasReached(vertex));
     graph.add(2 * from + 1, 2 * to, kinds.ww);
@@ -135,10 +143,11 @@ function* overlapsIn(versions: Versions, position: Int32Array, budget: Budget): 
     for (const appends of rivals) {
       appends.sort((one, other) => commitOf(one) - commitOf(other));
       for (let at = 1; at < appends.length; at++) {
-        const [one = 0, other = 0] = [appends[at - 1], appends[at]];
-        if (commitOf(one) < snapshotOf(other) || commitOf(other) < snapshotOf(one)) continue;
+        const earlier = appends[at - 1] ?? 0;
+        const later = appends[at] ?? 0;
+        if (commitOf(earlier) < snapshotOf(later) || commitOf(later) < snapshotOf(earlier)) continue;
         hasChanged = true;
-        yield edgeOfSteps(versions.facts, "ww", one, other);
+        yield edgeOfSteps(versions.facts, "ww", earlier, later);
       }
     }
     budget.spend(rivals.length);
@@ -147,7 +156,7 @@ function* overlapsIn(versions: Versions, position: Int32Array, budget: Budget): 
 
 /**
  * Parallel snapshot isolation: orders the writers without making a cycle with at most one rw edge.
- * Writers in different components take the order of those, which makes no cycle.
+ * Writers in different strongly connected components take the order of their components, which makes no cycle.
  */
 export function orderWriters(versions: Versions, graph: Graph, mask: number, budget: Budget): Answer {
   const { rank } = componentsOf(graph, mask);
@@ -160,6 +169,7 @@ export function orderWriters(versions: Versions, graph: Graph, mask: number, bud
       }
     }
   }
+
   const paths = new PathFinder(graph);
   const add = ({ from, to }: Edge): readonly Hop[] | null => {
     const admits = (vertex: number): boolean => rank[vertex] === rank[from];

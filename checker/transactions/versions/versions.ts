@@ -1,22 +1,26 @@
-// The order of each key's writes, where the history shows it: in the longest read of a list
-// (Kingsbury and Alvaro, "Elle", 2020), or in the version numbers of a register.
+// The order of each key's writes, where the history shows it.
+//
+// For a list, the longest read shows the order of all appends in it (Kingsbury and Alvaro, "Elle", 2020). The committed
+// appends that no read shows are "unseen": they come after all others, in an unknown order. For a register, the
+// database's version numbers give the order.
 import { sortByTime } from "../../common/sort-by-time.js";
 import { emptyColumn, lastValueOf, roles, type Facts } from "../common/facts.js";
 
 export interface Versions {
   readonly facts: Facts;
   /**
-   * The steps of committed writes, key after key. A key has those in a known order, and then the
-   * final appends that no read shows, in any order.
+   * The steps of committed writes, key after key. Each key has first its writes in their known order, and then its
+   * unseen appends, in any order.
    */
   readonly writes: Int32Array;
-  /** By key: where its writes begin. The entry of the next key is their end. */
+  /** By key: the index in `writes` at which its writes begin. The entry of the next key is their end. */
   readonly firstWrite: Int32Array;
+  /** By key: the index in `writes` at which its unseen appends begin. */
   readonly firstUnseen: Int32Array;
   /**
-   * By step: a write's position in `writes`, or for a read that of the first write which it misses.
-   * So a write comes before the steps of its key with a larger place. All unseen appends of a key
-   * share one place. A write that made no version, and a register's read of it, have -1.
+   * By step: for a write, its index in `writes`; for a read, the index of the first write that it misses.
+   * So a write comes before the steps of its key with a larger index. All unseen appends of a key share one index.
+   * A write that made no version, and a register's read of such a write, have -1.
    */
   readonly place: Int32Array;
 }
@@ -44,6 +48,7 @@ function writesByKey({ history, role, committed, transactionOf, writeOf, readOf 
   const firstWrite = new Int32Array(keyCount + 1);
   const unordered = new Int32Array(valueCount);
   let count = 0;
+
   for (let value = 0; value < valueCount; value++) {
     const step = writeOf[value] ?? -1;
     const isShown = isList && readOf[value] !== -1;
@@ -54,28 +59,34 @@ function writesByKey({ history, role, committed, transactionOf, writeOf, readOf 
     if (!isShown) unordered[count++] = step;
   }
   for (let next = 1; next <= keyCount; next++) firstWrite[next] = (firstWrite[next] ?? 0) + (firstWrite[next - 1] ?? 0);
+
   const writes = new Int32Array(firstWrite[keyCount] ?? 0);
   const ends = firstWrite.slice(1);
   while (count > 0) {
     const step = unordered[--count] ?? 0;
-    const own = key[step] ?? 0;
-    writes[(ends[own] = (ends[own] ?? 0) - 1)] = step;
+    const stepKey = key[step] ?? 0;
+    const slot = (ends[stepKey] ?? 0) - 1;
+    ends[stepKey] = slot;
+    writes[slot] = step;
   }
   return { writes, firstWrite };
 }
 
+/** Orders a key's appends as its longest read shows them. */
 function orderList({ facts, writes, firstWrite, firstUnseen, place }: Versions, key: number): void {
   const { firstValue, values } = facts.history;
   const read = facts.longestRead[key] ?? -1;
   let next = firstWrite[key] ?? 0;
   for (let at = read < 0 ? 0 : (firstValue[read] ?? 0), end = firstValue[read + 1] ?? 0; at < end; at++) {
     const write = facts.writeOf[values[at] ?? 0] ?? 0;
-    if (facts.committed[facts.transactionOf[write] ?? 0] === 1) writes[(place[write] = next++)] = write;
+    if (facts.committed[facts.transactionOf[write] ?? 0] !== 1) continue;
+    place[write] = next;
+    writes[next++] = write;
   }
   firstUnseen[key] = next;
 }
 
-/** Returns whether the version numbers order all writes. */
+/** Sorts each key's writes by their version numbers. Returns false if those leave the order of two writes open. */
 function orderRegisters({ facts: { history }, writes, firstWrite, firstUnseen, place }: Versions): boolean {
   const numbers = new Float64Array(place.length);
   for (const write of writes) numbers[write] = history.version?.[lastValueOf(history, write)] ?? NaN;
@@ -93,6 +104,7 @@ function orderRegisters({ facts: { history }, writes, firstWrite, firstUnseen, p
   return true;
 }
 
+/** Gives a `versionIndex` to the reads, and to the appends that no read shows. */
 function placeOtherSteps({ facts, firstWrite, firstUnseen, place }: Versions): void {
   const { history, committed, transactionOf, writeOf } = facts;
   const { key, isWrite, firstValue, values } = history;
@@ -112,7 +124,7 @@ function placeOtherSteps({ facts, firstWrite, firstUnseen, place }: Versions): v
   }
 }
 
-/** The transaction of the write at a place. */
+/** The transaction of the write at an index of `writes`. */
 export function writerAt({ facts, writes }: Versions, place: number): number {
   return facts.transactionOf[writes[place] ?? 0] ?? 0;
 }
