@@ -1,5 +1,8 @@
-/** Binary search: counts the leading indices where `holds` is true. Once false, it stays false. */
-export function countWhile(length: number, holds: (place: number) => boolean): number {
+/**
+ * Counts, by binary search, the indices from 0 to before `length` for which `holds` is true.
+ * Once `holds` is false for an index, it must be false for all later ones.
+ */
+export function countWhile(length: number, holds: (index: number) => boolean): number {
   let low = 0;
   let high = length;
   while (low < high) {

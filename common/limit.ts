@@ -1,27 +1,32 @@
+// Limits how long asynchronous work may take, by a timeout or by an abort signal.
 import { setMaxListeners } from "node:events";
 
 /**
- * Runs `task` with a signal that aborts when `signal` does, or after `ms`.
- * Node.js 20 can garbage-collect `AbortSignal.any` over `AbortSignal.timeout` before it fires, so
- * this avoids them. Many tasks may share `signal`. Each removes its listener, so the leak warning
- * is turned off.
+ * Runs `task` with a signal that aborts when `signal` does, or after `timeoutMs`.
+ *
+ * `AbortSignal.any` over `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect that before it fires.
+ * Many tasks may share `signal`. Each removes its listener, so Node's warning about leaked listeners is turned off.
  */
 export async function withLimit<T>(
   signal: AbortSignal,
-  ms: number,
+  timeoutMs: number,
   task: (limited: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
-  const pass = (): void => controller.abort(signal.reason);
-  const timer = setTimeout(() => controller.abort(new DOMException(`not within ${ms} ms`, "TimeoutError")), ms);
+  const forwardAbort = (): void => controller.abort(signal.reason);
+  const timer = setTimeout(
+    () => controller.abort(new DOMException(`not within ${timeoutMs} ms`, "TimeoutError")),
+    timeoutMs,
+  );
   setMaxListeners(0, signal);
-  signal.addEventListener("abort", pass, { once: true });
-  if (signal.aborted) pass();
+  signal.addEventListener("abort", forwardAbort, { once: true });
+  if (signal.aborted) forwardAbort();
+
   try {
     return await task(controller.signal);
   } finally {
     clearTimeout(timer);
-    signal.removeEventListener("abort", pass);
+    signal.removeEventListener("abort", forwardAbort);
   }
 }
 
@@ -36,9 +41,11 @@ export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>)
   return Promise.race([promise, aborted]).finally(() => signal.removeEventListener("abort", stop));
 }
 
-/** Resolves with the promise's value, or with null after `ms`. */
-export async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
+/** Resolves with the promise's value, or with null if that takes longer than `timeoutMs`. */
+export async function within<T>(timeoutMs: number, promise: Promise<T>): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, ms, null)));
+  const late = new Promise<null>((resolve) => {
+    timer = setTimeout(resolve, timeoutMs, null);
+  });
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }

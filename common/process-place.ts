@@ -1,9 +1,11 @@
-// A pid names a process only on one machine and in one PID namespace. Whatever is stored with a pid also has its place.
+// A pid names a process only on one machine and in one PID namespace. Minos stores pids, for example in the names of
+// temporary files, and a folder may be shared by containers or machines. So each stored pid comes with the "place" of its
+// process: a short text that is equal for two processes only if the same pid means the same process to both.
 import { createHash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 
-/** Reads a file that only Linux has. */
+/** Returns the result of `read` on Linux, and an empty text on other systems or if it fails. */
 function orEmpty(read: () => string): string {
   try {
     return process.platform === "linux" ? read() : "";
@@ -15,21 +17,22 @@ function orEmpty(read: () => string): string {
 const shortHash = (text: string, length: number): string =>
   createHash("sha256").update(text).digest("hex").slice(0, length);
 
-/** The number of a process's PID namespace. Empty if it is hidden, or if the system has no namespaces. */
+/** The number of a process's PID namespace. Empty if that cannot be read, or if the system has no namespaces. */
 export const pidNamespaceOf = (pid: number | "self"): string =>
   orEmpty(() => readlinkSync(`/proc/${pid}/ns/pid`)).replaceAll(/\D/g, "");
 
 let place: string | undefined;
 
 /**
- * The place of this process, as `MACHINE_NAMESPACE_CLOCK`, which fits into a file's name. It outlasts a boot.
- * The last part is there because a time namespace shifts the start times of all processes.
+ * The place of this process, as `MACHINE_NAMESPACE_CLOCK`, which fits into a file's name and stays the same after a reboot.
+ * The last part is a hash of the offsets of the time namespace, because those shift the start times of all processes.
  */
 export function placeOfProcess(): string {
   const read = (path: string): string => orEmpty(() => readFileSync(path, "utf8"));
-  return (place ??= [
+  place ??= [
     shortHash(`${hostname()} ${read("/etc/machine-id")}`, 8),
     pidNamespaceOf("self"),
     shortHash(read("/proc/self/timens_offsets"), 4),
-  ].join("_"));
+  ].join("_");
+  return place;
 }

@@ -1,5 +1,5 @@
-// The only source of randomness in a run. Every draw comes from the run's seed, so the seed repeats
-// it.
+// The only source of randomness in a run. Every draw comes from the run's seed, so the same seed gives the same draws.
+// Each part of a run takes a stream with a label of its own, so that a further draw in one part does not change the others.
 
 /** A stream of pseudo-random numbers. The same seed and label always give the same stream. */
 export interface Random {
@@ -25,7 +25,7 @@ export interface Random {
 
 const twoTo32 = 2 ** 32;
 
-/** FNV-1a over UTF-16 units, 32 bits, from an offset that carries the first half of the seed. */
+/** The 32-bit FNV-1a hash of a text's UTF-16 units. Each `basis` gives another hash function. */
 function hashText(text: string, basis: number): number {
   let hash = basis >>> 0;
   for (let index = 0; index < text.length; index += 1)
@@ -33,7 +33,7 @@ function hashText(text: string, basis: number): number {
   return hash;
 }
 
-/** Spreads a poor seed: 32-bit SplitMix (Steele, Lea and Flood) with MurmurHash3's finalizer. */
+/** Mixes the bits of a 32-bit number, so that similar inputs give unrelated results. This is the finalizer of MurmurHash3. */
 export function splitMix(state: number): number {
   let word = state >>> 0;
   word = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
@@ -41,7 +41,7 @@ export function splitMix(state: number): number {
   return (word ^ (word >>> 16)) >>> 0;
 }
 
-const rotateLeft = (word: number, by: number): number => ((word << by) | (word >>> (32 - by))) >>> 0;
+const rotateLeft = (word: number, bits: number): number => ((word << bits) | (word >>> (32 - bits))) >>> 0;
 
 /** xoshiro128** 1.1 by Blackman and Vigna: 32-bit words, period 2^128 - 1. Not for secrets. */
 function xoshiro128(seed: string): () => number {
@@ -65,9 +65,9 @@ function xoshiro128(seed: string): () => number {
 export function createRandom(seed: number | string, label = ""): Random {
   if (typeof seed === "number" && !Number.isSafeInteger(seed)) throw new Error(`seed ${seed} is not a safe integer`);
   const identity = `${seed}/${label}`;
-  const word = xoshiro128(identity);
+  const nextWord = xoshiro128(identity);
 
-  const unit = (): number => word() / twoTo32;
+  const unit = (): number => nextWord() / twoTo32;
   const integer = (low: number, high: number): number => {
     const size = high - low + 1;
     if (!Number.isSafeInteger(low) || !Number.isSafeInteger(high) || size < 1 || size > twoTo32)
@@ -75,7 +75,7 @@ export function createRandom(seed: number | string, label = ""): Random {
     // Reject words beyond the last multiple of `size`, which would favour small results.
     const limit = twoTo32 - (twoTo32 % size);
     for (;;) {
-      const drawn = word();
+      const drawn = nextWord();
       if (drawn < limit) return low + (drawn % size);
     }
   };
@@ -84,7 +84,7 @@ export function createRandom(seed: number | string, label = ""): Random {
     return items[integer(0, items.length - 1)] as T;
   };
   return {
-    uint32: word,
+    uint32: nextWord,
     unit,
     integer,
     chance: (probability) => unit() < probability,
@@ -98,17 +98,20 @@ export function createRandom(seed: number | string, label = ""): Random {
         rest -= weight;
         if (rest < 0) return item;
       }
+      // Rounding errors can leave a rest.
       return (positive.at(-1) as readonly [T, number])[0];
     },
     shuffle: <T>(items: readonly T[]): T[] => {
       const shuffled = [...items];
       for (let last = shuffled.length - 1; last > 0; last -= 1) {
-        const other = integer(0, last);
-        [shuffled[last], shuffled[other]] = [shuffled[other] as T, shuffled[last] as T];
+        const drawn = integer(0, last);
+        const item = shuffled[last] as T;
+        shuffled[last] = shuffled[drawn] as T;
+        shuffled[drawn] = item;
       }
       return shuffled;
     },
     exponential: (mean) => -Math.log(1 - unit()) * mean,
-    fork: (inner) => createRandom(identity, inner),
+    fork: (childLabel) => createRandom(identity, childLabel),
   };
 }

@@ -1,7 +1,7 @@
 // The error for a user's mistake, and helpers that word it.
 import { messageOf } from "./message-of.js";
 
-/** A mistake on the command line or in a plan: exit code 254. */
+/** A mistake on the command line or in a plan. The command prints the message and the `hint`, and exits with the code 254. */
 export class UsageError extends Error {
   constructor(
     message: string,
@@ -12,20 +12,23 @@ export class UsageError extends Error {
   }
 }
 
-/** The first use of `Intl` loads its data, so it must not happen at the start of `minos check`. */
+/**
+ * Joins names as in "a, b, or c". The formatter is made on each call, because the first use of `Intl` loads its data, which
+ * would slow down the start of `minos check`.
+ */
 export const either = (names: Iterable<string>): string =>
   new Intl.ListFormat("en", { type: "disjunction" }).format(names);
 
-/** The error for an unknown name. `what` is its kind, `place` a prefix that locates it. */
-export function unknownName(what: string, name: string, known: Iterable<string>, place = ""): UsageError {
-  return new UsageError(`${place}unknown ${what} "${name}"; use ${either(known)}`);
+/** The error for an unknown name. `kind` says what it should name, such as "workload", and `prefix` where it was found. */
+export function unknownName(kind: string, name: string, known: Iterable<string>, prefix = ""): UsageError {
+  return new UsageError(`${prefix}unknown ${kind} "${name}"; use ${either(known)}`);
 }
 
-/** Turns any error of `work` into a UsageError, whose message begins with `what`. */
-export function orUsageError<T>(what: string, work: () => T, hint: string | null = null): T {
+/** Turns any error of `work` into a UsageError, whose message begins with `subject`. */
+export function orUsageError<T>(subject: string, work: () => T, hint: string | null = null): T {
   try {
     return work();
   } catch (error) {
-    throw new UsageError(`${what}: ${messageOf(error)}`, hint);
+    throw new UsageError(`${subject}: ${messageOf(error)}`, hint);
   }
 }

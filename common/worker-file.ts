@@ -6,7 +6,9 @@ import { Worker, type WorkerOptions } from "node:worker_threads";
 /** Starts the file `name` (without extension) next to the module with the URL `siblingOf`. */
 export function startWorker(name: string, siblingOf: string, options: WorkerOptions = {}): Worker {
   if (!siblingOf.endsWith(".ts")) return new Worker(new URL(`./${name}.js`, siblingOf), options);
-  // `require` resolves to the CommonJS file. The ES module is next to it.
+
+  // In TypeScript, the worker first registers the loader tsx, and then imports the file.
+  // `require` resolves to the loader's CommonJS file, and the ES module is next to that.
   const required = createRequire(siblingOf).resolve("tsx/esm/api");
   const loader = pathToFileURL(required.replace(/\.cjs$/, ".mjs")).href;
   const file = new URL(`./${name}.ts`, siblingOf).href;

@@ -1,4 +1,6 @@
-// Replaces a file so that a reader finds the old content or the new, even after a power cut.
+// Replaces a file so that a reader finds either the old content or the new, even after a power cut. The new content goes
+// into a temporary file, the draft, which is then renamed. The name of a draft tells which process wrote it, so that a
+// draft whose process has died can be recognised and removed.
 import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { placeOfProcess } from "./process-place.js";
@@ -7,7 +9,10 @@ import { placeOfProcess } from "./process-place.js";
 export const draftOf = (path: string, pid = process.pid): string =>
   `${path}.${Math.random().toString(36).slice(2)}.${placeOfProcess()}.minos-${pid}.tmp`;
 
-/** The process in a name from `draftOf`; null for any other name. Drafts of an older Minos have no place. */
+/**
+ * The process that a name from `draftOf` belongs to, or null for any other name. process-place.ts explains `place`, which is
+ * undefined if the name lacks it.
+ */
 export function writerOfDraft(name: string): { readonly pid: number; readonly place: string | undefined } | null {
   const [, place, pid] = /(?:\.([\da-f]+_\d*_[\da-f]+))?\.minos-(\d+)\.tmp$/.exec(name) ?? [];
   return pid === undefined ? null : { pid: Number(pid), place };
@@ -15,7 +20,7 @@ export function writerOfDraft(name: string): { readonly pid: number; readonly pl
 
 /**
  * Writes a draft, syncs it, renames it and syncs the folder. A failure removes the draft and throws.
- * A generator gives the content in pieces.
+ * `content` may be a generator, which gives the content in pieces.
  * `durable: false` skips the syncs, for a caller that must not wait for the disk.
  */
 export function writeAtomically(
