@@ -1,18 +1,29 @@
-// Forms as 32-bit integers, so that a long file needs no object for each. An integer from 0 to
-// below 10^9 stands for itself. The complement of any other cell has a kind in its lowest three
-// bits. The other bits number a leaf, or count the cells that follow and belong to the form.
+// Parsed EDN as an array of 32-bit integers, called cells, so that a long file needs no object for each value.
+// As in Clojure, a "form" is one EDN value, such as a keyword or a whole map.
+//
+// A cell from 0 to below 10^9 is that integer itself. Any other cell is negative. The lowest three bits of its bitwise
+// complement are its kind (see kinds.ts), and the other bits are a number. For a leaf, which is a form without parts
+// such as a string or a keyword, that number is its index in `Leaves`. For any other form, it counts the cells that
+// follow and belong to the form. So `[:x 7]` takes three cells:
+//
+//   (vector, 2 more cells)   (leaf, the index of :x)   7
 import * as kinds from "./kinds.js";
 import { numberIn } from "./tokens.js";
 
+/** A form as an object. `Leaves.formAt` makes one from cells where a reader needs it. */
 export type Edn =
   | { readonly kind: "nil" }
   | { readonly kind: "boolean"; readonly value: boolean }
-  /** `spelling` is for `printEdn`, and a plain integer lacks it. `value` is null for fractions like 1/3, and if a double would be inexact. */
+  /**
+   * `spelling` is the number as written, which a plain integer lacks.
+   * `value` is null for fractions like 1/3, and wherever a double would be inexact.
+   */
   | { readonly kind: "number"; readonly spelling?: string; readonly value: number | null }
   | { readonly kind: "string"; readonly value: string }
-  /** As written. `printed`: a regular expression, a var, an object of the old printer (`#<…>`). */
+  /** `text` is as written. A `printed` form is a regular expression, a var, or an unreadable object (`#<…>`). */
   | { readonly kind: "char" | "printed"; readonly text: string }
   | { readonly kind: "keyword" | "symbol"; readonly name: string }
+  /** A long collection of small integers also has them in `integers`, which is faster to read than `items`. */
   | { readonly kind: "list" | "vector" | "set"; readonly items: readonly Edn[]; readonly integers?: Int32Array }
   | { readonly kind: "map"; readonly entries: readonly (readonly [Edn, Edn])[] }
   | { readonly kind: "tagged"; readonly tag: string; readonly value: Edn };
@@ -20,42 +31,44 @@ export type Edn =
 export const nil: Edn = { kind: "nil" };
 export const cellOf = (kind: number, number: number): number => ~((number << 3) | kind);
 export const nilCell = cellOf(kinds.leaf, 0);
-/** A vector of two forms that have one cell each. */
+/** The first cell of a vector of two forms that have one cell each, such as `[3 nil]`. */
 export const pairCell = cellOf(kinds.vector, 2);
 export const kindOf = (cell = 0): number => (cell >= 0 ? kinds.integer : ~cell & 7);
 export const isList = (cell = 0): boolean => kindOf(cell) === kinds.vector || kindOf(cell) === kinds.list;
 
-/** Where the form at `at` ends. */
+/** The index of the first cell after the form that begins at the index `at`. */
 export function endOf(cells: Int32Array, at: number): number {
   const cell = cells[at] ?? 0;
   return cell >= 0 || (~cell & 7) === kinds.leaf ? at + 1 : at + 1 + (~cell >> 3);
 }
 
-/** Where the form at `at` begins without its tags. */
+/** Skips the tags, such as `#uuid`, of the form that begins at `from`. Returns the index of the tagged value. */
 export function untagged(cells: Int32Array, from: number): number {
   let at = from;
   while (kindOf(cells[at]) === kinds.tagged) at += 2;
   return at;
 }
 
-/** The forms without parts, to which cells refer. */
+/** The table of all leaves of a file: the forms without parts, to which cells refer by index. */
 export class Leaves {
-  /** A string stands for its form, because a file may have millions. */
+  /** A string is stored without an `Edn` object around it, because a file may have millions. */
   readonly list: (Edn | string)[] = [nil];
 
-  /** Returns its cell. */
+  /** Adds a leaf, and returns the cell that refers to it. */
   add(leaf: Edn | string): number {
     return cellOf(kinds.leaf, this.list.push(leaf) - 1);
   }
 
-  /** Null if the cell is no leaf. */
+  /** The leaf to which a cell refers, or null if the cell is no leaf. */
   at(cell: number): Edn | string | null {
     return kindOf(cell) === kinds.leaf ? (this.list[~cell >> 3] ?? null) : null;
   }
 
+  /** Makes an object of the form that begins at `cells[at]`. */
   formAt(cells: Int32Array, at: number): Edn {
     const cell = cells[at] ?? 0;
     if (cell >= 0) return { kind: "number", value: cell };
+
     const kind = ~cell & 7;
     if (kind === kinds.leaf) {
       const leaf = this.list[~cell >> 3] ?? nil;
@@ -64,6 +77,7 @@ export class Leaves {
     if (kind === kinds.long) return longInteger(cells[at + 1] ?? 0, cells[at + 2] ?? 0);
     if (kind === kinds.tagged)
       return { kind: "tagged", tag: this.at(cells[at + 1] ?? 0) as string, value: this.formAt(cells, at + 2) };
+
     const end = endOf(cells, at);
     if (kind === kinds.map) {
       const entries: [Edn, Edn][] = [];
@@ -71,11 +85,13 @@ export class Leaves {
         entries.push([this.formAt(cells, key), this.formAt(cells, endOf(cells, key))]);
       return { kind: "map", entries };
     }
-    const name = kind === kinds.vector ? "vector" : kind === kinds.list ? "list" : "set";
-    if (end - at > 1024 && cells.subarray(at + 1, end).every((item) => item >= 0))
+
+    const name = collectionNameOf(kind);
+    if (end - at > longListCells && cells.subarray(at + 1, end).every((item) => item >= 0))
       return listOfIntegers(name, cells.slice(at + 1, end));
+
+    // An array that grows by `push` reserves room for 17 items, and most lists have two. So a pair is made at once.
     const second = endOf(cells, at + 1);
-    // A list that grows reserves room for 17 items, and most have two.
     const isPair = second < end && endOf(cells, second) === end;
     const items = isPair ? [this.formAt(cells, at + 1), this.formAt(cells, second)] : [];
     for (let item = isPair ? end : at + 1; item < end; item = endOf(cells, item)) items.push(this.formAt(cells, item));
@@ -83,13 +99,25 @@ export class Leaves {
   }
 }
 
+/** A collection of integers with more cells than this gets its items only on demand. */
+const longListCells = 1024;
+
+function collectionNameOf(kind: number): "vector" | "list" | "set" {
+  if (kind === kinds.vector) return "vector";
+  return kind === kinds.list ? "list" : "set";
+}
+
 /** A read of a set may have a million items, so their forms are made only on demand. */
 function listOfIntegers(kind: "list" | "vector" | "set", integers: Int32Array): Edn {
   let items: readonly Edn[] | undefined;
-  const get = () => (items ??= Array.from(integers, (value): Edn => ({ kind: "number", value })));
+  const get = () => {
+    items ??= Array.from(integers, (value): Edn => ({ kind: "number", value }));
+    return items;
+  };
   return Object.defineProperty({ kind, integers, items: [] }, "items", { get });
 }
 
+/** The form of the integer `billions * 10^9 + rest`. */
 function longInteger(billions: number, rest: number): Edn {
   if (Math.abs(billions) < 1e6) return { kind: "number", value: billions * 1e9 + rest };
   return numberIn(`${billions}${String(Math.abs(rest)).padStart(9, "0")}`) ?? nil;

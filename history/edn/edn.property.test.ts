@@ -23,7 +23,10 @@ const jsonValue = fc
 function record(keyed: boolean, values: readonly JsonValue[], seed: number, steps: number) {
   const random = createRandom(seed);
   let now = 0;
-  const clock = () => (now += random.integer(0, 2));
+  const clock = () => {
+    now += random.integer(0, 2);
+    return now;
+  };
   const header = {
     model: "cas-register",
     initial: null,

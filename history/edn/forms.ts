@@ -1,6 +1,16 @@
-// Streams a file of EDN or JSON maps: one after another, or all in one vector, list or array. That
-// may stand in a map, under the name `history` or `operations`.
+// Streams the forms of an EDN or JSON file, one event at a time, so that a file of any size can be read.
+//
+// The events may be laid out in three ways:
+//
+//   {…} {…} {…}                  one after another, usually one on each line
+//   [{…} {…} {…}]                all in one vector, list or array
+//   {:history [{…} {…} {…}]}     that list in a map, under the name `history` or `operations`
+//
+// The reader holds a window of the file in memory, and lets a `Scanner` parse the next form in it. If a form does not
+// end within the window, the window moves or grows, and the form is parsed again. A last line that a crash has cut
+// short is called torn. The reader leaves it out, and reports it.
 import { isAscii } from "node:buffer";
+import * as ascii from "../ascii.js";
 import { assertUtf8 } from "../decode.js";
 import type { TextPlace, TornLine } from "../document.js";
 import { jsonErrorOffset } from "../json-offset.js";
@@ -16,30 +26,44 @@ const windowBytes = 1 << 20;
 const marginBytes = 1 << 16;
 const listNeverClosed = "the list of events is never closed: the end of the file may be missing";
 
-/** Methods throw MalformedHistory. */
+/** The byte after `#` in `#_`, which makes EDN skip the next form. */
+const underscore = 0x5f;
+/** A mistake within this many bytes of the window's end may be a token that the window cuts. */
+const maxCutBytes = 16;
+
+/** The constructor and the methods throw MalformedHistory. */
 export class FormReader {
-  /** It has the cells of the current form. */
+  /** The scanner holds the cells of the current form. */
   readonly scanner: Scanner;
-  /** The number of forms so far. It begins again if the first list turns out to be one form of several. */
+  /** The number of forms so far. The count begins again if the first list turns out to be one form of several. */
   count = 0;
-  /** Where the current form begins. */
+  /** The line and the column at which the current form begins. */
   line = 1;
   column = 1;
+  /** The last line, if the file ends in the middle of a form. */
   torn: TornLine | null = null;
   /** The offset of the window in the source. */
-  #from = 0;
+  #windowStart = 0;
+  /** Whether the window has only ASCII, so that columns can be counted in bytes. */
   #isAscii = true;
-  /** Offsets in the window: that of `line` and `column`, and of the next newline. */
-  #placed = 0;
+  /** The offset in the window that `line` and `column` describe. */
+  #locatedOffset = 0;
+  /** The offset in the window of the next newline after that, or -1. */
   #newline = -1;
-  /** The open brackets around the forms, the innermost first. Null without a list. */
+  /** The open brackets around the forms, the innermost first. Empty once all are closed, and null without a list. */
   #openers: string | null = null;
-  /** Offsets in the source of the first mistake against JSON: in a form, between lines, and between the items of a list. */
+  // The scanner accepts more than JSON allows. These are the offsets in the source of the first such mistakes.
+  /** Within a form. */
   #notJson = Infinity;
+  /** Between two forms, if they turn out to be lines of their own. */
   #badLine = Infinity;
+  /** Between two forms, if they turn out to be the items of a list. */
   #badGap = Infinity;
 
-  /** In a file of transactions, a lost bracket must not hide later events, and the commas of JSON are optional. */
+  /**
+   * `ofTransactions` says that the file holds transactions. There, a lost bracket must not hide later events, and the
+   * commas of JSON are optional.
+   */
   constructor(
     private readonly source: Source,
     syntax: "edn" | "json",
@@ -47,6 +71,8 @@ export class FormReader {
   ) {
     this.scanner = new Scanner(syntax === "json");
     this.#rewind();
+
+    // Look at the first bracket of the file, to learn which layout it has.
     this.scanner.stopsAtList = true;
     const found = this.#scan();
     this.scanner.stopsAtList = false;
@@ -60,59 +86,63 @@ export class FormReader {
     return { line: this.line, column: this.column };
   }
 
-  /** The number of bytes so far. */
+  /** The number of bytes that have been read so far. */
   get offset(): number {
-    return this.#from + this.scanner.at;
+    return this.#windowStart + this.scanner.at;
   }
 
   get warnings(): readonly string[] {
     return this.#openers === null || this.#openers === "" ? [] : [listNeverClosed];
   }
 
+  /** The current form as an object. */
   form(): Edn {
     return this.scanner.leaves.formAt(this.scanner.cells, 0);
   }
 
-  /** The place of an offset in the window. It reads the file again. */
+  /** The line and column of an offset in the window. This reads the file again, so it is only for error messages. */
   placeAt(at: number): TextPlace {
-    return placeIn(this.source, this.#from + at);
+    return placeIn(this.source, this.#windowStart + at);
   }
 
-  /** Goes on to the next form. False at the end. */
+  /** Goes on to the next form. Returns false at the end of the file. */
   next(): boolean {
     const { scanner } = this;
     guardLimits();
     for (;;) {
       const found = this.#scan();
       const openers = this.#openers;
+      // Skip the other fields of the map around the list. If a form follows the list, the list was only the first form.
       if (found && openers === "{") continue;
       if (found && openers === "") this.#rewind();
       else if (found) break;
       else if (scanner.at >= scanner.end) return this.#requireJson();
-      else this.#close(openers ?? "");
+      else this.#closeBracket(openers ?? "");
     }
+
     if (scanner.isJson && (scanner.hasOddToken || (scanner.hasOddGap && !this.ofTransactions))) this.#checkJson();
-    this.#advance(scanner.start);
+    this.#advanceLocation(scanner.start);
     this.count++;
     return true;
   }
 
+  /** Notes where the current form first breaks the rules of JSON, if it does. */
   #checkJson(): void {
     const { scanner } = this;
     const text = scanner.bytes.toString("utf8", scanner.start, scanner.at);
     const at = scanner.start + Buffer.byteLength(text.slice(0, jsonErrorOffset(text)));
-    if (at < scanner.at) this.#notJson = Math.min(this.#notJson, this.#from + at);
+    if (at < scanner.at) this.#notJson = Math.min(this.#notJson, this.#windowStart + at);
     if (this.ofTransactions) this.#requireJson();
   }
 
-  /** Any other mistake of syntax is reported first. */
+  /** Throws the first mistake against JSON, or returns false. Called at the end, so that other mistakes come first. */
   #requireJson(): false {
     const offset = Math.min(this.#notJson, this.#openers === "" ? this.#badGap : this.#badLine);
     if (offset === Infinity) return false;
     throw new MalformedHistory("expected JSON", placeIn(this.source, offset));
   }
 
-  #close(openers: string): void {
+  #closeBracket(openers: string): void {
     const { scanner } = this;
     const opener = openers.charAt(0);
     const { problem } = scanner.unclosed(opener);
@@ -122,7 +152,10 @@ export class FormReader {
     scanner.at++;
   }
 
-  /** Finds the list of all forms in the first one, if that is the only form, or larger than any event. */
+  /**
+   * Looks for the list of events in the file's first map. That list counts if the map is the file's only form, or does
+   * not fit the window, as no single event would. Returns the open brackets at that list, or null if there is none.
+   */
   #enterMap(): string | null {
     const { scanner } = this;
     if (scanner.unit !== "{") return null;
@@ -133,79 +166,96 @@ export class FormReader {
         const key = this.form();
         const name = key.kind === "keyword" ? key.name : key.kind === "string" ? key.value : "";
         scanner.skipBlank();
-        if ((name === "history" || name === "operations") && scanner.bytes[scanner.at] === 0x5b) list = scanner.at;
+        const isListOfEvents = name === "history" || name === "operations";
+        if (isListOfEvents && scanner.bytes[scanner.at] === ascii.openVector) list = scanner.at;
         else scanner.first(1);
       }
+
       scanner.at = start;
       if (list < 0) return null;
       if (scanner.first() && scanner.isJson) this.#checkJson();
       if (scanner.first()) return null;
     } catch (error) {
       if (!(error instanceof Mistake)) throw error;
-      if (list < 0 || this.#isLast || !this.#mayBeCut(error)) return null;
+      if (list < 0 || this.#isLastWindow || !this.#mayBeCut(error)) return null;
     }
     scanner.at = list;
     return "[{";
   }
 
-  /** Scans the next form, in a window that holds all of it. False at the end, and before a bracket of the list. */
+  /** Scans the next form, in a window that holds all of it. Returns false at the end, and before a bracket of the list. */
   #scan(): boolean {
     const { scanner } = this;
-    if (scanner.at + marginBytes > scanner.end && !this.#isLast) this.#move(windowBytes);
+    if (scanner.at + marginBytes > scanner.end && !this.#isLastWindow) this.#moveWindow(windowBytes);
     for (;;) {
       const before = scanner.at;
       const from = scanner.skipBlank();
       const { gap } = scanner;
-      if (this.#openers === "" && this.ofTransactions && scanner.unit !== "" && scanner.bytes[from + 1] !== 0x5f)
+      const isAfterList = this.#openers === "" && this.ofTransactions;
+      if (isAfterList && scanner.unit !== "" && scanner.bytes[from + 1] !== underscore)
         throw this.#refusal("expected the end of the file after the list of events", from);
-      // The first map may hold the whole history.
-      if (scanner.stopsAtList && scanner.unit === "{") return (scanner.start = from) >= 0;
+      // The first map may hold the whole history, so the constructor must look into it before it is scanned.
+      if (scanner.stopsAtList && scanner.unit === "{") {
+        scanner.start = from;
+        return true;
+      }
+
       try {
         const found = scanner.first(this.#openers === null || this.#openers === "" ? 0 : 1);
-        if (scanner.at < scanner.end || this.#isLast) {
+        if (scanner.at < scanner.end || this.#isLastWindow) {
           this.#checkGap(before, from, gap, found);
           return found;
         }
       } catch (error) {
         if (!(error instanceof Mistake)) throw error;
-        if (this.#isLast && error.isTorn) this.#checkGap(before, from, gap, true);
-        if (this.#isLast && error.isTorn) return this.#leaveOutTorn(from, error);
-        if (this.#isLast || !this.#mayBeCut(error)) throw this.#refusal(error.problem, error.at);
+        if (this.#isLastWindow && error.isTorn) {
+          this.#checkGap(before, from, gap, true);
+          return this.#leaveOutTorn(from, error);
+        }
+        if (this.#isLastWindow || !this.#mayBeCut(error)) throw this.#refusal(error.problem, error.at);
       }
+
+      // The form may go on beyond the window. Try again with a larger one.
       const maxMebibytes = this.ofTransactions ? 32 : 256;
       if (scanner.end - before >= maxMebibytes * 2 ** 20)
         throw this.#refusal(`this event does not end within ${maxMebibytes} MiB`, from);
       scanner.at = before;
-      this.#move(Math.max(windowBytes, Math.min(4 * (scanner.end - before), maxMebibytes * 2 ** 20)));
+      this.#moveWindow(Math.max(windowBytes, Math.min(4 * (scanner.end - before), maxMebibytes * 2 ** 20)));
     }
   }
 
-  /** The end of the window may cut a token. That mistake goes away in a larger one. */
+  /** Whether a mistake may only be due to the end of the window, and so would go away in a larger one. */
   #mayBeCut({ isTorn }: Mistake): boolean {
-    return isTorn || this.scanner.at + 16 >= this.scanner.end;
+    return isTorn || this.scanner.at + maxCutBytes >= this.scanner.end;
   }
 
-  /** JSON has one comma between the items of a list, and only commas and white space between lines. */
+  /**
+   * Checks the text between two forms. JSON has one comma between the items of a list, and only commas and white space
+   * between lines. `gap` is that of the scanner, and `found` says whether a form follows.
+   */
   #checkGap(from: number, to: number, gap: number, found: boolean): void {
     if (!this.scanner.isJson || this.ofTransactions) return;
     const isInList = this.#openers !== null && this.#openers !== "";
-    if (this.#openers === "{" || (gap === 0x2c ? !isInList || (found && this.count > 0) : gap === 0 && !isInList))
-      return;
+    const isPlainGap = gap === ascii.comma ? !isInList || (found && this.count > 0) : gap === 0 && !isInList;
+    if (this.#openers === "{" || isPlainGap) return;
+
     const text = this.scanner.bytes.toString("latin1", from, to);
     if (this.count > 0 && /[^\s,]/.test(text))
-      this.#badLine = Math.min(this.#badLine, this.#from + from + text.search(/[^ \t\r\n]/));
+      this.#badLine = Math.min(this.#badLine, this.#windowStart + from + text.search(/[^ \t\r\n]/));
     const before = this.count > 0 ? "[0" : "[";
     const at = from + jsonErrorOffset(`${before}${text}${found ? '""' : "]"}`) - before.length;
-    if (isInList && at <= to) this.#badGap = Math.min(this.#badGap, this.#from + at);
+    if (isInList && at <= to) this.#badGap = Math.min(this.#badGap, this.#windowStart + at);
   }
 
-  /** A crash cuts only the last line. */
+  /** Leaves out a form that the end of the file cuts short. A crash cuts only the last line, so anything more is refused. */
   #leaveOutTorn(from: number, { problem }: Mistake): false {
     const { scanner } = this;
     const text = scanner.bytes.toString("utf8", from, scanner.end);
-    const isMore = this.ofTransactions && (text.includes("\n") || text.split(/[:"]value\b/).length > 2);
-    if ((this.count === 0 && this.#openers !== "") || isMore || text.endsWith("\n")) throw this.#refusal(problem, from);
-    this.#advance(from);
+    const isMoreThanOneEvent = this.ofTransactions && (text.includes("\n") || text.split(/[:"]value\b/).length > 2);
+    if ((this.count === 0 && this.#openers !== "") || isMoreThanOneEvent || text.endsWith("\n"))
+      throw this.#refusal(problem, from);
+
+    this.#advanceLocation(from);
     this.torn = { line: this.line, text };
     scanner.at = scanner.end;
     return false;
@@ -216,44 +266,52 @@ export class FormReader {
     return new MalformedHistory(problem, this.placeAt(at));
   }
 
-  get #isLast(): boolean {
-    return this.#from + this.scanner.end >= this.source.size;
+  get #isLastWindow(): boolean {
+    return this.#windowStart + this.scanner.end >= this.source.size;
   }
 
-  /** Begins again, with forms that stand in no list. */
+  /** Goes back to the start of the file, after any byte order mark, and takes its forms to stand in no list. */
   #rewind(): void {
-    this.#from = bytesOf(this.source, 0, 3).toString() === "\uFEFF" ? 3 : 0;
+    this.#windowStart = bytesOf(this.source, 0, 3).toString() === "\uFEFF" ? 3 : 0;
     this.#openers = null;
-    this.count = this.#placed = this.scanner.at = 0;
-    this.line = this.column = 1;
-    this.#move(windowBytes);
+    this.count = 0;
+    this.#locatedOffset = 0;
+    this.scanner.at = 0;
+    this.line = 1;
+    this.column = 1;
+    this.#moveWindow(windowBytes);
   }
 
-  /** Lets the window begin at the next byte. */
-  #move(maxBytes: number): void {
+  /** Loads a window of at most `maxBytes` that begins at the scanner's next byte. */
+  #moveWindow(maxBytes: number): void {
     const { scanner, source } = this;
-    if (scanner.at > 0) this.#advance(scanner.at);
-    this.#from += scanner.at;
-    const length = Math.min(maxBytes, source.size - this.#from);
+    if (scanner.at > 0) this.#advanceLocation(scanner.at);
+    this.#windowStart += scanner.at;
+
+    const length = Math.min(maxBytes, source.size - this.#windowStart);
     const bytes = scanner.bytes.length >= length + padding ? scanner.bytes : Buffer.alloc(length + padding);
     const text = bytes.subarray(0, length);
-    if (source.read(text, this.#from) < length) throw this.#refusal("the file shrank while it was read", 0);
+    if (source.read(text, this.#windowStart) < length) throw this.#refusal("the file shrank while it was read", 0);
+
     scanner.load(bytes, length);
     this.#isAscii = isAscii(text);
-    this.#placed = 0;
-    this.#newline = bytes.indexOf(0x0a) | 0;
+    this.#locatedOffset = 0;
+    this.#newline = bytes.indexOf(ascii.newline) | 0;
   }
 
   /** Moves `line` and `column` on to an offset in the window. */
-  #advance(to: number): void {
+  #advanceLocation(to: number): void {
     const { bytes } = this.scanner;
-    for (; this.#newline >= 0 && this.#newline < to; this.#newline = bytes.indexOf(0x0a, this.#placed) | 0) {
-      this.#placed = this.#newline + 1;
+    while (this.#newline >= 0 && this.#newline < to) {
+      this.#locatedOffset = this.#newline + 1;
       this.line++;
       this.column = 1;
+      this.#newline = bytes.indexOf(ascii.newline, this.#locatedOffset) | 0;
     }
     this.column +=
-      this.#isAscii || to === this.#placed ? to - this.#placed : bytes.toString("utf8", this.#placed, to).length;
-    this.#placed = to;
+      this.#isAscii || to === this.#locatedOffset
+        ? to - this.#locatedOffset
+        : bytes.toString("utf8", this.#locatedOffset, to).length;
+    this.#locatedOffset = to;
   }
 }

@@ -5,16 +5,22 @@ import type { Edn } from "./cells.js";
 import { Scanner } from "./scanner.js";
 import { Mistake } from "./tokens.js";
 
-/** A new scanner takes longer than a short text. */
+/** One scanner is reused, because making a new one takes longer than parsing a short text. */
 let shared: Scanner | null = null;
+/** The scanner is replaced once its leaves and its buffer exceed this size, so that it does not keep memory for ever. */
+const maxSharedSize = 1 << 16;
 
-/** Parses all top-level forms. Sets `torn` if the text ends inside one. Throws MalformedHistory. */
+/**
+ * Parses all top-level forms. If the text ends inside a form, `torn` is the error for that, and `forms` has those
+ * before it. Throws MalformedHistory for any other mistake of syntax.
+ */
 export function parseEdn(
   text: string,
   syntax: "edn" | "json" = "edn",
 ): { readonly forms: readonly Edn[]; readonly torn: MalformedHistory | null } {
-  if (shared?.isJson !== (syntax === "json") || shared.leaves.list.length + shared.bytes.length > 1 << 16)
+  if (shared?.isJson !== (syntax === "json") || shared.leaves.list.length + shared.bytes.length > maxSharedSize)
     shared = new Scanner(syntax === "json");
+
   const forms: Edn[] = [];
   shared.loadText(text);
   for (;;) {

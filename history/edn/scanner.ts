@@ -1,60 +1,77 @@
-// Parses the bytes of EDN (github.com/edn-format/edn) and JSON into the same cells. It also reads the
-// extensions of Clojure's printer: hexadecimal numbers, regular expressions, namespaced maps,
-// metadata, vars and unreadable objects. In JSON a colon counts as white space, like a comma in EDN.
+// Parses the bytes of EDN (github.com/edn-format/edn) and of JSON into cells, which cells.ts describes.
+//
+// The scanner also reads the extensions of Clojure's printer: hexadecimal numbers, regular expressions, namespaced
+// maps, metadata, vars and unreadable objects. JSON is parsed as if it were EDN in which a colon is white space, like a
+// comma. The scanner only notes what strict JSON may forbid, and its caller then checks that form again.
+//
+// Most of the time for reading a history is spent here. So the code works on bytes, and finds the cell of a token that
+// it has seen before without making a string (see `RecentTokens`).
 import * as ascii from "../ascii.js";
 import { grown } from "../transactions/column.js";
 import { cellOf, endOf, kindOf, Leaves, nilCell } from "./cells.js";
 import * as kinds from "./kinds.js";
 import * as tokens from "./tokens.js";
-import { blanks, Mistake, stringEnds, tokenEnds } from "./tokens.js";
+import { blankClass, blanks, endClass, Mistake, stringEnds, tokenEnds } from "./tokens.js";
+
+const { space: plainBlank, comma: commaBlank, colon: colonBlank } = blankClass;
+const { certain: certainEnd, possible: possibleEnd } = endClass;
 
 /** Deeper nesting is rejected, so that it cannot overflow the stack. */
 const maxDepth = 200;
-/** After so many different tokens, the earlier ones are probably unique. */
+/** The caches of strings and words are emptied when they have this many entries, most of which are probably unique. */
 const maxShared = 1 << 16;
-/** The bytes that a buffer needs after its text. */
+/** The bytes that a buffer needs after its text, because `RecentTokens` reads 12 bytes at a time. */
 export const padding = 12;
 
 export class Scanner {
   readonly leaves = new Leaves();
   bytes: Buffer = Buffer.alloc(0);
-  /** Offsets in `bytes`: of the next byte, of the end, and of the latest form that `first` has found. */
+  /** The offset in `bytes` of the next byte to read. */
   at = 0;
+  /** The offset in `bytes` at which the text ends. */
   end = 0;
+  /** The offset in `bytes` at which the latest form begins. */
   start = 0;
+  /** The first `size` cells are those of the latest form. */
   cells = new Int32Array(0);
   size = 0;
-  /** By cell: the offset of a map's key or value. */
+  /** By cell that begins a map's key or value: its offset in `bytes`, for error messages. */
   offsets = new Int32Array(0);
-  /** The comma or colon that `skipBlank` has passed in JSON, or 0, or -1 for anything more. */
+  /** What `skipBlank` has passed besides plain white space: 0 for nothing, the byte of one comma or colon, or else -1. */
   gap = 0;
-  /** Whether the latest form has a token that JSON may lack, and whether it has a wrong gap. */
+  /** Whether the latest form has a token that JSON may not allow. */
   hasOddToken = false;
+  /** Whether the latest form lacks a comma or a colon that JSON requires, or has one too many. */
   hasOddGap = false;
-  /** `first` stops before a list, whose items are then read one by one. */
+  /** If true, `scanForm` stops before a top-level list, so that the caller can read its items one by one. */
   stopsAtList = false;
   #view: DataView = new DataView(new ArrayBuffer(0));
   readonly #recent = new tokens.RecentTokens();
   /** Within one form, equal strings and equal keywords have equal cells. */
   readonly #strings = new Map<string, number>();
   readonly #words = new Map<string, number>();
-  /** By leaf: the number of the latest map that has it as a key. */
+  /** By leaf: the number of the latest map that has it as a key. This finds keys that are given twice. */
   #keyIn = new Int32Array(64);
   #maps = 0;
-  /** By depth: the head and the count of the collection around an open vector. */
+  /** The stack of `#collection`. By depth: the first cell of the collection around an open vector, and its items so far. */
   readonly #outer = new Int32Array(2 * maxDepth);
 
   constructor(readonly isJson: boolean) {}
 
-  /** Begins with the first `end` of these bytes, which need `padding`. */
+  /** Begins to scan the first `end` of these bytes. The buffer must have `padding` more. */
   load(bytes: Buffer, end: number): void {
     if (bytes !== this.bytes) {
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-      // A negative digit takes three cells.
+      // The densest text is a list of negative digits, where two bytes take three cells.
       this.cells = new Int32Array(Math.ceil(1.5 * bytes.length));
       this.offsets = new Int32Array(this.cells.length);
     }
-    [this.bytes, this.at, this.end, bytes[end]] = [bytes, 0, end | 0, 0];
+
+    this.bytes = bytes;
+    this.at = 0;
+    this.end = end | 0;
+    // A zero stops all loops over bytes, so they need not compare with `end`.
+    bytes[end] = 0;
   }
 
   loadText(text: string): void {
@@ -62,7 +79,10 @@ export class Scanner {
     this.load(bytes, bytes.write(text));
   }
 
-  /** Replaces the cells by those of the next form. False at the end, and before a closing bracket. Throws Mistake. */
+  /**
+   * Replaces the cells by those of the next form. `depth` is the number of brackets that are open around it.
+   * Returns false at the end of the text, and before a closing bracket. Throws SyntaxMistake.
+   */
   first(depth = 0): boolean {
     if (this.#strings.size + this.#words.size > maxShared) {
       this.#strings.clear();
@@ -70,9 +90,11 @@ export class Scanner {
       this.#recent.slots.fill(0);
       this.#recent.guesses.fill(0);
     }
+
     this.size = 0;
-    this.hasOddToken = this.hasOddGap = false;
-    const start = this.#next(depth);
+    this.hasOddToken = false;
+    this.hasOddGap = false;
+    const start = this.#scanNext(depth);
     this.start = start < 0 ? this.at : start;
     if (start < 0 && depth === 0 && this.at < this.end && !"[(".includes(this.unit))
       throw new Mistake(`"${this.unit}" closes nothing`, this.at);
@@ -89,51 +111,61 @@ export class Scanner {
     const { bytes, isJson } = this;
     let { at } = this;
     let gap = 0;
-    for (let kind; (kind = blanks[bytes[at] ?? 0] ?? 0) !== 0; at++) {
-      if (kind === 1) continue;
-      if (kind === 2 || (kind === 3 && isJson)) gap = gap === 0 ? (bytes[at] ?? 0) : -1;
-      else if (kind === 3 || this.#rareBlank(at) === 0) break;
+    for (; ; at++) {
+      const kind = blanks[bytes[at] ?? 0] ?? 0;
+      if (kind === 0) break;
+      if (kind === plainBlank) continue;
+      if (kind === commaBlank || (kind === colonBlank && isJson)) gap = gap === 0 ? (bytes[at] ?? 0) : -1;
+      else if (kind === colonBlank || this.#lengthOfRareBlank(at) === 0) break;
       else {
-        at = at + this.#rareBlank(at) - 1;
+        at = at + this.#lengthOfRareBlank(at) - 1;
         gap = -1;
       }
     }
+
     this.gap = gap;
-    return (this.at = at);
+    this.at = at;
+    return at;
   }
 
-  /** The length of a comment, or of white space that JSON lacks. */
-  #rareBlank(at: number): number {
+  /** The length of the comment, or of the white space that JSON lacks, at this offset. Returns 0 for anything else. */
+  #lengthOfRareBlank(at: number): number {
     const rest = this.bytes.subarray(at, this.end);
     if (rest[0] !== ascii.semicolon) return Buffer.byteLength(/^\s?/.exec(rest.toString("utf8", 0, 3))?.[0] ?? "");
     return rest.includes(ascii.newline) ? rest.indexOf(ascii.newline) : rest.length;
   }
 
-  /** Adds the cells of the next form, and returns its offset. -1 at the end, and before a closing bracket. */
-  #next(depth: number): number {
+  /** Adds the cells of the next form, and returns its offset. Returns -1 at the end, and before a closing bracket. */
+  #scanNext(depth: number): number {
     if (depth > maxDepth) throw new Mistake(`nested deeper than ${maxDepth} forms`, this.at);
     for (;;) {
       const at = this.skipBlank();
       const byte = this.bytes[at];
       if (this.#endsItems(at)) return -1;
       if (this.stopsAtList && depth === 0 && (byte === ascii.openVector || byte === ascii.openList)) return -1;
-      if (this.#form(at, depth)) return at;
+      if (this.#scanFormAt(at, depth)) return at;
     }
   }
 
-  /** False if what begins at `at` counts as no form. */
-  #form(at: number, depth: number): boolean {
+  /** Adds the cells of the form at this offset. Returns false for metadata and `#_`, which count as no form. */
+  #scanFormAt(at: number, depth: number): boolean {
     const byte = this.bytes[at] ?? 0;
-    if (byte === ascii.quote) this.#string(at);
+    if (byte === ascii.quote) this.#scanString(at);
     else if (byte === ascii.openVector) this.#collection(kinds.vector, at + 1, ascii.closeVector, depth);
     else if (byte === ascii.openMap) this.#collection(kinds.map, at + 1, ascii.closeMap, depth);
     else if (byte === ascii.hash || byte === ascii.caret || byte === ascii.backslash || byte === ascii.openList)
-      return this.#rareForm(at, depth);
-    else if (byte === ascii.colon || !this.#integer(at)) this.#word(at);
+      return this.#scanRareForm(at, depth);
+    else if (byte === ascii.colon || !this.#scanInteger(at)) this.#scanWord(at);
     return true;
   }
 
-  /** Most bytes of a file pass here. */
+  /**
+   * Adds the cells of a collection whose items begin at `from`, and end with the byte `closer`.
+   *
+   * Most bytes of a file pass through this loop. So it handles the common items itself, without a call: small integers,
+   * recent tokens, and nested vectors, for which it keeps a stack in `#outer`. `head` is the first cell of the innermost
+   * open collection, `level` is its depth, and `count` is the number of its items so far.
+   */
   // oxlint-disable-next-line complexity -- common gaps, small integers, recent tokens and vectors must need no call
   #collection(kind: number, from: number, closer: number, depth: number): void {
     const { bytes, cells, offsets, isJson, end } = this;
@@ -144,9 +176,12 @@ export class Scanner {
     let head = this.size;
     let size = head + 1;
     let level = depth;
-    let at = (this.at = from);
-    if (depth >= maxDepth) this.#next(depth + 1);
+    let at = from;
+    this.at = from;
+    if (depth >= maxDepth) this.#scanNext(depth + 1);
+
     items: for (let count = 0; ; count++) {
+      // Skip the gap before the item. It is usually a separator and a space.
       const before = at;
       let byte = bytes[at] ?? 0;
       let gap = byte === ascii.comma || (isJson && byte === ascii.colon) ? byte : 0;
@@ -154,16 +189,22 @@ export class Scanner {
       if (byte === ascii.space) byte = bytes[++at] ?? 0;
       if ((isJson || byte !== ascii.colon) && blanks[byte] !== 0) {
         this.at = before;
-        byte = bytes[(at = this.skipBlank())] ?? 0;
+        at = this.skipBlank();
+        byte = bytes[at] ?? 0;
         gap = this.gap;
         // Between two commas an item may be lost.
         if (gap < 0) this.hasOddToken = true;
       }
+
       const isInMap = level === depth && kind === kinds.map;
-      const isOver = byte === (level === depth ? closer : ascii.closeVector);
-      if (isJson && gap !== (count === 0 || isOver ? 0 : isInMap && (count & 1) === 1 ? ascii.colon : ascii.comma))
-        this.hasOddGap = true;
-      if (isOver) {
+      const isClosed = byte === (level === depth ? closer : ascii.closeVector);
+      if (isJson) {
+        const jsonSeparator = isInMap && (count & 1) === 1 ? ascii.colon : ascii.comma;
+        if (gap !== (count === 0 || isClosed ? 0 : jsonSeparator)) this.hasOddGap = true;
+      }
+
+      // At a closing bracket, go back to the collection around this one, or return.
+      if (isClosed) {
         cells[head] = cellOf(level === depth ? kind : kinds.vector, size - head - 1);
         this.at = ++at;
         this.size = size;
@@ -173,20 +214,26 @@ export class Scanner {
         count = outer[2 * level + 1] ?? 0;
         continue;
       }
+
       let start = at;
       if (isInMap) offsets[size] = at;
       if (byte >= ascii.zero && byte <= ascii.nine) {
-        for (; ; start = ++at, count++) {
+        // A run of integers of up to nine digits. Any other number is left to `#scanFormAt`.
+        for (;;) {
           let value = byte - ascii.zero;
           const isZero = value === 0;
           for (byte = bytes[++at] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++at] ?? 0)
             value = (Math.imul(10, value) + byte - ascii.zero) | 0;
-          if (at > start + (isZero ? 1 : 9) || (byte !== separator && tokenEnds[byte] !== 2)) break;
+          if (at > start + (isZero ? 1 : 9) || (byte !== separator && tokenEnds[byte] !== certainEnd)) break;
           cells[size++] = value;
-          if (isInMap || byte !== separator || (byte = bytes[at + 1] ?? 0) < ascii.zero || byte > ascii.nine)
-            continue items;
+          if (isInMap || byte !== separator) continue items;
+          byte = bytes[at + 1] ?? 0;
+          if (byte < ascii.zero || byte > ascii.nine) continue items;
+          start = ++at;
+          count++;
         }
       } else if (byte === ascii.openVector && level + 1 < maxDepth) {
+        // A nested vector becomes the innermost open collection.
         outer[2 * level] = head;
         outer[2 * level++ + 1] = count;
         head = size++;
@@ -194,18 +241,23 @@ export class Scanner {
         at++;
         continue;
       } else {
+        // A string or a keyword that has occurred recently.
         const slot = recent.guess(view, at);
         at = slot < 0 ? end : (at + (recent.guesses[slot + 1] ?? 0)) | 0;
-        if (at < end && (byte === ascii.quote || (byte !== ascii.hash && tokenEnds[bytes[at] ?? 0] === 2))) {
+        if (at < end && (byte === ascii.quote || (byte !== ascii.hash && tokenEnds[bytes[at] ?? 0] === certainEnd))) {
           cells[size++] = recent.guesses[slot] ?? 0;
           continue;
         }
       }
+
+      // Any other item takes the general path.
       this.at = start;
       this.size = size;
-      if (this.#endsItems(start))
-        throw this.unclosed(level > depth ? "[" : kind === kinds.set ? "#{" : bytes.toString("latin1", from - 1, from));
-      if (!this.#form(start, level + 1)) count--;
+      if (this.#endsItems(start)) {
+        const opener = kind === kinds.set ? "#{" : bytes.toString("latin1", from - 1, from);
+        throw this.unclosed(level > depth ? "[" : opener);
+      }
+      if (!this.#scanFormAt(start, level + 1)) count--;
       ({ at, size } = this);
     }
   }
@@ -221,6 +273,7 @@ export class Scanner {
     return new Mistake(`expected "${tokens.closerOf(opener)}" to close "${opener}", found "${this.unit}"`, this.at);
   }
 
+  /** Checks that the map whose cells begin at `head` has a value for each key, and no string or keyword twice as a key. */
   #requirePairs(head: number, count: number, start: number): void {
     if ((count & 1) === 1) throw new Mistake("a map needs an even number of forms", start);
     const { cells, size, leaves } = this;
@@ -232,14 +285,16 @@ export class Scanner {
       if (this.isJson && typeof leaves.at(cell) !== "string") this.hasOddToken = true;
       if (kindOf(cell) !== kinds.leaf) continue;
       const key = keyIn[~cell >> 3] === map ? leaves.formAt(cells, at) : null;
-      const name = key?.kind === "keyword" ? `:${key.name}` : key?.kind === "string" ? JSON.stringify(key.value) : null;
-      if (name !== null) throw new Mistake(`key ${name} is given twice`, this.offsets[at] ?? 0);
+      if (key?.kind === "keyword" || key?.kind === "string") {
+        const name = key.kind === "string" ? JSON.stringify(key.value) : `:${key.name}`;
+        throw new Mistake(`key ${name} is given twice`, this.offsets[at] ?? 0);
+      }
       keyIn[~cell >> 3] = map;
     }
   }
 
-  /** False unless the token is a plain integer whose billions fit a cell. */
-  #integer(start: number): boolean {
+  /** Adds the cells of a plain integer whose billions fit a cell. Returns false, and adds nothing, for any other token. */
+  #scanInteger(start: number): boolean {
     const { bytes, cells } = this;
     const from = bytes[start] === ascii.minus ? start + 1 : start;
     let to = from;
@@ -247,7 +302,9 @@ export class Scanner {
     let rest = 0;
     for (; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++to] ?? 0)
       rest = (Math.imul(10, rest) + byte - ascii.zero) | 0;
-    if (to === from || tokenEnds[byte] !== 2 || (bytes[from] === ascii.zero && to > start + 1)) return false;
+    const hasLeadingZero = bytes[from] === ascii.zero && to > start + 1;
+    if (to === from || tokenEnds[byte] !== certainEnd || hasLeadingZero) return false;
+
     if (from === start && to <= from + 9) cells[this.size++] = rest;
     else {
       let billions = 0;
@@ -264,16 +321,20 @@ export class Scanner {
   }
 
   /** Passes the token at `from`, and returns its end. */
-  #token(from: number): number {
+  #skipToken(from: number): number {
     const { bytes } = this;
     for (let at = from; ; at++) {
       const kind = tokenEnds[bytes[at] ?? 0];
-      if (kind === 2 || (kind === 1 && (at >= this.end || this.#rareBlank(at) > 0))) return (this.at = at);
+      if (kind === certainEnd || (kind === possibleEnd && (at >= this.end || this.#lengthOfRareBlank(at) > 0))) {
+        this.at = at;
+        return at;
+      }
     }
   }
 
-  #word(from: number): void {
-    const to = this.#token(from);
+  /** Adds the cell of a token without quotes or brackets: a keyword, a symbol, a number, a boolean or nil. */
+  #scanWord(from: number): void {
+    const to = this.#skipToken(from);
     const { slots } = this.#recent;
     const slot = this.#recent.find(this.#view, from, to);
     let cell = slots[slot] ?? 0;
@@ -289,22 +350,30 @@ export class Scanner {
   #cellOfWord(token: string, at: number): number {
     if (token === (this.isJson ? "null" : "nil")) return nilCell;
     let cell = this.#words.get(token);
-    if (cell === undefined) this.#words.set(token, (cell = this.leaves.add(tokens.atomIn(token, at))));
+    if (cell === undefined) {
+      cell = this.leaves.add(tokens.atomIn(token, at));
+      this.#words.set(token, cell);
+    }
     return cell;
   }
 
   /** The cell of a string. */
   cellOfString(value: string): number {
     let cell = this.#strings.get(value);
-    if (cell === undefined) this.#strings.set(value, (cell = this.leaves.add(value)));
+    if (cell === undefined) {
+      cell = this.leaves.add(value);
+      this.#strings.set(value, cell);
+    }
     return cell;
   }
 
   /** Passes the string at `from`, and returns the offset of its closing quote, or the end. */
-  #quoted(from: number): number {
+  #skipQuoted(from: number): number {
     const { bytes, end } = this;
     let at = from + 1;
-    for (let byte; (byte = bytes[at] ?? 0) !== ascii.quote && at < end; at++) {
+    for (; ; at++) {
+      const byte = bytes[at] ?? 0;
+      if (byte === ascii.quote || at >= end) break;
       if (stringEnds[byte] === 0) continue;
       if (byte === ascii.backslash) at++;
       else this.hasOddToken = true;
@@ -313,15 +382,15 @@ export class Scanner {
     return Math.min(at, end);
   }
 
-  #string(from: number): void {
-    const to = this.#quoted(from);
+  #scanString(from: number): void {
+    const to = this.#skipQuoted(from);
     const { slots } = this.#recent;
     const slot = this.#recent.find(this.#view, from, this.at);
     let cell = slots[slot] ?? 0;
     if (cell === 0) {
       const text = this.#text(from + 1, to);
-      const more = text.includes("\\") ? this.bytes.toString("utf8", to, Math.min(this.end, to + 16)) : null;
-      const value = more === null ? text : tokens.unescaped(text + more, text.length, from + 1);
+      const textAfter = text.includes("\\") ? this.bytes.toString("utf8", to, Math.min(this.end, to + 16)) : null;
+      const value = textAfter === null ? text : tokens.unescaped(text + textAfter, text.length, from + 1);
       if (to === this.end) throw new Mistake("a string is never closed", to, true);
       cell = this.cellOfString(value);
       if (!this.isJson || !this.hasOddToken) slots[slot] = cell;
@@ -333,15 +402,16 @@ export class Scanner {
     return tokens.textIn(this.bytes, from, to, to === this.end);
   }
 
-  #required(from: number, depth: number, after: string): void {
+  /** Scans the form that must follow a prefix, such as a tag. `after` names that prefix in messages. */
+  #scanRequiredForm(from: number, depth: number, after: string): void {
     this.at = from;
-    if (this.#next(depth + 1) >= 0) return;
+    if (this.#scanNext(depth + 1) >= 0) return;
     if (this.at >= this.end) throw new Mistake(`the text ends after ${after}`, this.at, true);
     throw new Mistake(`${after} needs a form after it, found "${this.unit}"`, this.at);
   }
 
   /** Parses `(…)`, `\c`, `#{…}`, `##Inf`, `#"…"`, `#<…>` and tags. `#_ form` and the metadata `^form` are no forms. */
-  #rareForm(at: number, depth: number): boolean {
+  #scanRareForm(at: number, depth: number): boolean {
     const { bytes, cells, leaves, size, end } = this;
     const first = String.fromCharCode(bytes[at] ?? 0);
     const second = String.fromCharCode(bytes[at + 1] ?? 0);
@@ -349,49 +419,54 @@ export class Scanner {
     if (first === "(") this.#collection(kinds.list, at + 1, ascii.closeList, depth);
     else if (first === "\\") {
       if (at + 2 > end) throw new Mistake('the text ends after "\\"', end, true);
-      cells[this.size++] = leaves.add(tokens.charIn(this.#text(at, this.#token(at + 2)), at));
+      cells[this.size++] = leaves.add(tokens.charIn(this.#text(at, this.#skipToken(at + 2)), at));
     } else if (first === "^" || second === "_") {
-      this.#required(first === "^" ? at + 1 : at + 2, depth, first === "^" ? '"^"' : '"#_"');
+      // Scan the metadata or the discarded form, and drop its cells.
+      if (first === "^") this.#scanRequiredForm(at + 1, depth, '"^"');
+      else this.#scanRequiredForm(at + 2, depth, '"#_"');
       this.size = size;
       return false;
     } else if (second === "{") this.#collection(kinds.set, at + 2, ascii.closeMap, depth);
     else if (second === "#") {
-      const text = this.#text(at, this.#token(at + 2));
+      const text = this.#text(at, this.#skipToken(at + 2));
       if (!/^##(?:-?Inf|NaN)$/.test(text)) throw new Mistake(`"${text}" is not a number`, at);
       cells[this.size++] = leaves.add({ kind: "number", spelling: text, value: null });
     } else if (second === '"' || second === "<" || second === "'") {
-      if (second === "'") this.#token(at + 1);
+      if (second === "'") this.#skipToken(at + 1);
       else if (second === "<") this.at = at + tokens.lengthOfUnreadable(bytes.subarray(at, end));
-      else if (this.#quoted(at + 1) === end) throw new Mistake("a regular expression is never closed", end, true);
+      else if (this.#skipQuoted(at + 1) === end) throw new Mistake("a regular expression is never closed", end, true);
       if (this.at < at) throw new Mistake('"#<" is never closed', end, true);
       cells[this.size++] = leaves.add({ kind: "printed", text: this.#text(at, this.at) });
-    } else this.#tagged(at, depth);
+    } else this.#scanTagged(at, depth);
     return true;
   }
 
   /** Parses `#tag form`. `#:a{:b 1}` is `{:a/b 1}`, and `:_/b` in it has no namespace. */
-  #tagged(at: number, depth: number): void {
+  #scanTagged(at: number, depth: number): void {
     const { cells, leaves, size: head } = this;
-    const to = this.#token(at + 1);
+    const to = this.#skipToken(at + 1);
     if (to === at + 1 && to === this.end) throw new Mistake('the text ends after "#"', to, true);
     if (to === at + 1) throw new Mistake('"#" needs a tag, "{", "_" or "#" after it', at);
+
     const slot = this.#recent.find(this.#view, at, to);
-    const cell = (this.#recent.slots[slot] ||= this.cellOfString(this.#text(at + 1, to)));
+    this.#recent.slots[slot] ||= this.cellOfString(this.#text(at + 1, to));
+    const cell = this.#recent.slots[slot] ?? 0;
     const tag = leaves.at(cell) as string;
     if (!tag.startsWith(":")) {
       this.size += 2;
-      this.#required(to, depth, `the tag #${tag}`);
+      this.#scanRequiredForm(to, depth, `the tag #${tag}`);
       cells[head] = cellOf(kinds.tagged, this.size - head - 1);
       cells[head + 1] = cell;
       return;
     }
-    this.#required(to, depth, `the namespace #${tag}`);
+
+    this.#scanRequiredForm(to, depth, `the namespace #${tag}`);
     if (kindOf(cells[head]) !== kinds.map) throw new Mistake(`#${tag} needs a map after it`, at);
-    for (let place = head + 1; place < this.size; place = endOf(cells, endOf(cells, place))) {
-      const key = leaves.formAt(cells, place);
+    for (let keyCell = head + 1; keyCell < this.size; keyCell = endOf(cells, endOf(cells, keyCell))) {
+      const key = leaves.formAt(cells, keyCell);
       if (key.kind !== "keyword" && key.kind !== "symbol") continue;
       const name = key.name.includes("/") ? key.name.replace(/^_\//, "") : `${tag.slice(1)}/${key.name}`;
-      cells[place] = key.kind === "symbol" ? leaves.add({ ...key, name }) : this.#cellOfWord(`:${name}`, at);
+      cells[keyCell] = key.kind === "symbol" ? leaves.add({ ...key, name }) : this.#cellOfWord(`:${name}`, at);
     }
   }
 }

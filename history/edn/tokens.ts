@@ -1,18 +1,30 @@
-// What the text of a single token of EDN or JSON means.
+// The lexical side of the scanner (scanner.ts): which bytes end a token, what the text of a single token of EDN or
+// JSON means, and a cache of the tokens that have occurred recently.
 import { isUtf8 } from "node:buffer";
 import { doubleOf, exactNumber } from "../exact-number.js";
 import type { Edn } from "./cells.js";
 
-/** By byte: the number of the first pattern that matches it, from 1, or 0. */
+/** Makes a table that has for each byte the number of the first pattern that matches it, from 1, or 0 if none does. */
 const classesOf = (...patterns: readonly RegExp[]): Uint8Array =>
   new Uint8Array(256).map((_, byte) => 1 + patterns.findIndex((pattern) => pattern.test(String.fromCharCode(byte))));
 /* oxlint-disable no-control-regex -- a zero ends the text, and JSON's strings hold no control characters */
+/** By byte: whether it ends a token. A zero or a byte beyond ASCII may: at the end of the text, or as white space. */
 export const tokenEnds = classesOf(/[\0\x80-\xff]/, /[\s,()[\]{}";\\]/);
+export const endClass = { possible: 1, certain: 2 } as const;
+/** By byte: 1 if it needs a closer look within a string. */
 export const stringEnds = classesOf(/["\\\0-\x1f]/);
+/** By byte: how it may separate tokens. A `rare` byte may begin a comment, or white space that JSON lacks. */
 export const blanks = classesOf(/[ \t\r\n]/, /,/, /:/, /[;\v\f\xc2\xe1-\xe3\xef]/);
+export const blankClass = { space: 1, comma: 2, colon: 3, rare: 4 } as const;
+/** The tokens without quotes that are certainly valid JSON. */
 export const jsonWord = /^(?:null|true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?)$/;
 
-/** A mistake of syntax at an offset in bytes. `isTorn`: the text ends inside a form, so it may have been cut short. */
+/** An integer or a decimal, perhaps with Clojure's suffix N or M, a hexadecimal integer, or a ratio such as 1/3. */
+const ednNumber = /^-?(?:(?:0|[1-9]\d*)(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)|0[xX][\da-fA-F]+|\d+\/0*[1-9]\d*)$/;
+/** A backslash, and then one character, its name, or its code. */
+const ednCharacter = /^\\(?:[^]|newline|return|space|tab|formfeed|backspace|u[0-9a-fA-F]{4}|o[0-7]{1,3})$/;
+
+/** A mistake of syntax at an offset in bytes. `isTorn` says that the text ends inside a form, so it may have been cut. */
 export class Mistake {
   constructor(
     readonly problem: string,
@@ -21,16 +33,23 @@ export class Mistake {
   ) {}
 }
 
-export const closerOf = (opener: string): string => (opener === "[" ? "]" : opener === "(" ? ")" : "}");
+/** The bracket that closes `opener`. */
+export function closerOf(opener: string): string {
+  if (opener === "[") return "]";
+  return opener === "(" ? ")" : "}";
+}
 
-/** Invalid UTF-8 is a mistake, because replacement characters could make two different values equal. */
+/**
+ * Decodes some bytes. Invalid UTF-8 is a mistake, because replacement characters could make two different values equal.
+ * `mayBeCut` allows it where the end of the text may have split a character.
+ */
 export function textIn(bytes: Buffer, from: number, to: number, mayBeCut: boolean): string {
   const text = bytes.toString("utf8", from, to);
   if (mayBeCut || !text.includes("\uFFFD") || isUtf8(bytes.subarray(from, to))) return text;
   throw new Mistake("expected UTF-8", from);
 }
 
-/** A boolean, a keyword, a number or a symbol. Throws Mistake. */
+/** Parses a boolean, a keyword, a number or a symbol. `at` is the token's offset. Throws SyntaxMistake. */
 export function atomIn(token: string, at: number): Edn {
   if (token === "true" || token === "false") return { kind: "boolean", value: token === "true" };
   if (token === ":" || token.startsWith("::")) throw new Mistake(`"${token}" is not a keyword`, at);
@@ -40,10 +59,10 @@ export function atomIn(token: string, at: number): Edn {
   return form;
 }
 
+/** Parses a number. Returns null if the token is none. */
 export function numberIn(token: string): Edn | null {
   const text = token.replace(/^\+/, "");
-  if (!/^-?(?:(?:0|[1-9]\d*)(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)|0[xX][\da-fA-F]+|\d+\/0*[1-9]\d*)$/.test(text))
-    return null;
+  if (!ednNumber.test(text)) return null;
   return {
     kind: "number",
     spelling: text,
@@ -51,14 +70,16 @@ export function numberIn(token: string): Edn | null {
   };
 }
 
-/** `text` begins with the backslash. Throws Mistake. */
+/** Parses a character such as `\a` or `\newline`. `text` begins with the backslash. Throws SyntaxMistake. */
 export function charIn(text: string, at: number): Edn {
-  if (!/^\\(?:[^]|newline|return|space|tab|formfeed|backspace|u[0-9a-fA-F]{4}|o[0-7]{1,3})$/.test(text))
-    throw new Mistake(`"${text}" is not a character`, at);
+  if (!ednCharacter.test(text)) throw new Mistake(`"${text}" is not a character`, at);
   return { kind: "char", text };
 }
 
-/** Replaces the escapes in a string, whose first character is at `at`. `text` has some more after its `length`. Throws Mistake. */
+/**
+ * Replaces the escapes in the first `length` characters of `text`, which begins at the offset `at`. The rest of `text`
+ * only serves to quote a broken escape in full. Throws SyntaxMistake.
+ */
 export function unescaped(text: string, length: number, at: number): string {
   return text.slice(0, length).replaceAll(/\\(?:u[0-9a-fA-F]{4}|[^])/g, (escape, offset: number) => {
     if (escape.length > 2 || /^\\[trnbf\\"/]/.test(escape)) return JSON.parse(`"${escape}"`) as string;
@@ -75,26 +96,40 @@ export function unescaped(text: string, length: number, at: number): string {
  * It ends at the matching `>` before a delimiter. Arrows in the text do not count.
  */
 export function lengthOfUnreadable(bytes: Buffer): number {
+  const lessThan = 0x3c;
+  const greaterThan = 0x3e;
   for (let at = 1, open = 0; at < bytes.length; at++) {
-    const closes = bytes[at] === 0x3e && !/[-=]/.test(bytes.toString("latin1", at - 1, at));
-    open += bytes[at] === 0x3c ? 1 : closes ? -1 : 0;
+    const closes = bytes[at] === greaterThan && !/[-=]/.test(bytes.toString("latin1", at - 1, at));
+    if (bytes[at] === lessThan) open += 1;
+    else if (closes) open -= 1;
     if (closes && open <= 0 && /^(?:[\s,)\]}]|$)/.test(bytes.toString("utf8", at + 1, at + 4))) return at + 1;
   }
   return -1;
 }
 
+/** Each hash table has 2^slotBits slots. */
 const slotBits = 12;
+/** The number of 32-bit words in a slot of `slots`. */
 const slotLength = 16;
 const hashOf = (word: number): number => Math.imul(word, 0x2c1b3c6d);
 
-/** Finds the cell of a recent token by its bytes, because making its string takes ten times as long. */
+/**
+ * A cache that finds the cell of a recent token by its bytes, because making its string takes ten times as long.
+ * It has two hash tables. In both, a new token replaces the one that had its slot.
+ */
 export class RecentTokens {
-  /** Each slot: a cell, the length of its token, and the bytes. */
+  /** The table for tokens whose end is known. Each slot holds a cell, the length of its token, and the token's bytes. */
   readonly slots = new Int32Array(slotLength << slotBits);
-  /** The same for up to 12 bytes, with their masks. The first four bytes at a token tell its slot. */
+  /**
+   * The table for tokens of up to 12 bytes whose end is not known yet. The first four bytes choose the slot. Each slot
+   * holds a cell, the length of its token, and three words of bytes, each with the mask of those that are the token's.
+   */
   readonly guesses = new Int32Array(8 << slotBits);
 
-  /** The place in `guesses` of a token whose bytes stand at `from`, or -1. This needs no search for its end, but may miss it. */
+  /**
+   * The index in `guesses` of a token whose bytes stand at `from`, or -1. The caller must still check that the token in
+   * the text ends there too.
+   */
   guess(view: DataView, from: number): number {
     const { guesses } = this;
     const first = view.getInt32(from, true);
@@ -106,33 +141,49 @@ export class RecentTokens {
     return difference === 0 && guesses[slot] !== 0 ? slot : -1;
   }
 
-  /** The place in `slots` of this token. Its cell is 0 if it is new, and the caller may then set it. */
+  /** The index in `slots` of the token from `from` to `to`. Its cell is 0 if it is new, and the caller may then set it. */
   find(view: DataView, from: number, to: number): number {
     const { slots, guesses } = this;
     const length = to - from;
-    if (length > 4 * (slotLength - 2)) return (slots[0] = slots[1] = 0);
+    // A token that is too long for a slot gets the first slot, emptied.
+    if (length > 4 * (slotLength - 2)) {
+      slots[0] = 0;
+      slots[1] = 0;
+      return 0;
+    }
+
     let hash = 0;
     for (let at = from; at < to; at += 4) hash = hashOf((hash >>> 15) ^ hash ^ wordAt(view, at, to));
     const slot = (hash >>> (32 - slotBits)) * slotLength;
+
     let difference = (slots[slot + 1] ?? 0) ^ length;
     slots[slot + 1] = length;
-    for (let at = from, place = slot + 2; at < to; at += 4, place++) {
-      difference |= (slots[place] ?? 0) ^ wordAt(view, at, to);
-      slots[place] = wordAt(view, at, to);
+    let word = slot + 2;
+    for (let at = from; at < to; at += 4) {
+      difference |= (slots[word] ?? 0) ^ wordAt(view, at, to);
+      slots[word++] = wordAt(view, at, to);
     }
     if (difference !== 0) slots[slot] = 0;
     if (difference !== 0 || length > 12) return slot;
+
+    // The token is short, and has occurred before, so it is worth guessing next time.
     const guess = (hashOf(view.getInt32(from, true)) >>> (32 - slotBits)) << 3;
     guesses[guess] = slots[slot] ?? 0;
     guesses[guess + 1] = length;
-    for (let at = from, place = guess + 2; at < from + 12; at += 4) {
-      guesses[place++] = view.getInt32(at, true);
-      guesses[place++] = to - at >= 4 ? -1 : to <= at ? 0 : (1 << (8 * (to - at))) - 1;
+    for (let at = from, entry = guess + 2; at < from + 12; at += 4) {
+      guesses[entry++] = view.getInt32(at, true);
+      guesses[entry++] = maskOfBytes(to - at);
     }
     return slot;
   }
 }
 
-/** Up to four bytes before `to`. */
+/** The mask of the first `count` bytes of a little-endian word. */
+function maskOfBytes(count: number): number {
+  if (count >= 4) return -1;
+  return count <= 0 ? 0 : (1 << (8 * count)) - 1;
+}
+
+/** The four bytes at an offset as one word, without those from `to` on. */
 const wordAt = (view: DataView, at: number, to: number): number =>
   view.getInt32(at, true) << (to - at < 4 ? 32 - 8 * (to - at) : 0);

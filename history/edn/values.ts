@@ -5,10 +5,10 @@ import { exactNumber } from "../exact-number.js";
 import type { Edn } from "./cells.js";
 import { parseEdn } from "./parse.js";
 
-/** Functions whose completion carries an answer. The others only repeat their input. */
+/** The functions whose completion has an answer as its value in Jepsen's files. The others only repeat their input. */
 export const answering: readonly string[] = ["get", "dequeue", "contains"];
 
-/** Marks an absent value where nil would mean an unknown one. */
+/** The keyword that Minos writes for an absent value, where Knossos would take nil for an unknown one. */
 export const absent = ":minos/absent";
 const absentName = absent.slice(1);
 
@@ -34,7 +34,7 @@ export function ednToJson(form: Edn): JsonValue {
   }
 }
 
-/** `nameOf` names each key that is no string. */
+/** Turns the entries of a map into an object. `nameOf` names each key that is no string. */
 export function objectOf(
   entries: readonly (readonly [Edn, Edn])[],
   nameOf: (key: Edn) => string | number,
@@ -55,18 +55,21 @@ export function integerOf(digits: string): JsonValue {
   return String(Number(digits)) === digits ? Number(digits) : { edn: digits };
 }
 
-/** EDN strings know fewer escapes than JSON's, but all that JSON.stringify uses. */
+/** The inverse of `ednToJson`. Strings are written as in JSON, since EDN knows the escapes that JSON.stringify uses. */
 export function jsonToEdn(value: JsonValue): string {
   if (value === null) return "nil";
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value !== "object") return Object.is(value, -0) ? "0" : String(value);
   if (Array.isArray(value)) return `[${value.map((item: JsonValue) => jsonToEdn(item)).join(" ")}]`;
+
   const entries = Object.entries(value as { readonly [name: string]: JsonValue });
   const [only] = entries;
-  if (entries.length === 1 && only?.[0] === "edn" && typeof only[1] === "string" && isOneForm(only[1])) return only[1];
+  const ednText = entries.length === 1 && only?.[0] === "edn" ? only[1] : null;
+  if (typeof ednText === "string" && isOneForm(ednText)) return ednText;
   return `{${entries.map(([name, item]) => `${JSON.stringify(name)} ${jsonToEdn(item)}`).join(", ")}}`;
 }
 
+/** Whether `ednToJson` would turn this text into `{edn: text}`. */
 function isOneForm(text: string): boolean {
   try {
     const { forms, torn } = parseEdn(text);
@@ -89,7 +92,7 @@ function isOneForm(text: string): boolean {
  */
 export function printEdn(form: Edn, isCanonical = false): string {
   const print = (item: Edn): string => printEdn(item, isCanonical);
-  const all = (items: readonly Edn[]) => items.map(print);
+  const printAll = (items: readonly Edn[]) => items.map(print);
   switch (form.kind) {
     case "nil":
       return "nil";
@@ -109,11 +112,11 @@ export function printEdn(form: Edn, isCanonical = false): string {
     case "symbol":
       return form.name;
     case "list":
-      return isCanonical ? `[${all(form.items).join(" ")}]` : `(${all(form.items).join(" ")})`;
+      return isCanonical ? `[${printAll(form.items).join(" ")}]` : `(${printAll(form.items).join(" ")})`;
     case "vector":
-      return `[${all(form.items).join(" ")}]`;
+      return `[${printAll(form.items).join(" ")}]`;
     case "set":
-      return `#{${all(form.items).sort().join(" ")}}`;
+      return `#{${printAll(form.items).sort().join(" ")}}`;
     case "map":
       return `{${form.entries
         .map(([key, value]) => `${print(key)} ${print(value)}`)

@@ -6,7 +6,8 @@ import { some, type Sequence } from "../table/sequence.js";
 import { isMicroOperation, transactionFunction } from "../transactions/micro-operation.js";
 import { absent, answering, jsonToEdn } from "./values.js";
 
-const names: Readonly<Record<string, string>> = { get: "read", put: "write", [transactionFunction]: "txn" };
+/** Jepsen's names for Minos' functions, where they differ. */
+const jepsenNames: Readonly<Record<string, string>> = { get: "read", put: "write", [transactionFunction]: "txn" };
 
 /**
  * Formats calls, completions and faults as EDN, one map per line.
@@ -22,15 +23,23 @@ export function formatEdn(events: Sequence<HistoryEvent>, valid: boolean | "unkn
   return [...ednPieces(events, valid)].join("");
 }
 
-/** The same in pieces, for a history that fits in no string. */
+/** Yields the text of `formatEdn` in pieces, for a history that is too long for one string. */
 export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unknown"): Generator<string> {
   const header = events.at(0);
-  const keyed = header?.type === "header" ? header.keyed : some(events, (one) => "key" in one && one.key !== null);
+  const keyed =
+    header?.type === "header" ? header.keyed : some(events, (event) => "key" in event && event.key !== null);
   const inputs = new Map<number, JsonValue>();
   const verdict = valid === true ? "" : `, :minos/verdict :${valid === false ? "violation" : valid}`;
   let index = 0;
-  const lineOf = (body: string): string => `{:index ${index}, ${body}${index++ === 0 ? verdict : ""}}\n`;
-  const lines = firstWrites(events, keyed).map(lineOf);
+
+  // Only the first line carries the verdict.
+  const lineOf = (body: string): string => {
+    const line = `{:index ${index}, ${body}${index === 0 ? verdict : ""}}\n`;
+    index += 1;
+    return line;
+  };
+
+  const lines = initialWrites(events, keyed).map(lineOf);
   for (const event of events) {
     if (event.type === "invoke") inputs.set(event.process, event.input);
     const body = bodyOf(event, keyed, inputs);
@@ -40,12 +49,13 @@ export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unk
   yield lines.join("");
 }
 
-/** A write of the initial value for each key, marked so that our own reader recognises it. */
-function firstWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
+/** The call and the completion of a write of the initial value for each key, marked so that Minos' reader knows them. */
+function initialWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
   const header = events.at(0);
   if (header?.type !== "header" || !["register", "cas-register", "kv"].includes(header.model)) return [];
   const { initial } = header;
-  if (initial === null && !some(events, seesAbsent)) return [];
+  if (initial === null && !some(events, involvesAbsentValue)) return [];
+
   const keys = new Map<string, JsonValue>();
   let process = 1;
   for (const event of events) {
@@ -53,6 +63,7 @@ function firstWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
     process = Math.max(process, event.process + 1);
     keys.set(JSON.stringify(event.key), event.key);
   }
+
   return [...keys.values()].flatMap((key) =>
     ["invoke", "ok"].map((type) => {
       const value = keyed ? `[${jsonToEdn(key)} ${ednOrAbsent(initial)}]` : ednOrAbsent(initial);
@@ -61,7 +72,7 @@ function firstWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
   );
 }
 
-function seesAbsent(event: HistoryEvent): boolean {
+function involvesAbsentValue(event: HistoryEvent): boolean {
   if (event.type === "ok") return event.function === "get" && event.output === null;
   return event.type === "invoke" && event.function === "cas" && fieldOf(event.input, "expected") === null;
 }
@@ -70,17 +81,20 @@ function ednOrAbsent(value: JsonValue): string {
   return value === null ? absent : jsonToEdn(value);
 }
 
+/** The fields of an event's map, or null if the event is omitted. `inputs` has the latest input of each process. */
 function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number, JsonValue>): string | null {
   if (event.type === "fault") {
     const value = `{:fault ${event.fault}, :stage :${event.stage}, :targets ${jsonToEdn(event.targets)}}`;
     return `:time ${event.time}, :type :info, :process :nemesis, :f :${event.kind}, :value ${value}`;
   }
+
   if (event.type === "invoke") {
     const node = event.node === null ? "" : `, :node ${jsonToEdn(event.node)}`;
     const final = event.phase === "final-read" && event.function === "get" ? ", :final? true" : "";
-    return `${lead(event, "invoke")}, :value ${valueOf(event, event.input, null, keyed)}${node}${final}`;
+    return `${commonFieldsOf(event, "invoke")}, :value ${valueOf(event, event.input, null, keyed)}${node}${final}`;
   }
   if (event.type !== "ok" && event.type !== "fail" && event.type !== "info") return null;
+
   const status = fieldOf(event.output, "status");
   const observed = fieldOf(event.output, "observed");
   const previous = fieldOf(event.output, "previous");
@@ -89,26 +103,27 @@ function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number,
     observed === undefined ? "" : `, :observed ${ednOrAbsent(observed)}`,
     refused ? `, :minos/status :${JSON.stringify(status).replaceAll('"', "")}` : "",
     previous === undefined ? "" : `, :previous ${jsonToEdn(previous)}`,
-    hasOwnAnswer(event) ? `, :minos/output ${jsonToEdn(event.output)}` : "",
+    needsOutputField(event) ? `, :minos/output ${jsonToEdn(event.output)}` : "",
     event.error === undefined ? "" : `, :error ${jsonToEdn(event.error)}`,
   ];
+
   const value = valueOf(event, inputs.get(event.process) ?? null, event, keyed);
-  return `${lead(event, refused ? "fail" : event.type)}, :value ${value}${extras.join("")}`;
+  return `${commonFieldsOf(event, refused ? "fail" : event.type)}, :value ${value}${extras.join("")}`;
 }
 
-/** An answer for which Jepsen's files have no place. */
-function hasOwnAnswer({ type, function: name, output }: CompleteEvent): boolean {
+/** Whether the completion has an answer that Jepsen's `:value` cannot hold, so that it goes into `:minos/output`. */
+function needsOutputField({ type, function: name, output }: CompleteEvent): boolean {
   if (type !== "ok" || output === null || name === "cas" || name === transactionFunction || answering.includes(name))
     return false;
   return name !== "put" || fieldOf(output, "previous") === undefined;
 }
 
-function lead(
+function commonFieldsOf(
   event: { readonly time: number; readonly process: number; readonly function: string },
   type: string,
 ): string {
-  const f = names[event.function] ?? event.function;
-  return `:time ${event.time}, :type :${type}, :process ${event.process}, :f :${f}`;
+  const name = jepsenNames[event.function] ?? event.function;
+  return `:time ${event.time}, :type :${type}, :process ${event.process}, :f :${name}`;
 }
 
 /** Elle needs the actions as keywords. */
@@ -124,11 +139,19 @@ function valueOf(
   keyed: boolean,
 ): string {
   if (name === transactionFunction) return stepsInEdn(answer?.type === "ok" ? answer.output : input);
-  const value =
-    answer !== null && answer.type === "ok" && answering.includes(name)
-      ? (name === "get" ? ednOrAbsent : jsonToEdn)(answer.output)
-      : name === "cas"
-        ? `[${ednOrAbsent(fieldOf(input, "expected") ?? null)} ${ednOrAbsent(fieldOf(input, "new") ?? null)}]`
-        : (name === "put" ? ednOrAbsent : jsonToEdn)(input);
+  const value = plainValueOf(name, input, answer);
   return keyed ? `[${jsonToEdn(key)} ${value}]` : value;
+}
+
+/** The `:value` of an event without its key. `answer` is null for a call. */
+function plainValueOf(
+  name: string,
+  input: JsonValue,
+  answer: { readonly type: string; readonly output: JsonValue } | null,
+): string {
+  if (answer?.type === "ok" && answering.includes(name))
+    return name === "get" ? ednOrAbsent(answer.output) : jsonToEdn(answer.output);
+  if (name === "cas")
+    return `[${ednOrAbsent(fieldOf(input, "expected") ?? null)} ${ednOrAbsent(fieldOf(input, "new") ?? null)}]`;
+  return name === "put" ? ednOrAbsent(input) : jsonToEdn(input);
 }

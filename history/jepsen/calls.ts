@@ -1,27 +1,31 @@
-// Gives each entry its operation and its process number.
+// Pairs the entries of a Jepsen history (its lines; see entry.ts) into operations: each call with its completion.
+// Each entry also gets a session, from which its process number follows. pairing.ts explains why those may differ
+// from the processes in the file.
 import { MalformedHistory } from "../malformed.js";
 import type { Entries } from "./entries.js";
 import { leavesUnknown, type Entry } from "./entry.js";
 import { Pairing, type Numbered } from "./pairing.js";
 import { stepsOfCall } from "./steps.js";
 
+/** One operation of a client. */
 export interface Call {
-  /** The place of the call among the entries. */
+  /** The index of the call among the entries. */
   readonly at: number;
   readonly call: Entry;
-  /** Null: it never came. */
+  /** Null if the file has no completion for the call. */
   readonly completion: Entry | null;
 }
 
 export class Calls implements Iterable<Call> {
-  /** By entry: the place of the other event of its operation, or -1. */
+  /** By entry: the index of the other entry of its operation, or -1. */
   readonly partners: Int32Array;
   /** By entry of a client: its session, or -1 before the first call of its process. */
   readonly sessions: Int32Array;
+  /** The process number of each session. */
   readonly numbered: Numbered;
   readonly warnings: string[] = [];
 
-  /** Throws MalformedHistory where nothing was called. */
+  /** Throws MalformedHistory if the file has completions, but no calls. */
   constructor(readonly entries: Entries) {
     const refuse = (at: number): never => {
       throw new MalformedHistory(
@@ -30,8 +34,12 @@ export class Calls implements Iterable<Call> {
       );
     };
     if (!entries.some(({ type }) => type === "invoke")) entries.some(({ type }) => type !== "info", refuse);
-    const partners = (this.partners = new Int32Array(entries.length).fill(-1));
-    const sessions = (this.sessions = partners.slice());
+
+    const partners = new Int32Array(entries.length).fill(-1);
+    const sessions = partners.slice();
+    this.partners = partners;
+    this.sessions = sessions;
+
     const pairing = new Pairing();
     for (let at = 0; at < entries.length; at++) {
       const process = entries.process(at);
@@ -49,14 +57,17 @@ export class Calls implements Iterable<Call> {
       }
       sessions[at] = client.session;
     }
-    const { continued } = (this.numbered = pairing.finish());
+
+    this.numbered = pairing.finish();
+    const { continued } = this.numbered;
     if (continued === null) return;
+    const line = entries.line(sessions.indexOf(continued.session));
     this.warnings.push(
-      `line ${entries.line(sessions.indexOf(continued.session))}: process ${continued.from} goes on after an indeterminate operation, from here on as process ${continued.to}`,
+      `line ${line}: process ${continued.from} goes on after an indeterminate operation, from here on as process ${continued.to}`,
     );
   }
 
-  /** The operation whose call is at this place. */
+  /** The operation whose call has this index. */
   at(at: number): Call {
     const end = this.partners[at] ?? -1;
     return { at, call: this.entries.at(at), completion: end < 0 ? null : this.entries.at(end) };

@@ -1,6 +1,9 @@
-// Assigns times to entries. In Jepsen's files, the order of lines is the order of events: a call is
-// written before its request, and a completion after its answer. Threads may record their times
-// slightly out of order. If the times disagree with the lines by more, either may be right.
+// Assigns a time to each entry (each line) of a Jepsen history.
+//
+// In Jepsen's files, the order of lines is the order of events: a call is written before its request, and a completion
+// after its answer. But threads race between reading the clock and writing their line, so a `:time` may be slightly
+// before that of an earlier line. Such an event is called late, and gets a time just after its predecessor's.
+// If times and lines disagree by more than a race explains, either may be right, and the reader reports a contradiction.
 import type { Reading } from "../document.js";
 import type { TimeNs } from "../operation.js";
 import type { Entries } from "./entries.js";
@@ -8,23 +11,25 @@ import { noUnit, type Entry } from "./entry.js";
 import { stepsOfCall } from "./steps.js";
 
 export interface Clock {
+  /** What `times` holds: recorded times, line numbers, or the numbers of the events. */
   readonly clock: Reading["clock"];
   /** One time per entry, ascending. */
   readonly times: Float64Array;
   readonly warnings: readonly string[];
-  /** The first event that is behind an earlier line, if no race explains the times. */
+  /** Where the first late event stands, if no race explains the times. */
   readonly contradiction: Entry["place"] | null;
 }
 
-/** A time that is further out of order is unreliable. Races and garbage collection are shorter. */
+/** A thread's race or a garbage collection makes an event late by at most this much. More makes the times unreliable. */
 const raceNs = 100_000_000;
 
+/** The advice for a file whose lines and times disagree. */
 export const linesOrTimes =
   "say --order lines if the lines are in the order of events, or --order times if the times are right";
 
 /** Makes the clients' times follow the order of lines. */
 export class AscendingClock {
-  /** The time of the latest event, or -1. */
+  /** The time that was assigned to the latest event, or -1. */
   nowNs = -1;
   /** The number of events whose recorded time is before that of an earlier line. */
   lateCount = 0;
@@ -58,46 +63,56 @@ export class AscendingClock {
   }
 
   /**
-   * Whether races of threads explain all late times. They are short beside the whole run too, which
-   * matters if the unit is not nanoseconds. Lines without overlap may be grouped by operation.
+   * Whether races of threads explain all late times. The races must also be short compared with the whole run, which
+   * matters if the unit is not nanoseconds. `hasOverlap` says whether any operations overlap by their lines. If none
+   * do, the file may be grouped by operation, and so not in the order of events.
    */
   isRace(hasOverlap: boolean): boolean {
     return hasOverlap && this.isReliable && this.#maxLateNs <= (this.#greatestNs - this.#minNs) / 1000;
   }
 }
 
-/** Assigns the times. */
+/** Assigns the times. If the recorded ones are missing or unreliable, line numbers take their role. */
 export function clockOf(entries: Entries): Clock {
   const times = recordedTimes(entries);
   if (times.every(Number.isNaN)) return { ...lineTimes(entries, times), warnings: [], contradiction: null };
+
   const clock = new AscendingClock(keepsTies(entries, times));
   let firstLate = -1;
-  let isWhole = true;
+  let allHaveTimes = true;
   for (let at = 0; at < entries.length; at++) {
     const recordedNs = times[at] ?? NaN;
     const { isClient } = entries.shape(at);
     if (isClient && entries.columns.nanoseconds[at] === noUnit) clock.hasUnit = false;
-    if (isClient && Number.isNaN(recordedNs)) isWhole = false;
+    if (isClient && Number.isNaN(recordedNs)) allHaveTimes = false;
     else if (isClient && clock.advance(recordedNs) && firstLate < 0) firstLate = at;
     times[at] = isClient ? clock.nowNs : Math.max(recordedNs || 0, clock.nowNs, 0);
   }
-  const hasTimes = isWhole && clock.isReliable && clock.nowNs <= maxNs + entries.length;
+
+  const hasTimes = allHaveTimes && clock.isReliable && clock.nowNs <= maxNs + entries.length;
   if (hasTimes && entries.hasShape(({ isClient }) => !isClient)) fitNemesis(entries, times);
   const assigned = hasTimes ? ({ clock: "times", times } as const) : lineTimes(entries, times);
+
   if (firstLate < 0) return { ...assigned, warnings: [], contradiction: null };
   const { place } = entries.at(firstLate);
-  const where = `line ${place.line}: :time runs backwards${clock.lateCount > 1 ? `, as ${clock.lateCount - 1} more do` : ""}`;
-  if (!clock.isRace(hasOverlap(entries))) return { ...assigned, warnings: [where], contradiction: place };
-  return { ...assigned, warnings: [`${where}; the order of lines holds`], contradiction: null };
+  const others = clock.lateCount > 1 ? `, as ${clock.lateCount - 1} more do` : "";
+  const warning = `line ${place.line}: :time runs backwards${others}`;
+  if (!clock.isRace(hasOverlap(entries))) return { ...assigned, warnings: [warning], contradiction: place };
+  return { ...assigned, warnings: [`${warning}; the order of lines holds`], contradiction: null };
 }
 
+/** The largest time that is kept as it is. It leaves room to add to times without losing precision. */
 const maxNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
-/** The times as numbers, or NaN. They count from the least of a client if they are negative or too large. */
+/**
+ * The recorded time of each entry, or NaN. If the clients' times are negative or too large for a double, as nanoseconds
+ * since 1970 are, they count from the earliest of them.
+ */
 function recordedTimes(entries: Entries): Float64Array {
   const { seconds, nanoseconds } = entries.columns;
-  const since = (at: number, from: number): number =>
+  const nsBetween = (at: number, from: number): number =>
     ((seconds[at] ?? 0) - (seconds[from] ?? 0)) * 1e9 + ((nanoseconds[at] ?? 0) - (nanoseconds[from] ?? 0));
+
   const times = new Float64Array(entries.length);
   let isExact = true;
   for (let at = 0; at < times.length; at++) {
@@ -105,61 +120,67 @@ function recordedTimes(entries: Entries): Float64Array {
     if ((times[at] ?? 0) < 0 || (times[at] ?? 0) > maxNs) isExact &&= !entries.shape(at).isClient;
   }
   if (isExact) return times;
+
   let min = -1;
   let max = -1;
   for (let at = 0; at < times.length; at++) {
     if (!entries.shape(at).isClient || Number.isNaN(seconds[at])) continue;
     if (nanoseconds[at] === noUnit) return times;
-    if (min < 0 || since(at, min) < 0) min = at;
-    if (max < 0 || since(at, max) > 0) max = at;
+    if (min < 0 || nsBetween(at, min) < 0) min = at;
+    if (max < 0 || nsBetween(at, max) > 0) max = at;
   }
-  if (since(max, min) > maxNs) return times;
-  for (let at = 0; at < times.length; at++) if (nanoseconds[at] !== noUnit) times[at] = since(at, min);
+  if (nsBetween(max, min) > maxNs) return times;
+
+  for (let at = 0; at < times.length; at++) if (nanoseconds[at] !== noUnit) times[at] = nsBetween(at, min);
   return times;
 }
 
 /**
- * Compares places of entries by their times. Null if that is no order of events: a client's event
+ * Returns a comparator that sorts indices of entries by time. Returns null if that is no order of events: a client's event
  * has no time, or an operation ends before it begins or while its process is busy.
  */
 export function orderOfTime(entries: Entries): ((left: number, right: number) => number) | null {
   const times = recordedTimes(entries);
   const timeAt = (at = -1): number => (at < 0 ? NaN : (times[at] ?? NaN));
+  /** By entry: its order among the entries with the same time. */
   const ranks = new Int32Array(entries.length);
-  /** By the first event of an operation: its second, or 0. */
+  /** By the first entry of an operation: the index of its second, or 0. */
   const ends = new Int32Array(entries.length);
-  const operations = new Map<number, number[]>();
+  const operationsByProcess = new Map<number, number[]>();
+
   for (let at = 0; at < entries.length; at++) {
     const process = entries.process(at);
     if (process === null) times[at] = Number.isNaN(timeAt(at)) ? timeAt(at - 1) || 0 : timeAt(at);
     else if (Number.isNaN(timeAt(at))) return null;
     else {
-      const own = operations.get(process) ?? [];
-      const last = own.at(-1);
-      if (last === undefined) operations.set(process, own);
+      const ofProcess = operationsByProcess.get(process) ?? [];
+      const last = ofProcess.at(-1);
+      if (last === undefined) operationsByProcess.set(process, ofProcess);
       if (entries.shape(at).type !== "invoke" && last !== undefined && ends[last] === 0) ends[last] = at;
-      else own.push(at);
+      else ofProcess.push(at);
     }
   }
-  for (const own of operations.values()) {
+
+  for (const ofProcess of operationsByProcess.values()) {
     const events: number[] = [];
-    for (const at of own.sort((left, right) => timeAt(left) - timeAt(right)))
+    for (const at of ofProcess.sort((left, right) => timeAt(left) - timeAt(right)))
       if (ends[at] === 0) events.push(at);
       else events.push(at, ends[at] ?? 0);
-    for (let place = 0, before = -1; place < events.length; before = events[place++] ?? 0) {
-      const at = events[place] ?? 0;
+    for (let position = 0, before = -1; position < events.length; before = events[position++] ?? 0) {
+      const at = events[position] ?? 0;
       if (timeAt(at) < timeAt(before)) return null;
       // Operations that touch are concurrent, so at one time completions come as late as they can.
-      const isLast = entries.shape(at).type !== "invoke" && timeAt(events[place + 1]) !== timeAt(at);
-      ranks[at] = isLast ? entries.length : timeAt(before) === timeAt(at) ? (ranks[before] ?? 0) + 1 : 0;
+      const isLast = entries.shape(at).type !== "invoke" && timeAt(events[position + 1]) !== timeAt(at);
+      if (isLast) ranks[at] = entries.length;
+      else ranks[at] = timeAt(before) === timeAt(at) ? (ranks[before] ?? 0) + 1 : 0;
     }
   }
   return (left, right) => timeAt(left) - timeAt(right) || (ranks[left] ?? 0) - (ranks[right] ?? 0);
 }
 
 /**
- * Converts times to numbers, and subtracts the least if they are negative or too large.
- * Returns null if their range is too large even then.
+ * Returns a function that converts these times to numbers. It subtracts the least of them if any is negative or too
+ * large. Returns null if their range is too large even then.
  */
 export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) | null {
   const limit = BigInt(maxNs);
@@ -173,12 +194,12 @@ export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) 
   return max - from > limit ? null : (time) => Number(time - from);
 }
 
-/** Overwrites `times`. */
+/** Overwrites `times` with line numbers, or with the numbers of the events if some share a line. */
 function lineTimes(entries: Entries, times: Float64Array): Pick<Clock, "clock" | "times"> {
-  let isOneEach = true;
-  for (let at = 1; at < times.length; at++) isOneEach &&= entries.line(at) > entries.line(at - 1);
-  for (let at = 0; at < times.length; at++) times[at] = isOneEach ? entries.line(at) : at + 1;
-  return { clock: isOneEach ? "lines" : "events", times };
+  let isOnePerLine = true;
+  for (let at = 1; at < times.length; at++) isOnePerLine &&= entries.line(at) > entries.line(at - 1);
+  for (let at = 0; at < times.length; at++) times[at] = isOnePerLine ? entries.line(at) : at + 1;
+  return { clock: isOnePerLine ? "lines" : "events", times };
 }
 
 const anyShape = () => true;
@@ -192,16 +213,16 @@ function hasOverlap(entries: Entries): boolean {
   });
 }
 
-/** Transactions keep equal times, unless the clock never moves. */
+/** Whether equal times stay equal. They do in a history of transactions, unless all its times are the same. */
 function keepsTies(entries: Entries, recorded: Float64Array): boolean {
   const first = recorded.findIndex((_, at) => entries.shape(at).isClient);
   const differs = (at: number): boolean => !Object.is(recorded[at], recorded[first]);
   return first >= 0 && stepsOfCall(entries.at(first)) !== null && entries.some(anyShape, differs);
 }
 
-/** Moves each time of the nemesis before that of the next client. */
+/** Makes sure that no event of the nemesis has a later time than the next event. */
 function fitNemesis(entries: Entries, times: Float64Array): void {
-  // Backwards, so that each event of the nemesis knows the client's that comes next.
+  // Going backwards, each event of the nemesis knows the time of the event after it.
   let next = Number.MAX_SAFE_INTEGER;
   for (let at = entries.length - 1; at >= 0; at--) {
     if (!entries.shape(at).isClient) times[at] = Math.min(times[at] ?? 0, next);

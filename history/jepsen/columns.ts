@@ -17,40 +17,48 @@ import { partsOf, type Source } from "../source.js";
 import { Counted } from "./counted.js";
 import { entryTypes, functionNamed, isEntryType, Scanned, shapeOf, type Shape } from "./entry.js";
 
+/** The process, the type, the function, and the rest of the line. */
 const columns = /(?<=^|[\s[])(-?\d+|:nemesis)\s+(:[\w-]+)\s+(:\S+)([^]*)$/;
-/** A process and a type with nothing after them were cut. */
+/** A process and a type with nothing after them: a line that was cut short. */
 const cutColumns = /(?<=^|[\s[])(?:-?\d+|:nemesis)\s+:[\w-]*\s*$/;
+/** The names of the loggers that write operations. */
 const logger = /\bjepsen\.(?:util|print)\b/;
+/** Captures the message of such a logger, without the relative time. */
 const afterLogger = /\bjepsen\.(?:util|print)\b[\s:-]*(?:\[ *\d+ *\]\s*)?([^]*)/;
 /** Each of these lines appears once per run. */
 const runBegins = /\bjepsen\.\w+\b[\s:-]*(Running test|Relative time begins now|Worker \d+ starting)/;
-/** For some days of 2014 the log ended with the whole history once more. */
+/** In some versions of Jepsen from 2014, the log ends with this line and the whole history once more. */
 const historyAgain = /\bjepsen\.core - Case complete: history was/;
 
+/** Whether the beginning of a file looks like jepsen.log. */
 export function isJepsenLog(text: string): boolean {
   return (
     /\bjepsen\.(?:util|print)\b[^\n]*\s:(?:invoke|ok|fail|info)\s/.test(text) || /^\s*\{[^\n]*"logger_name"/.test(text)
   );
 }
 
+/** Whether the beginning of a file looks like history.txt. */
 export function isHistoryText(text: string): boolean {
   return /^\s*\[?(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/.test(text);
 }
 
-/** Takes an event whose cells are in the scanner. */
+/** Receives each event. The cells of the event's value and error are in the scanner until the next one is read. */
 type OnEvent = (event: Scanned, line: number) => void;
 
-/** Throws MalformedHistory. */
+/** Reads jepsen.log, or else history.txt. Returns what was left out, and any last line that was cut. Throws MalformedHistory. */
 export function readColumns(source: Source, isLog: boolean, scanner: Scanner, onEvent: OnEvent) {
   const reader = new ColumnsReader(isLog, scanner, onEvent);
   let torn: TornLine | null = null;
   let line = 1;
   for (const { bytes } of partsOf(source, () => line)) {
     const text = bytes.toString();
-    for (let from = 0, to = 0; from < text.length; from = to + 1, line++) {
+    for (let from = 0; from < text.length; line++) {
       guardLimits();
-      to = text.indexOf("\n", from);
-      const raw = text.slice(from, to < 0 ? (to = text.length) : to);
+      const newline = text.indexOf("\n", from);
+      const to = newline < 0 ? text.length : newline;
+      const raw = text.slice(from, to);
+      from = to + 1;
+
       try {
         reader.read(messageIn(raw.endsWith("\r") ? raw.slice(0, -1) : raw), line);
       } catch (error) {
@@ -63,10 +71,13 @@ export function readColumns(source: Source, isLog: boolean, scanner: Scanner, on
   return { leftOut: reader.leftOut(), torn };
 }
 
-/** A line that is wrong in a way that no cut explains. */
+/** The error for a line that is wrong in a way that cutting it short cannot explain. */
 class MisspeltEvent extends MalformedHistory {}
 
-/** Whether a line that is no event has two of an event's first three columns: process, type and function. Steps and a type count too. */
+/**
+ * Whether a line that could not be parsed was probably meant as an event, and so must not be skipped silently. That is so
+ * if it has two of the first three columns (process, type and function), or a type and the steps of a transaction.
+ */
 function resemblesEvent(message: string): boolean {
   if ([/\[\[:(?:r|w|append) /, /:(?:invoke|ok|fail|info)\b/].every((part) => part.test(message))) return true;
   const words = message.split(/\s+/, 4).map((word) => word.replace(/^\[?"?:?|"$/g, ""));
@@ -81,9 +92,9 @@ class ColumnsReader {
   hasEvents = false;
   #hasClients = false;
   readonly #event = new Scanned();
-  /** By the text of the function, and then by the other columns. */
+  /** The shapes so far: by the text of the function, and then by a number for the type, the columns and the process. */
   readonly #shapes = new Map<string, Shape[]>();
-  readonly #others = new Counted("line that records no operation", "lines that record no operation");
+  readonly #otherLines = new Counted("line that records no operation", "lines that record no operation");
   readonly #repeated = new Counted(
     "event that the log shows once more at its end",
     "events that the log shows once more at its end",
@@ -92,7 +103,8 @@ class ColumnsReader {
     "event that was printed at the end, not logged",
     "events that were printed at the end, not logged",
   );
-  readonly #runs = new Set<string>();
+  readonly #seenRunMarkers = new Set<string>();
+  /** Whether the log has begun to show the whole history once more. */
   #isRepeating = false;
 
   constructor(
@@ -102,61 +114,78 @@ class ColumnsReader {
   ) {}
 
   leftOut(): readonly LeftOut[] {
-    return [this.#others, this.#repeated, this.#printed].flatMap((counted) => counted.leftOut());
+    return [this.#otherLines, this.#repeated, this.#printed].flatMap((counted) => counted.leftOut());
   }
 
-  read(line: string, number: number): void {
-    const bad = (problem: string, at = number) => new MalformedHistory(problem, { line: at, column: 1 });
+  read(line: string, lineNumber: number): void {
+    const malformed = (problem: string, at = lineNumber) => new MalformedHistory(problem, { line: at, column: 1 });
     const match = columns.exec(line);
-    const before = match === null ? "" : line.slice(0, match.index).trim();
+    const prefix = match === null ? "" : line.slice(0, match.index).trim();
     if (match === null) {
       if (cutColumns.test(line) && (!this.isLog || logger.test(line)))
-        throw bad(`expected process, :type, :function and value, found ${JSON.stringify(line.slice(0, 60))}`);
+        throw malformed(`expected process, :type, :function and value, found ${JSON.stringify(line.slice(0, 60))}`);
       const message = this.isLog ? afterLogger.exec(line)?.[1] : line.trim();
       if (message !== undefined && !this.#isRepeating && resemblesEvent(message)) {
         const problem = `expected process, :type, :function and value, found ${JSON.stringify(message.slice(0, 60))}`;
         // A cut leaves no fourth column.
         const Refusal = message.split(/\s+/, 4).length < 4 ? MalformedHistory : MisspeltEvent;
-        throw new Refusal(problem, { line: number, column: 1 });
+        throw new Refusal(problem, { line: lineNumber, column: 1 });
       }
-      this.#other(line, number, bad);
-    } else if (this.isLog && this.#isRepeating) this.#repeated.add(number);
-    else if (this.isLog && before === "") this.#printed.add(number);
-    else if (this.isLog ? !logger.test(before) : before !== "" && before !== "[")
-      throw bad(
-        `expected ${this.isLog ? '"jepsen.util - "' : "nothing"} before a recorded operation, found ${JSON.stringify(before.slice(0, 60))}`,
-      );
-    else if (this.#printed.first !== null)
-      throw bad("an event that no logger wrote stands among logged ones", this.#printed.first);
-    else this.#add(match, line, number, before === "[");
+      this.#readOtherLine(line, lineNumber, malformed);
+      return;
+    }
+
+    if (this.isLog && this.#isRepeating) return this.#repeated.add(lineNumber);
+    if (this.isLog && prefix === "") return this.#printed.add(lineNumber);
+
+    const hasValidPrefix = this.isLog ? logger.test(prefix) : prefix === "" || prefix === "[";
+    if (!hasValidPrefix) {
+      const expected = this.isLog ? '"jepsen.util - "' : "nothing";
+      throw malformed(`expected ${expected} before a recorded operation, found ${JSON.stringify(prefix.slice(0, 60))}`);
+    }
+    if (this.#printed.first !== null)
+      throw malformed("an event that no logger wrote stands among logged ones", this.#printed.first);
+    this.#addEvent(match, line, lineNumber, prefix === "[");
   }
 
-  #add(match: RegExpExecArray, line: string, number: number, isBracketed: boolean): void {
-    const { 1: who = "", 2: typeText = "", 3: f = "", 4: tail = "" } = match;
-    const placeOf = (text: string) => ({ line: number, column: line.indexOf(text, match.index) + 1 });
+  #addEvent(match: RegExpExecArray, line: string, lineNumber: number, isBracketed: boolean): void {
+    const { 1: processText = "", 2: typeText = "", 3: functionText = "", 4: tail = "" } = match;
+    const placeOf = (text: string) => ({ line: lineNumber, column: line.indexOf(text, match.index) + 1 });
     const type = typeText.slice(1);
     if (!isEntryType(type))
       throw new MisspeltEvent(`expected one of :${entryTypes.join(", :")}, found ${typeText}`, placeOf(typeText));
+
     const text = isBracketed ? tail.replace(/\]\s*$/, "") : tail;
     const count = this.#scanValueAndError(text);
     if (count === null)
       throw new MalformedHistory(`expected a value, found ${JSON.stringify(text.trim().slice(0, 60))}`, placeOf(tail));
-    const isClient = who !== ":nemesis";
-    let shapes = this.#shapes.get(f);
-    if (shapes === undefined) this.#shapes.set(f, (shapes = []));
-    this.#event.shape = shapes[8 * entryTypes.indexOf(type) + 2 * count + Number(isClient)] ??= shapeOf(
-      type,
-      functionNamed(f.slice(1)),
-      isClient,
-      new Map(["value", "error"].slice(0, count).map((name, slot) => [name, slot])),
-    );
-    this.#event.process = isClient ? Number(who) : 0;
+
+    const isClient = processText !== ":nemesis";
+    let shapes = this.#shapes.get(functionText);
+    if (shapes === undefined) {
+      shapes = [];
+      this.#shapes.set(functionText, shapes);
+    }
+    const variant = 8 * entryTypes.indexOf(type) + 2 * count + Number(isClient);
+    let shape = shapes[variant];
+    if (shape === undefined) {
+      const slots = new Map(["value", "error"].slice(0, count).map((name, slot) => [name, slot]));
+      shape = shapeOf(type, functionNamed(functionText.slice(1)), isClient, slots);
+      shapes[variant] = shape;
+    }
+
+    this.#event.shape = shape;
+    this.#event.process = isClient ? Number(processText) : 0;
+
     this.hasEvents = true;
     this.#hasClients ||= isClient;
-    this.onEvent(this.#event, number);
+    this.onEvent(this.#event, lineNumber);
   }
 
-  /** Returns how many of the two there are, or null if the text does not begin with a whole value. */
+  /**
+   * Scans the last two columns, the value and the error. Returns how many of the two there are, or null if the text
+   * does not begin with a whole value.
+   */
   #scanValueAndError(text: string): number | null {
     const { scanner } = this;
     scanner.loadText(text);
@@ -166,6 +195,7 @@ class ColumnsReader {
       if (error instanceof Mistake) return null;
       throw error;
     }
+
     const rest = scanner.at === scanner.end ? "" : scanner.bytes.toString("utf8", scanner.at, scanner.end);
     this.#event.starts[0] = 0;
     if (rest.trim() === "") return 1;
@@ -175,14 +205,15 @@ class ColumnsReader {
     return /^\s/.test(rest) ? 2 : null;
   }
 
-  #other(line: string, number: number, bad: (problem: string) => MalformedHistory): void {
-    if (line.trim() !== "") this.#others.add(number);
+  /** Counts a line that is no event, and refuses a log that holds more than one run. */
+  #readOtherLine(line: string, lineNumber: number, malformed: (problem: string) => MalformedHistory): void {
+    if (line.trim() !== "") this.#otherLines.add(lineNumber);
     this.#isRepeating ||= historyAgain.test(line);
-    const [, begins] = runBegins.exec(line) ?? [];
-    if (begins === undefined) return;
-    if (this.#runs.has(begins) && this.#hasClients)
-      throw bad(`another run begins here ("${begins}"): judge each run by itself`);
-    this.#runs.add(begins);
+    const [, runMarker] = runBegins.exec(line) ?? [];
+    if (runMarker === undefined) return;
+    if (this.#seenRunMarkers.has(runMarker) && this.#hasClients)
+      throw malformed(`another run begins here ("${runMarker}"): judge each run by itself`);
+    this.#seenRunMarkers.add(runMarker);
   }
 }
 

@@ -1,13 +1,16 @@
-// Counts what a reader skips, and remembers the first line.
+// A reader tells the user what it has left out of a file: how many lines of each kind, and where the first one is.
 import type { LeftOut } from "../document.js";
 
+/** Counts the lines that a reader leaves out for one reason. */
 export class Counted {
   #count = 0;
-  /** The line of the first. */
+  /** The number of the first such line, or null if there is none yet. */
   first: number | null = null;
+
+  /** `singular` and `plural` name what is left out, such as "line that records no operation". */
   constructor(
-    readonly one: string,
-    readonly many: string,
+    readonly singular: string,
+    readonly plural: string,
   ) {}
 
   add(line: number): void {
@@ -17,10 +20,10 @@ export class Counted {
 
   leftOut(): readonly LeftOut[] {
     if (this.#count === 0) return [];
-    return [{ count: this.#count, why: this.#count === 1 ? this.one : this.many, line: this.first }];
+    return [{ count: this.#count, why: this.#count === 1 ? this.singular : this.plural, line: this.first }];
   }
 }
 
-/** Counts the operations whose function the user has called "ignored". */
+/** Counts the operations that the user has asked to leave out, with `--function NAME=ignored`. */
 export const countIgnored = (): Counted =>
   new Counted("operation of an ignored function", "operations of ignored functions");

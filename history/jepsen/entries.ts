@@ -1,5 +1,8 @@
-// The events of a file in about 45 bytes each. What they mean depends on the whole file, so the
-// reader passes over them several times, and makes an `Entry` only where it needs one.
+// Stores the events of a Jepsen file in about 45 bytes each.
+//
+// What an event means depends on the whole file: for example, on whether its values are `[key value]` pairs. So the
+// reader first collects all events in an `EntryTable`, as columns of numbers and the cells (see edn/cells.ts) of their
+// values. It then passes over them several times through `Entries`, and makes an `Entry` object only where it needs one.
 import { endOf, type Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import type { JsonValue } from "../operation.js";
@@ -8,14 +11,27 @@ import { guardLimits } from "../read-file.js";
 import { PackedValues } from "../table/packed-values.js";
 import { entryOf, type Entry, type Scanned, type Shape } from "./entry.js";
 
-/** The time is that of `Scanned`. `cells` says where the forms are. `indent` and `steps` are empty until they are used. */
-type Columns = { seconds: Float64Array } & Record<
-  "nanoseconds" | "shape" | "process" | "line" | "cells" | "indent" | "steps",
-  Int32Array
->;
+/** Each column has one number for each event. */
+type Columns = {
+  /** The time, in two parts as in `ScannedEvent`. */
+  seconds: Float64Array;
+  nanoseconds: Int32Array;
+  /** The index of the event's shape in `EntryTable.shapes`. */
+  shape: Int32Array;
+  /** The process, packed by `EntryTable.processes`. */
+  process: Int32Array;
+  line: Int32Array;
+  /** The address of the event's first cell: its page in the upper bits, and its index there in the lower `pageBits`. */
+  cells: Int32Array;
+  /** The column of the text at which the event begins, less 1. Empty as long as no event is indented. */
+  indent: Int32Array;
+  /** The packed `Entry.steps`, or 0. Empty unless the history is one of logs; see log.ts. */
+  steps: Int32Array;
+};
 
 type Fill = (to: Float64Array | Int32Array, from: ArrayLike<number>) => void;
-/** Columns of another length. `fill` copies into each. */
+
+/** Returns columns of another length. `fill` copies from each old column into the new one. */
 function resized(columns: Columns, length: number, fill: Fill, isInPlace = false): Columns {
   const copies = Object.entries(columns).map(([name, from]) => {
     const List = name === "seconds" ? Float64Array : Int32Array;
@@ -26,7 +42,7 @@ function resized(columns: Columns, length: number, fill: Fill, isInPlace = false
   return Object.fromEntries(copies) as Columns;
 }
 
-const ints = (length = 64) => new Int32Array(length);
+const newColumn = (length = 64) => new Int32Array(length);
 const pageBits = 15;
 
 /** Collects the events that a scanner finds. */
@@ -34,40 +50,44 @@ export class EntryTable {
   length = 0;
   columns: Columns = {
     seconds: new Float64Array(64),
-    nanoseconds: ints(),
-    shape: ints(),
-    process: ints(),
-    line: ints(),
-    cells: ints(),
-    indent: ints(0),
-    steps: ints(0),
+    nanoseconds: newColumn(),
+    shape: newColumn(),
+    process: newColumn(),
+    line: newColumn(),
+    cells: newColumn(),
+    indent: newColumn(0),
+    steps: newColumn(0),
   };
   readonly shapes: Shape[] = [];
   readonly processes = new PackedValues();
   /** The forms of an event follow each other in one page. */
   readonly #pages: Int32Array[] = [];
-  /** The page that is written or read, and the place in it. */
+  /** The page that is being written or read, and the index of its next cell. */
   #page: Int32Array = new Int32Array(0);
   #at = 0;
 
   constructor(
     readonly scanner: Scanner,
-    /** How many times as large as its part so far the file is. */
+    /** Estimates the size of the whole file as a multiple of the part that has been read. */
     private readonly growth: () => number,
   ) {}
 
+  /** Adds the event whose cells are in the scanner. */
   add({ shape, process, seconds, nanoseconds, starts }: Scanned, line: number, column: number): void {
     const { cells, size } = this.scanner;
     if (this.#at + size > this.#page.length || this.#at >> pageBits > 0) {
-      this.#pages.push((this.#page = new Int32Array(Math.max(size, 1 << pageBits))));
+      this.#page = new Int32Array(Math.max(size, 1 << pageBits));
+      this.#pages.push(this.#page);
       this.#at = 0;
     }
     if (shape.number < 0) shape.number = this.shapes.push(shape) - 1;
-    // Each copy leaves garbage, so it aims at the final size.
-    if (this.length === this.columns.line.length)
-      this.columns = resized(this.columns, Math.ceil(this.length * Math.min(128, 0.15 + this.growth())), (to, from) =>
-        to.set(from),
-      );
+
+    // Each copy of the columns leaves garbage, so they grow to the expected final size at once, with a margin.
+    if (this.length === this.columns.line.length) {
+      const factor = Math.min(128, 0.15 + this.growth());
+      this.columns = resized(this.columns, Math.ceil(this.length * factor), (to, from) => to.set(from));
+    }
+
     const { columns } = this;
     const event = this.length++;
     columns.seconds[event] = seconds;
@@ -75,12 +95,13 @@ export class EntryTable {
     columns.shape[event] = shape.number;
     columns.process[event] = this.processes.pack(process);
     columns.line[event] = line;
-    if (column > 1 && columns.indent.length === 0) columns.indent = ints(columns.line.length);
+    if (column > 1 && columns.indent.length === 0) columns.indent = newColumn(columns.line.length);
     if (column > 1) columns.indent[event] = column - 1;
     columns.cells[event] = ((this.#pages.length - 1) << pageBits) + this.#at;
+
     const page = this.#page;
-    for (let place = 0; place < shape.slots.length; place++)
-      for (let at = starts[shape.slots[place] ?? 0] ?? 0, end = endOf(cells, at); at < end; at++)
+    for (let field = 0; field < shape.slots.length; field++)
+      for (let at = starts[shape.slots[field] ?? 0] ?? 0, end = endOf(cells, at); at < end; at++)
         page[this.#at++] = cells[at] ?? 0;
   }
 
@@ -88,7 +109,7 @@ export class EntryTable {
     return this.#pages[start >>> pageBits]?.[(start & ((1 << pageBits) - 1)) + offset] ?? 0;
   }
 
-  /** The function gives one form after another. */
+  /** Returns a function that gives one form after another, from the address `start` on. */
   formsFrom(start: number): () => Edn {
     this.#page = this.#pages[start >>> pageBits] ?? this.#page;
     this.#at = start & ((1 << pageBits) - 1);
@@ -102,12 +123,12 @@ export class EntryTable {
   };
 }
 
-const nil = (): Edn => ({ kind: "nil" });
+const nilForm = (): Edn => ({ kind: "nil" });
 
-/** Changes a new entry. May throw MalformedHistory. */
+/** Changes an entry that has just been made, such as by splitting off its key. May throw MalformedHistory. */
 type Edit = (entry: Entry) => void;
 
-/** Some events of a full table, in some order, as its edits change them. */
+/** A view of a finished table: some of its events, in some order. Each entry passes through `edits` when it is made. */
 export class Entries {
   constructor(
     private readonly table: EntryTable,
@@ -116,18 +137,23 @@ export class Entries {
     private readonly edits: readonly Edit[] = [],
   ) {}
 
-  /** `isInPlace` saves a copy, and spoils these entries. The places must then ascend. */
-  picked(places: ArrayLike<number>, isInPlace = false): Entries {
+  /**
+   * A view of the entries with these indices, in this order. `isInPlace` saves a copy by overwriting the columns, so
+   * this view must not be used afterwards, and the indices must ascend.
+   */
+  picked(indices: ArrayLike<number>, isInPlace = false): Entries {
     const fill: Fill = (to, from) => {
-      for (let at = 0; at < to.length; at++) to[at] = from[places[at] ?? 0] ?? 0;
+      for (let at = 0; at < to.length; at++) to[at] = from[indices[at] ?? 0] ?? 0;
     };
-    return new Entries(this.table, resized(this.columns, places.length, fill, isInPlace), places.length, this.edits);
+    return new Entries(this.table, resized(this.columns, indices.length, fill, isInPlace), indices.length, this.edits);
   }
 
+  /** A view of the same entries with one more edit. */
   edited(edit: Edit): Entries {
     return new Entries(this.table, this.columns, this.length, [...this.edits, edit]);
   }
 
+  /** Makes a new object for the entry with this index. */
   at(at: number): Entry {
     guardLimits();
     const { columns, edits } = this;
@@ -135,24 +161,24 @@ export class Entries {
     // A read beyond the end of a typed array is slow.
     const steps = (columns.steps.length > 0 && columns.steps[at]) || null;
     // Steps replace the value, so a line without other forms needs none.
-    const isBare = steps !== null && shape.hasValue && shape.slots.length === 1;
+    const needsNoForms = steps !== null && shape.hasValue && shape.slots.length === 1;
     const entry = entryOf(
       shape,
       this.process(at),
       this.place(at),
-      isBare ? nil : this.table.formsFrom(columns.cells[at] ?? 0),
+      needsNoForms ? nilForm : this.table.formsFrom(columns.cells[at] ?? 0),
     );
     entry.steps = steps;
     for (let edit = 0; edit < edits.length; edit++) edits[edit]?.(entry);
     return entry;
   }
 
-  /** It does not show the edits. */
+  /** The shape of an entry as the file has it, without the edits. */
   shape(at: number): Shape {
     return this.table.shapes[this.columns.shape[at] ?? 0] as Shape;
   }
 
-  /** A cell of the event's value, which its key follows. It does not show the edits. */
+  /** A cell of an entry as the file has it, without the edits. The cells of the value come first, and then the key's. */
   cell(at: number, offset: number): number {
     return this.table.cellAt(this.columns.cells[at] ?? 0, offset);
   }
@@ -162,11 +188,12 @@ export class Entries {
     return cell >= 0 || typeof this.table.scanner.leaves.at(cell) === "string";
   }
 
+  /** The value of a cell for which `isAtom` holds. */
   atom(cell: number): JsonValue {
     return cell >= 0 ? cell : ednToJson({ kind: "string", value: this.table.scanner.leaves.at(cell) as string });
   }
 
-  /** Null: the nemesis. */
+  /** The process of an entry, or null for the nemesis. */
   process(at: number): number | null {
     return this.shape(at).isClient ? (this.table.processes.unpack(this.columns.process[at] ?? 0) as number) : null;
   }
@@ -184,7 +211,7 @@ export class Entries {
     return this.table.shapes.some(fits);
   }
 
-  /** Whether the test holds for an event of a client. It is asked only about those whose shape `fits`. */
+  /** Whether some entry of a client has a shape that `fits`, and an index for which `holds` is true. */
   some(fits: (shape: Shape) => boolean, holds: (at: number) => boolean = () => true): boolean {
     const fitting = this.table.shapes.map((shape) => shape.isClient && fits(shape));
     if (!fitting.includes(true)) return false;
@@ -193,7 +220,7 @@ export class Entries {
     return false;
   }
 
-  /** Throws the first mistake of the first edit that finds any. */
+  /** Applies one edit after another to all entries, only in order to throw the first mistake that an edit finds. */
   requireEdits(): void {
     if (this.edits.length === 0) return;
     new Entries(this.table, this.columns, this.length, this.edits.slice(0, -1)).requireEdits();

@@ -1,4 +1,6 @@
-// One line of a Jepsen history, from an EDN or JSON map, history.txt or jepsen.log.
+// An entry is one event of a Jepsen history as the file has it, before Minos has decided what it means. It comes from
+// an EDN or JSON map, or from a line of history.txt or jepsen.log. This file also has the helpers that look into its
+// forms, which are its parsed EDN values (see edn/cells.ts).
 import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { printEdn } from "../edn/values.js";
@@ -6,78 +8,113 @@ import { knownFunction } from "../meaning/functions.js";
 import type { Outcome } from "../operation.js";
 import type { Packed } from "../table/packed-values.js";
 
-/** Each use of an event gets a new entry, so the reader may change it. */
+/** `Entries.at` makes a new entry each time, so the reader may change it. */
 export interface Entry {
   type: "invoke" | Outcome;
-  /** Null: the nemesis. */
+  /** Null for the nemesis. */
   readonly process: number | null;
-  /** `get` and `put` for Jepsen's read and write; others as they are called. */
+  /** Minos' name for the `:f`: `get` and `put` for Jepsen's read and write. An unknown name stays as it is. */
   function: string;
   /** Null if the line has no value, which differs from nil. */
   value: Edn | null;
   /** The value of a separate `:key` field. */
   key: Edn | null;
   error: string | null;
-  /** Anything else that the line holds, the error too. */
+  /** All other fields of the line, including the error. */
   readonly fields: readonly (readonly [name: string, form: Edn])[];
   readonly place: TextPlace;
-  /** The input or the output of a transaction on logs, in place of `value`. */
+  /** Only in a history of logs (see log.ts): the packed input or output of the operation, which replaces `value`. */
   steps: Packed | null;
 }
 
-/** What many lines have in common. A slot is the number of a field in its line. */
-export type Shape = ReturnType<typeof shapeOf>;
+/**
+ * What many events have in common: their type, their function and the names of their fields. The reader examines that
+ * once, and not for each event. A slot is the position of a field within its event, from 0, or -1 for a missing field.
+ */
+export interface Shape {
+  /** The index of the shape in the table of the reader that uses it, or -1 until that reader has seen it. */
+  number: number;
+  readonly type: Entry["type"];
+  function: string;
+  /** False for the nemesis, and for other named processes. */
+  readonly isClient: boolean;
+  readonly hasValue: boolean;
+  readonly hasKey: boolean;
+  /** The names of `Entry.fields`. */
+  readonly names: readonly string[];
+  /** The slots of the value and the key, if the events have them, and then those of `names`. */
+  readonly slots: readonly number[];
+  /** The slots of `:process`, `:index` and `:time`. */
+  readonly process: number;
+  readonly index: number;
+  readonly time: number;
+  /** The slots of other fields whose name suggests a time. */
+  readonly otherTimes: readonly number[];
+}
 
-const notKept: readonly string[] = ["type", "process", "value", "key", "time", "index"];
+/** The fields that are not among `Entry.fields`. */
+const standardFields: readonly string[] = ["type", "process", "value", "key", "time", "index"];
+/** Such as `ts`, `timestamp` or `time_ms`. */
+const nameOfTime = /^(?:ts|timestamp|time)(?:[-_]?[nmuNMU]?s)?$/;
 
-export function shapeOf(type: Entry["type"], name: string, isClient: boolean, slots: ReadonlyMap<string, number>) {
+/** `slots` has the slot of each field by its name. */
+export function shapeOf(
+  type: Entry["type"],
+  name: string,
+  isClient: boolean,
+  slots: ReadonlyMap<string, number>,
+): Shape {
   const slotOf = (field: string): number => slots.get(field) ?? -1;
-  const names = [...slots.keys()].filter((field) => !notKept.includes(field));
+  const names = [...slots.keys()].filter((field) => !standardFields.includes(field));
   return {
-    /** For the reader's own tables. */
     number: -1,
     type,
     function: name,
     isClient,
     hasValue: slots.has("value"),
     hasKey: slots.has("key"),
-    /** The names of `Entry.fields`. */
     names,
-    /** The slots of the value and the key, if it has them, and of `names`. */
     slots: ["value", "key", ...names].map(slotOf).filter((slot) => slot >= 0),
     process: slotOf("process"),
     index: slotOf("index"),
     time: slotOf("time"),
-    otherTimes: names.filter((field) => /^(?:ts|timestamp|time)(?:[-_]?[nmuNMU]?s)?$/.test(field)).map(slotOf),
+    otherTimes: names.filter((field) => nameOfTime.test(field)).map(slotOf),
   };
 }
 
-/** Stands for the nanoseconds of a time without a known unit, all of which is in `seconds`. */
+/** As `nanoseconds`, this marks a time whose unit is not known. `seconds` then holds the whole recorded number. */
 export const noUnit = -(2 ** 30);
 
-/** A line whose forms are cells. A reader fills the same object again and again. */
+/** The event that has just been scanned, whose forms are still cells. A reader fills the same object again and again. */
 export class Scanned {
   shape = shapeOf("info", "", false, new Map());
   process = 0;
-  /** Nanoseconds since 1970 do not fit one number. Both parts have the sign of the time. NaN: it has none. */
+  /**
+   * The time in two parts, because nanoseconds since 1970 do not fit one number. Both parts have the sign of the time.
+   * `seconds` is NaN if the event has no time.
+   */
   seconds = NaN;
   nanoseconds = 0;
-  /** By slot: its first cell. */
+  /** By slot: the index of the first cell of the field's value. */
   readonly starts: number[] = [];
 }
 
 const noFields: Entry["fields"] = [];
 
-/** `formOf` is asked for each of the shape's slots in turn. */
+/** Makes an entry. `formOf` is asked for the form in each of the shape's slots, in their order. */
 export function entryOf(shape: Shape, process: number | null, place: TextPlace, formOf: (slot: number) => Edn): Entry {
   const { type, function: name, names, slots } = shape;
   let at = 0;
   const value = shape.hasValue ? formOf(slots[at++] ?? 0) : null;
   const key = shape.hasKey ? formOf(slots[at++] ?? 0) : null;
   const fields = names.length === 0 ? noFields : names.map((field) => [field, formOf(slots[at++] ?? 0)] as const);
-  const form = names.length === 0 ? null : fieldIn({ fields }, "error");
-  const error = form === null || form.kind === "nil" ? null : form.kind === "string" ? form.value : printEdn(form);
+  const error = names.length === 0 ? null : errorTextOf(fieldIn({ fields }, "error"));
   return { type, process, function: name, value, key, error, fields, place, steps: null };
+}
+
+function errorTextOf(form: Edn | null): string | null {
+  if (form === null || form.kind === "nil") return null;
+  return form.kind === "string" ? form.value : printEdn(form);
 }
 
 export function fieldIn({ fields }: Pick<Entry, "fields">, name: string): Edn | null {
@@ -85,6 +122,7 @@ export function fieldIn({ fields }: Pick<Entry, "fields">, name: string): Edn | 
   return null;
 }
 
+/** The name in a keyword, or in the string that stands for it in JSON. Null for any other form. */
 export function nameIn(form: Edn | null): string | null {
   if (form?.kind === "keyword") return form.name;
   return form?.kind === "string" ? form.value.replace(/^:/, "") : null;
@@ -94,11 +132,11 @@ export function functionNamed(name: string): string {
   return knownFunction(name) ?? name;
 }
 
-/** Whether the file marks it as a read at the end of the test. */
+/** Whether the file marks the entry as a read at the end of the test. */
 export function isFinal(entry: Entry): boolean {
   if (entry.fields.length === 0) return false;
   const flag = fieldIn(entry, "final?") ?? fieldIn(entry, "final");
-  // An entry keeps its :f only if that says so.
+  // `:f` is among the fields only if its name has "final" in it; see maps.ts.
   return short(flag) === "true" || fieldIn(entry, "f") !== null;
 }
 
@@ -124,12 +162,13 @@ export function itemsIn(form: Edn | null, ...kinds: readonly ("vector" | "list" 
   return plain !== null && "items" in plain && kinds.includes(plain.kind) ? plain.items : null;
 }
 
+/** The items of a vector of two, whatever its tags. Null for any other form. */
 export function pairOf(form: Edn | null): readonly [Edn, Edn] | null {
   const plain = form === null ? null : untag(form);
   return plain?.kind === "vector" && plain.items.length === 2 ? (plain.items as readonly [Edn, Edn]) : null;
 }
 
-/** For messages. */
+/** The beginning of a form's text, for messages. */
 export function short(form: Edn | null): string {
   return form === null ? "none" : printEdn(form).slice(0, 60);
 }

@@ -1,4 +1,8 @@
-// Packs entries as the events of a history, and counts those that carry no information.
+// The last stage of reading a Jepsen file: turns its paired entries into the events of a `History`.
+//
+// The `Interpreter` (meaning/understand.ts) decides what each operation means. Transactions bypass it, and so do the
+// plain reads and writes of integers that make up most of a long history (plain.ts). Events of the nemesis become notes.
+// Entries that carry no information are counted and left out.
 import type { Reading, TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import type { CompleteEvent, InvokeEvent, RunnerEvent } from "../event.js";
@@ -24,34 +28,35 @@ import { errorOf, extrasOf, keysRequired, outcomeOf, requireNote, statedBy } fro
 import { stepsOfCall, stepsOfEntry } from "./steps.js";
 import { requirePlainFields } from "./transaction-fields.js";
 
-/** `values` has the steps of the entries. Throws MalformedHistory. */
+/** `times` has the time of each entry, and `values` holds what `Entry.steps` refer to. Throws MalformedHistory. */
 export function eventsOf(
   calls: Calls,
   times: Float64Array,
-  how: Understanding,
+  options: Understanding,
   keyed: Reading["keyed"],
   values: PackedValues,
 ) {
   const { entries, partners, sessions, numbered } = calls;
-  const fields = new Unjudged(how.fields);
+  const fields = new Unjudged(options.fields);
   const stated = {
     *[Symbol.iterator]() {
-      for (const call of calls) if (transactionIn(call) === null) yield statedBy(call, how.model);
+      for (const call of calls) if (transactionIn(call) === null) yield statedBy(call, options.model);
     },
   };
-  // The user must first say what the pairs are.
-  const settled = {
-    ...how,
-    ...({ unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const)[keyed],
-  };
-  const interpreter = new Interpreter(stated, settled, fields);
+  // While it is unclear whether pairs are `[key value]`, the user must settle that first, so no answer is refused.
+  const overridesByKeyed = { unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const;
+  const interpreterOptions = { ...options, ...overridesByKeyed[keyed] };
+  const interpreter = new Interpreter(stated, interpreterOptions, fields);
   const requireKey = keysRequired(keyed);
-  const builder = new Builder(calls, drainsIn(calls, how.initial), new History(values));
-  const silent = new Counted("read that was answered without a :value", "reads that were answered without a :value");
-  const alone = new Counted("event of type :info that ends no call", "events of type :info that end no call");
+  const builder = new HistoryWriter(calls, drainsIn(calls, options.initial), new History(values));
+  const silentReads = new Counted(
+    "read that was answered without a :value",
+    "reads that were answered without a :value",
+  );
+  const loneInfos = new Counted("event of type :info that ends no call", "events of type :info that end no call");
 
-  /** Null for a read without `:value`, which has no information. */
-  function understood(operation: Call): Understood {
+  /** Decides what an operation means. The meaning is null for a read without `:value`, which has no information. */
+  function interpret(operation: Call): Interpreted {
     const { call, completion } = operation;
     const transaction = transactionIn(operation);
     if (transaction !== null) {
@@ -59,63 +64,86 @@ export function eventsOf(
       // Transactions with steps that Minos does not know are called `txn`.
       return { operation, meaning: transaction, name: stepsOfCall(call) === null ? "txn" : transactionFunction };
     }
+
     requireKey(operation);
-    const meaning = interpreter.take(statedBy(operation, how.model));
-    const ofLog = call.steps === null ? null : { input: null, outcome: outcomeOf(completion), output: null };
-    return { operation, meaning: ofLog ?? meaning, name: null };
+    const meaning = interpreter.take(statedBy(operation, options.model));
+    const logMeaning = call.steps === null ? null : { input: null, outcome: outcomeOf(completion), output: null };
+    return { operation, meaning: logMeaning ?? meaning, name: null };
   }
 
   function build() {
     /** By session: its latest operation. */
-    const open: (Understood | null)[] = numbered.processes.map(() => null);
-    const layout = plainLayoutOf(entries, how.writeAnswer === undefined ? keyed : "unclear");
+    const open: (Interpreted | null)[] = numbered.processes.map(() => null);
+    const layout = plainLayoutOf(entries, options.writeAnswer === undefined ? keyed : "unclear");
     const plain = new Uint8Array(entries.length);
+
     for (let at = 0; at < entries.length; at++) {
       const { type, isClient } = entries.shape(at);
       const session = sessions[at] ?? 0;
       const isCall = isClient && type === "invoke";
       const end = isCall ? (partners[at] ?? -1) : -1;
-      if (end >= 0 && layout.isPlain(at, end)) plain[at] = plain[end] = 1;
+      if (end >= 0 && layout.isPlain(at, end)) {
+        plain[at] = 1;
+        plain[end] = 1;
+      }
       if (plain[at] === 1) {
         builder.addPlain(at, numbered.processes[session] ?? 0, layout, times[at] ?? 0);
         continue;
       }
-      const own = isCall ? understood(calls.at(at)) : (partners[at] ?? -1) < 0 ? null : (open[session] ?? null);
-      if (own !== null) open[session] = isCall ? own : null;
-      const isOwn = own !== null && (isCall || own.operation.at === partners[at]);
-      const entry = (isOwn ? (isCall ? own.operation.call : own.operation.completion) : null) ?? entries.at(at);
-      const isNote = !isClient || (own === null && type === "info");
+
+      let interpreted: Interpreted | null = null;
+      if (isCall) interpreted = interpret(calls.at(at));
+      else if ((partners[at] ?? -1) >= 0) interpreted = open[session] ?? null;
+      if (interpreted !== null) open[session] = isCall ? interpreted : null;
+
+      // The operation already has the objects of both its entries.
+      let knownEntry: Entry | null = null;
+      if (interpreted !== null && isCall) knownEntry = interpreted.operation.call;
+      else if (interpreted !== null && interpreted.operation.at === partners[at])
+        knownEntry = interpreted.operation.completion;
+      const entry = knownEntry ?? entries.at(at);
+
+      const isNote = !isClient || (interpreted === null && type === "info");
       if (isNote && (stepsOfEntry(entry) ?? []).length > 0)
         throw new MalformedHistory("this transaction needs a call, and an integer as its process", entry.place);
       if (isClient && isNote) {
         requireNote(entry);
-        alone.add(entry.place.line);
-      } else if (own === null || own.meaning !== null)
-        builder.add(entry, isClient ? (numbered.processes[session] ?? entry.process) : null, own, times[at] ?? 0);
-      else if (isCall) silent.add(entry.place.line);
+        loneInfos.add(entry.place.line);
+      } else if (interpreted === null || interpreted.meaning !== null)
+        builder.add(
+          entry,
+          isClient ? (numbered.processes[session] ?? entry.process) : null,
+          interpreted,
+          times[at] ?? 0,
+        );
+      else if (isCall) silentReads.add(entry.place.line);
     }
     return interpreter.finish();
   }
 
+  // `build` makes all checks in one pass. If it fails, they run again one kind at a time, so that the most basic
+  // mistake of the file is the one that is reported.
   const unjudged = withEarlierMistakes(build, () => {
     for (const call of calls) transactionIn(call);
     const requireKeyAgain = keysRequired(keyed);
-    const again = new Interpreter(stated, settled);
+    const again = new Interpreter(stated, interpreterOptions);
     for (const call of calls) if (transactionIn(call) === null) requireKeyAgain(call);
-    for (const call of calls) if (transactionIn(call) === null) statedBy(call, how.model);
-    for (const one of stated) again.take(one);
+    for (const call of calls) if (transactionIn(call) === null) statedBy(call, options.model);
+    for (const operation of stated) again.take(operation);
     again.finish();
   });
-  return { ...unjudged, ...builder.finish(), leftOut: [...silent.leftOut(), ...alone.leftOut()] };
+
+  return { ...unjudged, ...builder.finish(), leftOut: [...silentReads.leftOut(), ...loneInfos.leftOut()] };
 }
 
-interface Understood {
+interface Interpreted {
   readonly operation: Call;
   readonly meaning: Meaning | null;
-  /** Null unless it is a transaction. */
+  /** The name of the function if the operation is a transaction, and else null. */
   readonly name: string | null;
 }
 
+/** The meaning of an operation that is a transaction, or null for any other. */
 function transactionIn({ call, completion }: Call): Meaning | null {
   const steps = stepsOfCall(call);
   if (call.value === null || (steps === null && !isTransaction(call.value))) return null;
@@ -125,7 +153,10 @@ function transactionIn({ call, completion }: Call): Meaning | null {
   return { input: steps ?? ednToJson(call.value), outcome: outcomeOf(completion), output };
 }
 
-/** `transactionsOf` compares the steps of an `ok`. Another completion may end before the last step. */
+/**
+ * Checks that a `:fail` or an `:info` repeats the steps of its call, though it may end before the last one.
+ * The steps of an `:ok` are compared later, by `transactionsOf`.
+ */
 function requireSameTransaction(called: readonly MicroOperation[], completion: Entry): void {
   requirePlainFields(completion, true);
   const steps = completion.type === "ok" ? [] : (stepsOfEntry(completion) ?? []);
@@ -133,10 +164,11 @@ function requireSameTransaction(called: readonly MicroOperation[], completion: E
     throw new MalformedHistory("this completion has other steps than its call", completion.place);
 }
 
-class Builder {
+/** Appends events to a `History`, and remembers where each stands in the file. */
+class HistoryWriter {
   /** By call: the processes of a drain's dequeues. */
   readonly #processes = new Map<number, readonly number[]>();
-  /** By event: its line, and how far it is indented. The second list ends with the last one that is. */
+  /** By event: its line, and how far it is indented. `#indents` ends with the last event that is indented. */
   readonly #lines = new IntList();
   readonly #indents = new IntList();
   readonly #placeOf = placesIn(this.#lines, this.#indents);
@@ -150,23 +182,27 @@ class Builder {
     private readonly packed: History,
   ) {}
 
-  /** `process` differs from the entry's if that continued after an indeterminate operation. */
-  add(entry: Entry, process: number | null, own: Understood | null, time: TimeNs): void {
+  /** Adds the event of an entry. `process` differs from the entry's if that went on after an indeterminate operation. */
+  add(entry: Entry, process: number | null, interpreted: Interpreted | null, time: TimeNs): void {
     if (process === null) {
       const detail = { nemesis: entry.function, type: entry.type, value: entry.value && ednToJson(entry.value) };
       return this.#add({ type: "runner", time, what: "note", detail }, entry);
     }
-    const answers = own === null || this.drains.size === 0 ? undefined : this.drains.get(own.operation.at);
-    if (own !== null && answers !== undefined) return this.#drain(entry, own.operation, process, answers, time);
-    const name = own?.name ?? entry.function;
+    const answers =
+      interpreted === null || this.drains.size === 0 ? undefined : this.drains.get(interpreted.operation.at);
+    if (interpreted !== null && answers !== undefined)
+      return this.#addDrain(entry, interpreted.operation, process, answers, time);
+
+    const name = interpreted?.name ?? entry.function;
     if (entry.type !== "invoke") {
-      const call = own?.operation.call ?? null;
-      const type = own?.meaning?.outcome ?? outcomeOf(entry);
-      const output = own?.meaning?.output ?? null;
+      const call = interpreted?.operation.call ?? null;
+      const type = interpreted?.meaning?.outcome ?? outcomeOf(entry);
+      const output = interpreted?.meaning?.output ?? null;
       const event = { type, time, process, function: name, key: keyOf(entry, call), output };
       return this.#add(event, entry, errorOf(entry, call));
     }
-    const completion = own?.operation.completion ?? null;
+
+    const completion = interpreted?.operation.completion ?? null;
     const form = fieldIn(entry, "node");
     const event: Open<InvokeEvent> = {
       type: "invoke",
@@ -176,17 +212,19 @@ class Builder {
       node: form?.kind === "string" ? form.value : null,
       function: name,
       key: keyOf(entry, completion),
-      input: own?.meaning?.input ?? null,
+      input: interpreted?.meaning?.input ?? null,
     };
     if (entry.function === "get" && (isFinal(entry) || isFinal(completion ?? entry))) event.phase = "final-read";
     this.#add(event, entry);
   }
 
+  /** Adds the event of a plain operation (see plain.ts) straight from its cells. */
   addPlain(at: number, process: number, layout: PlainLayout, time: TimeNs): void {
     guardLimits();
     const { entries } = this.calls;
     const { type, function: name } = entries.shape(at);
     const key = layout.key === null ? null : entries.atom(entries.cell(at, layout.key));
+    // The value is the input in the call of a write, and the output in the completion of a read.
     const value = (type === "invoke") === (name === "put") ? entries.cell(at, layout.value) : null;
     const event =
       type === "invoke"
@@ -200,22 +238,30 @@ class Builder {
     return { packed: this.packed, placeOf: this.#placeOf };
   }
 
-  #drain(entry: Entry, { at, call }: Call, process: number, answers: Answers, time: TimeNs): void {
+  /** Adds the calls or the completions of all dequeues of a drain; see drain.ts. */
+  #addDrain(entry: Entry, { at, call }: Call, process: number, answers: Answers, time: TimeNs): void {
     const { nextProcess } = this.calls.numbered;
     const processes =
-      this.#processes.get(at) ?? answers.map((_, place) => (place === 0 ? process : nextProcess(process)));
+      this.#processes.get(at) ?? answers.map((_, position) => (position === 0 ? process : nextProcess(process)));
     this.#processes.set(at, processes);
     const common = { time, function: "dequeue", key: keyOf(call, null) };
-    for (const [place, own] of processes.entries()) {
-      const answer = answers[place] ?? null;
+    for (const [position, dequeueProcess] of processes.entries()) {
+      const answer = answers[position] ?? null;
       if (entry.type === "invoke")
         this.#add(
-          { type: "invoke", process: own, thread: process, node: null, input: answer?.input ?? null, ...common },
+          {
+            type: "invoke",
+            process: dequeueProcess,
+            thread: process,
+            node: null,
+            input: answer?.input ?? null,
+            ...common,
+          },
           entry,
         );
       else if (answer === null)
-        this.#add({ type: "info", process: own, output: null, ...common }, entry, errorOf(entry, call));
-      else this.#add({ type: "ok", process: own, output: ednToJson(answer.output), ...common }, entry);
+        this.#add({ type: "info", process: dequeueProcess, output: null, ...common }, entry, errorOf(entry, call));
+      else this.#add({ type: "ok", process: dequeueProcess, output: ednToJson(answer.output), ...common }, entry);
     }
   }
 
@@ -231,6 +277,7 @@ class Builder {
     this.#lines.push(place.line);
     if (place.column > 1) this.#indents.reserve(position - this.#indents.length);
     if (place.column > 1) this.#indents.push(place.column - 1);
+
     let index: number;
     try {
       index = this.#pairing.take(event, position)?.index ?? -1;
@@ -239,6 +286,7 @@ class Builder {
       this.#mistake = mistake;
       return;
     }
+
     if (event.type === "runner") packed.append(event);
     else if (event.type === "invoke") {
       const kind = packed.kindNumberOf(event.function, event.node, event.phase);
@@ -248,13 +296,16 @@ class Builder {
   }
 }
 
-/** By event: its line, and how far it is indented. A closure in a reader would keep all its objects alive. */
+/**
+ * Returns a function that gives the line and column of an event by its number.
+ * A closure inside a reader would keep all of the reader's objects alive, so it is made here.
+ */
 export function placesIn(lines: IntList, indents: IntList): (event: number) => TextPlace {
   return (event) => ({ line: lines.get(event) || 1, column: indents.get(event) + 1 });
 }
 
 /** Some tools write the key only in the call, or only in the completion. */
-function keyOf(entry: Entry, other: Entry | null): JsonValue {
-  const key = entry.key ?? other?.key ?? null;
+function keyOf(entry: Entry, partner: Entry | null): JsonValue {
+  const key = entry.key ?? partner?.key ?? null;
   return key === null ? null : ednToJson(key);
 }

@@ -1,5 +1,9 @@
-// Detects whether a history has keys. Jepsen's independent tests write `[key value]`, but so does a
-// register of pairs. Only calls count, because completions may hold anything, such as :timed-out.
+// Detects whether a history has keys, and separates them from the values.
+//
+// Jepsen's independent tests write `:value [key value]`, but a register that holds pairs looks the same. The calls
+// tell them apart: a read that is called with `[3 nil]` has a key, and one that is called with `nil` has none. If the
+// calls give no sign, or both signs, the result is "unclear", and the user must say. Only calls count, because a
+// completion may hold anything, such as :timed-out.
 import type { Reading } from "../document.js";
 import { nilCell, pairCell, type Edn } from "../edn/cells.js";
 import { MalformedHistory } from "../malformed.js";
@@ -13,37 +17,51 @@ export interface Keyed {
   readonly warnings: readonly string[];
 }
 
-/** Separates keys from values. An entry then throws MalformedHistory if it is a keyed call without a key. */
+/**
+ * Separates keys from values. `requested` is the user's choice, if any. The returned entries throw MalformedHistory
+ * when one is made that is a call without a key in a keyed history.
+ */
 export function keysApart(entries: Entries, requested: boolean | undefined, isLog: boolean): Keyed {
   const hasKey = (at: number): boolean => {
     const { key, steps } = entries.at(at);
     return steps !== null || (key !== null && key.kind !== "nil");
   };
   if (entries.some((shape) => shape.hasKey || isLog, hasKey)) return { keyed: "yes", entries, warnings: [] };
-  const keyed = requested === undefined ? keyedBy(entries) : requested ? "yes" : "no";
+
+  const keyed = requested === undefined ? detectKeys(entries) : keyedAsRequested(requested);
   if (keyed !== "yes") return { keyed, entries, warnings: [] };
-  const apart = entries.edited(keyApart);
-  if (!isVersioned(apart)) return { keyed, entries: apart, warnings: [] };
+
+  const separated = entries.edited(splitKey);
+  if (!isVersioned(separated)) return { keyed, entries: separated, warnings: [] };
   return {
     keyed,
-    entries: apart.edited((entry) => void (entry.value = pairOf(entry.value)?.[1] ?? entry.value)),
+    entries: separated.edited(dropVersion),
     warnings: ["each value has a version in front of it, which is not judged"],
   };
+}
+
+const keyedAsRequested = (requested: boolean): Reading["keyed"] => (requested ? "yes" : "no");
+
+/** Replaces the value `[version v]` by `v`. */
+function dropVersion(entry: Entry): void {
+  entry.value = pairOf(entry.value)?.[1] ?? entry.value;
 }
 
 /** The functions that can be judged per key. For others, the meaning of a pair is unknown. */
 const judgedByKey =
   /^(?:get|put|put-entry|change-entries|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
-/** The functions of native objects never take a pair, so a pair has a key. */
-const ofNativeObjects = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
+/** These functions of sets, counters and the like never take a pair as their input, so a pair has a key. */
+const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
 
 const callsOf = (names: RegExp) => (shape: Shape) => shape.type === "invoke" && names.test(shape.function);
 
-function keyedBy(entries: Entries): Reading["keyed"] {
-  if (entries.some(callsOf(ofNativeObjects), (at) => pairOf(entries.at(at).value) !== null)) return "yes";
+function detectKeys(entries: Entries): Reading["keyed"] {
+  if (entries.some(callsOf(neverTakePairs), (at) => pairOf(entries.at(at).value) !== null)) return "yes";
+
   const signs = { keyed: false, plain: false, either: false };
-  // Calls of one shape with a single cell, or with a pair of them, have the same sign unless only one ends in nil.
+  // To save time, only one call is examined for each outline: its shape, whether its value is a pair, and whether that
+  // value ends in nil. This applies to values that are an integer or nil, or a simple pair that ends in one.
   const seen: (true | undefined)[] = [];
   entries.some(callsOf(judgedByKey), (at) => {
     const first = entries.cell(at, 0);
@@ -57,13 +75,14 @@ function keyedBy(entries: Entries): Reading["keyed"] {
     if (!signs[sign]) signs[sign] = true;
     return false;
   });
+
   if (!signs.keyed && !entries.some((shape) => shape.hasValue && callsOf(judgedByKey)(shape))) return "no";
   if (signs.plain) return signs.keyed ? "unclear" : "no";
   return signs.keyed ? "yes" : "unclear";
 }
 
 /** Takes `[k v]` or `[k from to]` apart. */
-function keyApart(entry: Entry): void {
+function splitKey(entry: Entry): void {
   const { type, process, function: name, value, place } = entry;
   const pair = pairOf(value) ?? (name === "cas" ? keyAndPairIn(value) : null);
   // A completion may hold anything in place of its value, such as :timed-out.
@@ -80,7 +99,7 @@ function isVersioned(entries: Entries): boolean {
   return !entries.some(callsOf(/^/), (at) => !isNil(at, 0)) && entries.some(callsOf(/^get$/), (at) => isNil(at, 1));
 }
 
-/** `either`: a key with its value, or a value that is a pair. */
+/** What one call suggests about keys. `either` means that its value may be a key with a value, or a value that is a pair. */
 function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" {
   const pair = isTransaction(value) ? null : pairOf(value);
   if (name === "cas") {
@@ -89,13 +108,13 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
   }
   // A read's argument can only be its key. A read without any :value may have lost it.
   if (pair === null) return name === "get" && value?.kind !== "nil" ? "either" : "plain";
-  // Its own input is a map.
+  // The input of these functions is a map, so a pair must be a key with such a map.
   if (name === "put-entry" || name === "change-entries") return "keyed";
   const isEmpty = pair[1].kind === "nil" || pairOf(pair[1])?.every(({ kind }) => kind === "nil") === true;
   return name !== "put" && isEmpty ? "keyed" : "either";
 }
 
-/** `[key from to]`, as some write a cas. */
+/** Turns `[key from to]`, as some tests write a cas, into `[key [from to]]`. Returns null for any other form. */
 function keyAndPairIn(form: Edn | null): readonly [Edn, Edn] | null {
   const items = itemsIn(form, "vector");
   return items?.[0] === undefined || items.length !== 3 ? null : [items[0], { kind: "vector", items: items.slice(1) }];
@@ -103,7 +122,7 @@ function keyAndPairIn(form: Edn | null): readonly [Edn, Edn] | null {
 
 const stepNames = ["r", "w", "append", "read", "write"];
 
-/** `[[:r 61 nil] [:w 62 1]]`: a list of steps on several keys. */
+/** Whether a value looks like the steps of a transaction, such as `[[:r 61 nil] [:w 62 1]]`. */
 export function isTransaction(form: Edn | null): boolean {
   const plain = form === null ? null : untag(form);
   return (plain?.kind === "vector" || plain?.kind === "list") && plain.items.length > 0 && plain.items.every(isStep);

@@ -1,4 +1,8 @@
-// Reads maps like {:type :invoke, :process 0, :f :read}. JSON has strings instead of keywords.
+// Reads events that are maps, like {:type :invoke, :process 0, :f :read}. JSON has strings instead of keywords.
+//
+// To check the names and values of a map's fields is slow, but a file has only a few different shapes of maps (see
+// `Shape`). So the reader keeps a trie whose paths are the keys of a map, and the values of its `:type`, `:f` and
+// `:process`. A map that ends at a known node of the trie takes its shape from there.
 import { endOf, kindOf, untagged, type Edn } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
 import type { FormReader } from "../edn/forms.js";
@@ -9,24 +13,37 @@ import { functionNamed, isEntryType, nameIn, noUnit, Scanned, shapeOf, short, un
 import { isTransaction } from "./keyed.js";
 import { noProcess } from "./pairing.js";
 
-/** The maps that begin with the same names, and have the same type, function and kind of process so far. */
+/** A node of the trie. */
 interface Branch {
+  /** The shape of the maps that end here, once one of them has been examined. */
   shape: Shape | null;
-  /** The name of the last key, if its value belongs to the shape too. */
+  /** "type", "f" or "process" if the last key has that name, so that its value is the next part of the path. */
   readonly name: string | null;
-  /** By the number of the next leaf, from 1. An integer has the place 0. */
+  /** The children, by the index of the next leaf (see edn/cells.ts) plus 1. All integers share the index 0. */
   readonly next: (Branch | undefined)[];
 }
 
 const newBranch = (name: string | null = null): Branch => ({ shape: null, name, next: [] });
 
+/** The child of a branch for a value, which is made if it is new. */
+function childOf(branch: Branch, index: number): Branch {
+  const known = branch.next[index];
+  if (known !== undefined) return known;
+  const child = newBranch();
+  branch.next[index] = child;
+  return child;
+}
+
 /** The current event of a file. Each shape is examined only once. */
 export class ScannedMap extends Scanned {
-  /** -1: none. */
+  /** The event's `:index`, or -1 if it has none. */
   index = -1;
   readonly #root = newBranch();
 
-  /** `meanings` rename fields. Elle's examples of transactions omit :process and :f. */
+  /**
+   * `meanings` are the user's renamings of fields. With `ofTransactions`, an event may omit :process and :f, as Elle's
+   * examples do.
+   */
   constructor(
     private readonly forms: FormReader,
     private readonly meanings: ReadonlyMap<string, FieldMeaning>,
@@ -35,31 +52,38 @@ export class ScannedMap extends Scanned {
     super();
   }
 
-  /** Takes the current form. Throws MalformedHistory. */
+  /** Fills this object from the current form of the file. Throws MalformedHistory. */
   read(): void {
     const { cells } = this.forms.scanner;
     const { starts } = this;
     const head = untagged(cells, 0);
     if (kindOf(cells[head]) !== kinds.map)
-      throw this.#bad(
+      throw this.#malformed(
         `expected a map like {:type :invoke, :process 0, :f :read, …}, found ${short(this.forms.form())}`,
       );
+
+    // Note where each value begins, and follow the trie. `branch` becomes null for a map that the trie cannot hold.
     let branch: Branch | null = this.#root;
     let count = 0;
-    for (let key = head + 1, end = endOf(cells, head), at = 0; key < end; key = endOf(cells, at)) {
-      starts[count++] = at = endOf(cells, key);
+    const end = endOf(cells, head);
+    for (let key = head + 1; key < end;) {
+      const at = endOf(cells, key);
+      starts[count++] = at;
       const name = cells[key] ?? 0;
-      if (branch === null || kindOf(name) !== kinds.leaf) branch = null;
-      else branch = branch.next[1 + (~name >> 3)] ??= newBranch(this.#shapingName(key));
+      branch = branch === null || kindOf(name) !== kinds.leaf ? null : this.#childForKey(branch, name, key);
+      key = endOf(cells, at);
       if (branch === null || branch.name === null) continue;
+
       const cell = cells[at] ?? 0;
       const isInteger = cell >= 0 || (kindOf(cell) === kinds.long && Math.abs(cells[at + 1] ?? 0) < 1e6);
-      if (isInteger && branch.name === "process") branch = branch.next[0] ??= newBranch();
-      else branch = kindOf(cell) === kinds.leaf ? (branch.next[1 + (~cell >> 3)] ??= newBranch()) : null;
+      if (isInteger && branch.name === "process") branch = childOf(branch, 0);
+      else branch = kindOf(cell) === kinds.leaf ? childOf(branch, 1 + (~cell >> 3)) : null;
     }
-    const shape = (this.shape = branch?.shape ?? this.#examine(head, count, branch));
-    this.process = shape.isClient ? (this.#number(shape.process) ?? noProcess) : 0;
-    this.index = this.#number(shape.index) ?? -1;
+
+    const shape = branch?.shape ?? this.#examine(head, count, branch);
+    this.shape = shape;
+    this.process = shape.isClient ? (this.#numberIn(shape.process) ?? noProcess) : 0;
+    this.index = this.#numberIn(shape.index) ?? -1;
     this.#readTime(cells, shape);
   }
 
@@ -68,12 +92,23 @@ export class ScannedMap extends Scanned {
     return leaves.formAt(cells, this.starts[slot] ?? 0);
   };
 
+  /** The child of a branch for the key whose cell is `cell`, and stands at the index `key`. */
+  #childForKey(branch: Branch, cell: number, key: number): Branch {
+    const index = 1 + (~cell >> 3);
+    const known = branch.next[index];
+    if (known !== undefined) return known;
+    const child = newBranch(this.#shapingName(key));
+    branch.next[index] = child;
+    return child;
+  }
+
+  /** "type", "f" or "process" if the key at this index has that name, in any namespace. Else null. */
   #shapingName(key: number): string | null {
     const { leaves, cells } = this.forms.scanner;
     return /(?<=^|\/)(?:type|f|process)$/.exec(nameIn(leaves.formAt(cells, key)) ?? "")?.[0] ?? null;
   }
 
-  #number(slot: number): number | null {
+  #numberIn(slot: number): number | null {
     if (slot < 0) return null;
     const cell = this.forms.scanner.cells[this.starts[slot] ?? 0] ?? 0;
     if (cell >= 0) return cell;
@@ -87,17 +122,21 @@ export class ScannedMap extends Scanned {
     if (cell >= 0 || kindOf(cell) === kinds.long) {
       this.nanoseconds = cell >= 0 ? cell : (cells[at + 2] ?? 0);
       const seconds = cell >= 0 ? 0 : (cells[at + 1] ?? 0);
+      // Jepsen writes -1 for no time.
       this.seconds = seconds === 0 && this.nanoseconds === -1 ? NaN : seconds;
       return;
     }
+
     let time = slot < 0 ? null : timeIn(this.formOf(slot));
     // Times under other names have any unit, but they too may contradict the lines.
-    if (slot < 0) for (const other of otherTimes) time ??= timeIn(this.formOf(other));
+    if (slot < 0) for (const otherSlot of otherTimes) time ??= timeIn(this.formOf(otherSlot));
     const whole = slot >= 0 && typeof time === "bigint" ? time : null;
     this.seconds = Number(whole === null ? (time ?? NaN) : whole / 1_000_000_000n);
-    this.nanoseconds = whole !== null ? Number(whole % 1_000_000_000n) : time === null ? 0 : noUnit;
+    if (whole !== null) this.nanoseconds = Number(whole % 1_000_000_000n);
+    else this.nanoseconds = time === null ? 0 : noUnit;
   }
 
+  /** Checks the `count` fields of the map at the cell `head`, and returns its shape. Remembers that in `branch` if it can. */
   #examine(head: number, count: number, branch: Branch | null): Shape {
     const { leaves, cells } = this.forms.scanner;
     const keys = this.starts.slice(0, count).map((_, slot) => {
@@ -105,34 +144,40 @@ export class ScannedMap extends Scanned {
     });
     const slots = renamed(slotsOf(keys), this.meanings);
     const field = (name: string): Edn | null => (slots.has(name) ? this.formOf(slots.get(name) ?? 0) : null);
-    const bad = (problem: string, name: string) => this.#bad(problem, slots.get(name));
+    const malformed = (problem: string, name: string) => this.#malformed(problem, slots.get(name));
+
     const typeForm = field("type");
-    const who = field("process");
-    const f = field("f");
+    const processForm = field("process");
+    const functionForm = field("f");
     const type = nameIn(typeForm);
     if (!isEntryType(type)) {
       const found = `${short(typeForm)}${typeForm === null ? ownHistoryHint : ""}`;
-      throw bad(`:type must be one of :invoke, :ok, :fail, :info, found ${found}`, "type");
+      throw malformed(`:type must be one of :invoke, :ok, :fail, :info, found ${found}`, "type");
     }
-    if (who === null && !this.ofTransactions)
-      throw this.#bad(":process is missing: give each event the number of its client");
+
+    if (processForm === null && !this.ofTransactions)
+      throw this.#malformed(":process is missing: give each event the number of its client");
     // Other named processes only write notes, like the nemesis.
-    const isClient = nameIn(who) !== "nemesis" && (type !== "info" || nameIn(who) === null);
-    if (isClient && who !== null && (who.kind !== "number" || !Number.isSafeInteger(who.value)))
-      throw bad(`:process must be an integer or :nemesis, found ${short(who)}`, "process");
+    const isClient = nameIn(processForm) !== "nemesis" && (type !== "info" || nameIn(processForm) === null);
+    if (isClient && processForm !== null && (processForm.kind !== "number" || !Number.isSafeInteger(processForm.value)))
+      throw malformed(`:process must be an integer or :nemesis, found ${short(processForm)}`, "process");
+
     // Elle's short form omits :f, because every operation is a transaction.
-    const name = f === null && (this.ofTransactions || isTransaction(field("value"))) ? "txn" : nameIn(f);
-    if (isClient && name === null) throw bad(`:f must be a keyword, found ${short(f)}`, "f");
+    const name =
+      functionForm === null && (this.ofTransactions || isTransaction(field("value"))) ? "txn" : nameIn(functionForm);
+    if (isClient && name === null) throw malformed(`:f must be a keyword, found ${short(functionForm)}`, "f");
     if (!isClient && type === "ok" && ["get", "put", "cas"].includes(functionNamed(name ?? "")))
-      throw bad(`the :process of a ${name} must be an integer, found ${short(who)}`, "process");
-    const called = functionNamed(name ?? (f === null ? "" : printEdn(f)));
-    if (called !== "get" || !/final/i.test(short(f))) slots.delete("f");
-    const shape = shapeOf(type, called, isClient, slots);
-    if (branch !== null && (f !== null || this.ofTransactions)) branch.shape = shape;
+      throw malformed(`the :process of a ${name} must be an integer, found ${short(processForm)}`, "process");
+
+    const functionName = functionNamed(name ?? (functionForm === null ? "" : printEdn(functionForm)));
+    // The `:f` of a final read stays among the fields, where `isFinal` finds it.
+    if (functionName !== "get" || !/final/i.test(short(functionForm))) slots.delete("f");
+    const shape = shapeOf(type, functionName, isClient, slots);
+    if (branch !== null && (functionForm !== null || this.ofTransactions)) branch.shape = shape;
     return shape;
   }
 
-  #bad(problem: string, slot?: number): MalformedHistory {
+  #malformed(problem: string, slot?: number): MalformedHistory {
     const { forms } = this;
     const at = slot === undefined ? null : forms.scanner.offsets[this.starts[slot] ?? 0];
     return new MalformedHistory(problem, at === null ? forms.place : forms.placeAt(at ?? 0));
@@ -149,6 +194,7 @@ function slotsOf(keys: readonly Edn[]): Map<string, number> {
   return new Map([...slots].map(([name, slot]) => [name.slice(prefix.length), slot]));
 }
 
+/** Gives fields the names that the user has asked for with `--field`, and drops the ignored ones. */
 function renamed(slots: Map<string, number>, meanings: ReadonlyMap<string, FieldMeaning>): Map<string, number> {
   const kept = new Map([...slots].filter(([name]) => !meanings.has(plainName(name))));
   for (const [name, slot] of slots) {
@@ -159,18 +205,24 @@ function renamed(slots: Map<string, number>, meanings: ReadonlyMap<string, Field
 }
 
 /**
- * A bigint counts nanoseconds, and a number has no known unit. Jepsen writes -1 for no time. Other
- * negative times are real: System.nanoTime has any origin.
+ * The time in a form, or null if it has none. A bigint counts nanoseconds, and a number has no known unit. Jepsen writes
+ * -1 for no time. Other negative times are real, because System.nanoTime has an arbitrary origin.
  */
 function timeIn(form: Edn): bigint | number | null {
   if (form.kind === "number" && /^-?\d+N?$/.test(printEdn(form)))
     return form.value === -1 ? null : BigInt(printEdn(form).replace("N", ""));
+
   const plain = untag(form);
-  const text = plain.kind === "number" ? printEdn(plain) : plain.kind === "string" ? plain.value : "";
+  let text = "";
+  if (plain.kind === "number") text = printEdn(plain);
+  else if (plain.kind === "string") text = plain.value;
   if (/^-?\d+$/.test(text)) return BigInt(text);
+
   // A date may have more digits than `Date` keeps.
   const [date, micros = ""] = /^\d{4}-\d\d-\d\d[T ][\d:]+(?:\.\d{3}(\d+))?/.exec(text) ?? [];
-  const [over = NaN, under = 1] = text.split("/").map((part) => (part === "" ? NaN : Number(part.replace(/M$/, ""))));
-  const time = date === undefined ? over / under : Date.parse(text) + Number(`0.${micros}`);
+  const [numerator = NaN, denominator = 1] = text
+    .split("/")
+    .map((part) => (part === "" ? NaN : Number(part.replace(/M$/, ""))));
+  const time = date === undefined ? numerator / denominator : Date.parse(text) + Number(`0.${micros}`);
   return Number.isFinite(time) && time !== -1 ? time : null;
 }

@@ -1,25 +1,31 @@
-// How the events of Jepsen's files are paired. A completion ends the open call of its process.
-// An indeterminate call may still run, so it ends its session, and the process gets a new one.
+// Pairs the events of Jepsen's files: a completion ends the open call of its process.
+//
+// In Minos' histories, a process does nothing after an indeterminate operation, because that operation may still be
+// running. Some files go on with the same process anyway. So the reader splits a process into sessions, each of which
+// ends with an indeterminate operation, and gives each further session a new process number.
 // Transactions keep their session, because the levels of isolation ask about a client's past.
 
-/** The process of an event that names none. Each of its calls is a session. */
+/** Stands for the process of an event that names none. Each such call is a session of its own. */
 export const noProcess = Number.MIN_SAFE_INTEGER;
 
+/** The state of one process of the file. */
 export interface Client {
   /** Counts the processes from 0, in the order of their first events. */
   readonly id: number;
   readonly process: number;
   /** The session of its latest call, or -1. */
   session: number;
+  /** Whether its next call begins a new session. */
   needsSession: boolean;
-  /** The reader's number for the call that it waits for, or -1. */
+  /** The number that the caller gave to its open call, or -1 if it has none. */
   open: number;
 }
 
+/** The process numbers that the sessions get in the history. */
 export interface Numbered {
   /** By session: its process number. Process 3 continues as 1003, then as 2003. */
   readonly processes: readonly number[];
-  /** The first session that continues a process. */
+  /** The first session that continues a process, with its old and its new number, for a warning. */
   readonly continued: { readonly session: number; readonly from: number; readonly to: number } | null;
   /** Returns a new process number that the file does not use. */
   readonly nextProcess: (of: number) => number;
@@ -39,13 +45,13 @@ export class Pairing {
     return client;
   }
 
-  /** The client must have no open call. */
+  /** Opens a call, which the caller knows by `number`. The client must have no open call. */
   call(client: Client, number: number): void {
     if (client.needsSession) client.session = this.#sessions.push(client.process) - 1;
     client.open = number;
   }
 
-  /** The client must have an open call. */
+  /** Ends the client's open call. */
   complete(client: Client, endsSession: boolean): void {
     client.open = -1;
     client.needsSession = endsSession || client.process === noProcess;
@@ -55,6 +61,7 @@ export class Pairing {
   finish(): Numbered {
     const sessions = this.#sessions;
     const nextProcess = numbersAbove([...this.clients.keys()]);
+    // The first session of each process keeps its number.
     const unused = new Set(sessions.filter((process) => process !== noProcess));
     const processes =
       unused.size === 0
@@ -66,15 +73,15 @@ export class Pairing {
   }
 }
 
-/** Gives out process numbers above all of `processes`. */
+/** Returns a function that gives out process numbers above all of `processes`. The last digits stay: 3 becomes 1003. */
 export function numbersAbove(processes: readonly number[]): Numbered["nextProcess"] {
   const greatest = processes.reduce((max, process) => Math.max(max, process), 0);
   const step = 10 ** Math.max(3, String(greatest).length);
   const used = new Map<number, number>();
   return (process) => {
-    const own = Math.max(0, process) % step;
-    const times = (used.get(own) ?? 0) + 1;
-    used.set(own, times);
-    return own + times * step;
+    const lastDigits = Math.max(0, process) % step;
+    const generation = (used.get(lastDigits) ?? 0) + 1;
+    used.set(lastDigits, generation);
+    return lastDigits + generation * step;
   };
 }

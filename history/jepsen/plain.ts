@@ -1,5 +1,6 @@
-// Most operations of a long history write or read an integer, succeed, and state nothing else. No rule of the
-// `Interpreter` applies to them, so the reader takes them from their cells, and makes no entries.
+// The fast path of the reader. An operation is plain if it writes or reads a small integer, succeeds, and has no
+// further fields. Most operations of a long history are plain. No rule of the `Interpreter` applies to them, so the
+// reader takes them straight from their cells (see edn/cells.ts), and makes no `Entry` objects.
 import type { Reading } from "../document.js";
 import { nilCell, pairCell } from "../edn/cells.js";
 import type { Entries } from "./entries.js";
@@ -7,9 +8,10 @@ import type { Shape } from "./entry.js";
 
 /** Where the events of a file have their key and their value, as offsets in their cells. */
 export interface PlainLayout {
+  /** Null if the history has no keys. */
   readonly key: number | null;
   readonly value: number;
-  /** Whether the call and the completion at these places are a plain operation. */
+  /** Whether the call and the completion with these indices are a plain operation. */
   isPlain(call: number, end: number): boolean;
 }
 
@@ -18,16 +20,20 @@ export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainL
   const inPairs = keyed === "yes" && !hasKey;
   const key = keyed === "yes" ? 1 : null;
   const value = inPairs ? 2 : 0;
+
   const fits = (shape: Shape, at: number): boolean =>
     shape.names.length === 0 &&
     shape.hasValue &&
     shape.hasKey === hasKey &&
     (!inPairs || entries.cell(at, 0) === pairCell);
+
   const isPlain = (call: number, end: number): boolean => {
     const called = entries.shape(call);
     const ended = entries.shape(end);
     if (ended.type !== "ok" || called.function !== ended.function || !fits(called, call) || !fits(ended, end))
       return false;
+
+    // A write repeats its value in the completion, and a read is called with nil. A negative cell is no small integer.
     const answer = entries.cell(end, value);
     const input = called.function === "put" ? answer : nilCell;
     if (answer < 0 || entries.cell(call, value) !== input || (input < 0 && called.function !== "get")) return false;
@@ -35,7 +41,8 @@ export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainL
       key === null || (entries.cell(call, key) === entries.cell(end, key) && entries.isAtom(entries.cell(end, key)))
     );
   };
-  // Steps replace the values of a log.
-  const isClear = keyed !== "unclear" && (keyed === "yes" || !hasKey) && entries.columns.steps.length === 0;
-  return { key, value, isPlain: isClear ? isPlain : () => false };
+
+  // In a history of logs, `Entry.steps` replace the values, so the cells do not tell what an operation does.
+  const hasPlainOperations = keyed !== "unclear" && (keyed === "yes" || !hasKey) && entries.columns.steps.length === 0;
+  return { key, value, isPlain: hasPlainOperations ? isPlain : () => false };
 }

@@ -1,4 +1,12 @@
-// Reads Jepsen's histories and similar files: history.edn, history.txt, jepsen.log and JSON.
+// Reads Jepsen's histories and similar files: history.edn, history.txt, jepsen.log and JSON. The stages are:
+//
+// 1. maps.ts or columns.ts scans the events into a table of entries (entries.ts).
+// 2. keyed.ts separates keys from values.
+// 3. clock.ts gives each entry a time.
+// 4. calls.ts pairs calls with their completions.
+// 5. events.ts decides what each operation means, and writes the history.
+//
+// If a file can be understood in two ways, the stages from 2 on may run again with other options.
 import {
   historyDocument,
   type Ambiguity,
@@ -32,17 +40,18 @@ import { asAdd, withElements } from "./stated.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 
-interface Read extends Pick<HistoryDocument, "torn" | "warnings">, Pick<Reading, "leftOut"> {
+/** The result of scanning a file. */
+interface ScanResult extends Pick<HistoryDocument, "torn" | "warnings">, Pick<Reading, "leftOut"> {
   readonly entries: Entries;
 }
 
-/** A file, and the values that all its readings share. */
-interface File extends Read {
+/** A scanned file, and the table of packed values that all its readings share. */
+interface ScannedFile extends ScanResult {
   readonly format: JepsenFormat;
   readonly values: PackedValues;
 }
 
-const casSaysNothing =
+const failedCasWarning =
   "a failed cas was not taken for a mismatch, for reads or writes of this log fail without a reason too: --failed-cas mismatch does so";
 
 /** Throws MalformedHistory. */
@@ -54,14 +63,15 @@ export function readJepsen(source: Source, format: JepsenFormat, options: ReadOp
   return documentOf({ ...read, entries, format, values }, options);
 }
 
-const placesOf = ({ length }: Entries): number[] => Array.from({ length }, (_, at) => at);
+const indicesOf = ({ length }: Entries): number[] => Array.from({ length }, (_, at) => at);
 
-function documentOf(file: File, options: ReadOptions): HistoryDocument {
+function documentOf(file: ScannedFile, options: ReadOptions): HistoryDocument {
   const { entries: all } = file;
-  // Our own history.edn starts with writes of the initial value: see write-edn.ts.
+  // A history.edn from Minos starts with writes of the initial value, which are no operations: see edn/write-edn.ts.
   const isInitial = ({ names }: Shape): boolean => names.includes("minos/initial");
-  const recorded = all.hasShape(isInitial) ? all.picked(placesOf(all).filter((at) => !isInitial(all.shape(at)))) : all;
-  const ordered = options.order === "times" ? sorted(recorded) : recorded;
+  const recorded = all.hasShape(isInitial) ? all.picked(indicesOf(all).filter((at) => !isInitial(all.shape(at)))) : all;
+
+  const ordered = options.order === "times" ? sortedByTime(recorded) : recorded;
   const keys = keysApart(ordered, options.keyed, options.model === "offset-log");
   const entries = keys.entries.edited(isCounter(options.model ?? "") ? asAdd : withElements);
   return withEarlierMistakes(
@@ -70,32 +80,36 @@ function documentOf(file: File, options: ReadOptions): HistoryDocument {
   );
 }
 
-function documentOfKeyed(file: File, { keyed, entries, ...keys }: Keyed, options: ReadOptions): HistoryDocument {
+function documentOfKeyed(file: ScannedFile, { keyed, entries, ...keys }: Keyed, options: ReadOptions): HistoryDocument {
   const { format, torn } = file;
   const { clock, times, warnings, contradiction } = clockOf(entries);
   const ambiguity =
     contradiction === null || options.order !== undefined ? null : ambiguityOf(file, options, contradiction);
+
   const calls = new Calls(entries);
   const hasAppends = entries.some((shape) => shape.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const failedCas = options.failedCas ?? defaultOfFailedCas(format, entries);
   const isCasSilent = format === "jepsen-log" && options.failedCas === undefined && failedCas === "unknown-reason";
-  const silent = isCasSilent && entries.some((shape) => shape.type === "fail" && shape.function === "cas");
-  const how = { ...options, model, failedCas, readAgain: readingAgain(file, options) };
-  const { leftOut, ...events } = eventsOf(calls, times, how, keyed, file.values);
+  const needsCasWarning = isCasSilent && entries.some((shape) => shape.type === "fail" && shape.function === "cas");
+
+  const understanding = { ...options, model, failedCas, readAgain: readingAgain(file, options) };
+  const { leftOut, ...events } = eventsOf(calls, times, understanding, keyed, file.values);
   const { packed } = events;
   const ofTransactions = () =>
     transactionModelOf(packed.hasFunction(transactionFunction) ? packed.operationList() : []);
+
   const first = file.entries.length === 0 ? { fields: [] } : file.entries.at(0);
-  const before = fieldIn(first, "minos/initial");
-  const ownInitial = before === null ? (hasAppends ? "" : null) : ednToJson(before);
+  const recordedInitial = fieldIn(first, "minos/initial");
+  const defaultInitial = hasAppends ? "" : null;
+  const initialOfFile = recordedInitial === null ? defaultInitial : ednToJson(recordedInitial);
   const cut = torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }];
   return historyDocument({
     kind: "history",
     format,
     header: null,
     model: options.model ?? ofTransactions() ?? model,
-    initial: options.initial === undefined ? ownInitial : options.initial,
+    initial: options.initial === undefined ? initialOfFile : options.initial,
     reading: { keyed, clock, leftOut: [...file.leftOut, ...leftOut, ...cut] },
     ...events,
     ...(ambiguity === null ? {} : { ambiguity }),
@@ -107,26 +121,29 @@ function documentOfKeyed(file: File, { keyed, entries, ...keys }: Keyed, options
       ...warnings,
       ...calls.warnings,
       ...events.warnings,
-      ...(silent ? [casSaysNothing] : []),
+      ...(needsCasWarning ? [failedCasWarning] : []),
     ],
   });
 }
 
-/** The closure keeps only the file alive. */
-const readingAgain = (file: File, options: ReadOptions) => (more: ReadOptions) =>
-  documentOf(file, { ...options, ...more });
+/** Returns a function that reads the file with further options. Made here, the closure keeps only the file alive. */
+const readingAgain = (file: ScannedFile, options: ReadOptions) => (moreOptions: ReadOptions) =>
+  documentOf(file, { ...options, ...moreOptions });
 
 /** Throws MalformedHistory if the times give no order. */
-function sorted(entries: Entries): Entries {
+function sortedByTime(entries: Entries): Entries {
   const order = orderOfTime(entries);
-  if (order !== null) return entries.picked(placesOf(entries).sort(order));
+  if (order !== null) return entries.picked(indicesOf(entries).sort(order));
   throw new MalformedHistory(`${noOrder}: say --order lines`, entries.at(0).place);
 }
 
 const noOrder = "the times give no order of events, because some are missing, or those of one process run backwards";
 
-/** Throws MalformedHistory if only the lines can be judged. */
-function ambiguityOf(file: File, options: ReadOptions, place: TextPlace): Ambiguity {
+/**
+ * The question for the user if lines and times disagree on the order of events.
+ * Throws MalformedHistory if the times give no order at all.
+ */
+function ambiguityOf(file: ScannedFile, options: ReadOptions, place: TextPlace): Ambiguity {
   if (orderOfTime(file.entries) === null)
     throw new MalformedHistory(
       `:time runs backwards, and ${noOrder}: say --order lines if the lines are in the order of events`,
@@ -142,8 +159,8 @@ function ambiguityOf(file: File, options: ReadOptions, place: TextPlace): Ambigu
   };
 }
 
-/** Fills a table. It gives functions the names that the user has asked for, and leaves out the ignored ones. */
-function collector(scanner: Scanner, growth: () => number, { functions = {} }: ReadOptions) {
+/** Collects events in a table. Functions get the names that the user has asked for, and ignored ones are left out. */
+function createCollector(scanner: Scanner, growth: () => number, { functions = {} }: ReadOptions) {
   const table = new EntryTable(scanner, growth);
   const names = new Map(Object.entries(functions).map(([from, to]) => [functionNamed(from), functionNamed(to)]));
   const ignored = countIgnored();
@@ -160,40 +177,50 @@ function collector(scanner: Scanner, growth: () => number, { functions = {} }: R
   };
 }
 
-function readLines(source: Source, isLog: boolean, options: ReadOptions): Read {
+function readLines(source: Source, isLog: boolean, options: ReadOptions): ScanResult {
   const scanner = new Scanner(false);
-  const { add, finish } = collector(scanner, () => 2, options);
+  const { add, finish } = createCollector(scanner, () => 2, options);
   const read = readColumns(source, isLog, scanner, add);
   const { entries, leftOut } = finish();
   return { entries, leftOut: [...read.leftOut, ...leftOut], torn: read.torn, warnings: [] };
 }
 
-/** A mistake of syntax is reported before one in a map, and that before indices that do not ascend. */
-function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions): Read {
+/**
+ * Scans a file of maps. Of several mistakes, one of syntax is reported first, then one in the fields of a map, and then
+ * an `:index` that does not ascend. So the last two wait until the whole file has been scanned.
+ */
+function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions): ScanResult {
   const forms = new FormReader(source, syntax);
   const event = new ScannedMap(forms, meaningsByName(options.fields));
-  const { add, finish } = collector(forms.scanner, () => source.size / forms.offset, options);
+  const { add, finish } = createCollector(forms.scanner, () => source.size / forms.offset, options);
   const read = () => event.read();
-  let [mistake, descent]: (MalformedHistory | void)[] = [];
-  let last = -1;
-  const gap: string[] = [];
+  let mistake: MalformedHistory | void = undefined;
+  let indexMistake: MalformedHistory | undefined;
+  let lastIndex = -1;
+  const gapWarnings: string[] = [];
+
   while (forms.next()) {
     if (mistake === undefined || forms.count === 1) mistake = orMalformed(read);
     if (mistake !== undefined) continue;
     add(event, forms.line, forms.column);
+
     const { index } = event;
     if (index < 0 || options.order === "times") continue;
-    if (index <= last)
-      descent ??= new MalformedHistory(`:index ${index} follows :index ${last}; it must ascend`, forms.place);
-    if (last >= 0 && index > last + 1)
-      gap[0] ??= `line ${forms.line}: :index ${index} follows :index ${last}; if lines are missing, the verdict knows nothing of them`;
-    last = index;
+    if (index <= lastIndex)
+      indexMistake ??= new MalformedHistory(`:index ${index} follows :index ${lastIndex}; it must ascend`, forms.place);
+    if (lastIndex >= 0 && index > lastIndex + 1)
+      gapWarnings[0] ??= `line ${forms.line}: :index ${index} follows :index ${lastIndex}; if lines are missing, the verdict knows nothing of them`;
+    lastIndex = index;
   }
-  if ((mistake ?? descent) !== undefined) throw mistake ?? descent;
-  return { ...finish(), torn: forms.torn, warnings: [...forms.warnings, ...gap] };
+
+  if ((mistake ?? indexMistake) !== undefined) throw mistake ?? indexMistake;
+  return { ...finish(), torn: forms.torn, warnings: [...forms.warnings, ...gapWarnings] };
 }
 
-/** If reads and writes fail without a reason, a failed cas need not be a mismatch. */
+/**
+ * What a failed cas without a reason means, unless the user says. In jepsen.log it is a mismatch, except if reads or
+ * writes fail without a reason too.
+ */
 function defaultOfFailedCas(format: JepsenFormat, entries: Entries): Understanding["failedCas"] {
   const lacksReason = (at: number): boolean => {
     const { type, error, value } = entries.at(at);

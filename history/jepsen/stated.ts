@@ -1,4 +1,5 @@
-// Collects what a file states about each operation, for the `Interpreter`.
+// Turns a pair of Jepsen's entries into a `Stated`: the form in which all readers hand an operation to the `Interpreter`
+// (see meaning/stated.ts). This file also has the checks and edits of entries that only Jepsen's files need.
 import type { Reading } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { ednToJson, objectOf, printEdn } from "../edn/values.js";
@@ -14,6 +15,7 @@ import { itemsIn, leavesUnknown, pairOf, short, type Entry } from "./entry.js";
 const standardFields: ReadonlySet<string> = new Set(["f", "error", "node"]);
 const none: readonly Extra[] = [];
 
+/** The fields of an entry that Jepsen does not define. */
 export function extrasOf(entry: Entry | null): readonly Extra[] {
   if (entry === null || entry.fields.length === 0) return none;
   const extras: Extra[] = [];
@@ -21,15 +23,17 @@ export function extrasOf(entry: Entry | null): readonly Extra[] {
   return extras;
 }
 
-/** Throws MalformedHistory. */
+/** What the file states about an operation. Throws MalformedHistory. */
 export function statedBy({ call, completion }: Call, model: string): Stated {
   const { function: name, value, process } = call;
   const outcome = outcomeOf(completion);
   const error = completion === null ? null : errorOf(completion, call);
   const form = completion === null || reasonInValue(completion, call) !== null ? null : completion.value;
-  const input = value === null ? undefined : name === "cas" ? comparisonIn(value) : valueIn(value, name);
+  let input: JsonValue | undefined;
+  if (value !== null) input = name === "cas" ? comparisonIn(value) : valueIn(value, name);
   if (name === "cas" && input === undefined)
     throw new MalformedHistory(`a cas needs [from to] as its value, found ${short(value)}`, call.place);
+
   const called = extrasOf(call);
   const answered = extrasOf(completion);
   const { place } = completion ?? call;
@@ -41,13 +45,13 @@ export function statedBy({ call, completion }: Call, model: string): Stated {
 
 function answerIn(form: Edn, name: string, model: string): JsonValue {
   // The elements of a set are read as a list, in whatever order.
-  if (form.kind === "set" && (name === "set-get" || (name === "get" && (isSet(model) || model === "monotonic"))))
+  const readsSet = name === "set-get" || (name === "get" && (isSet(model) || model === "monotonic"));
+  if (form.kind === "set" && readsSet)
     return form.integers === undefined ? form.items.map(ednToJson) : Array.from(form.integers);
-  if (name === "get" && form.kind === "map" && model.startsWith("bank"))
-    return objectOf(
-      form.entries,
-      (one) => (one.kind === "number" && !one.spelling ? one.value : null) ?? printEdn(one, true),
-    );
+
+  // The balances of a bank are a map from the numbers or the names of its accounts.
+  if (name === "get" && form.kind === "map" && model.startsWith("bank")) return objectOf(form.entries, accountNameOf);
+
   // Maelstrom records the whole reply.
   const echo =
     name === "echo" && form.kind === "map"
@@ -57,8 +61,13 @@ function answerIn(form: Edn, name: string, model: string): JsonValue {
   return (name === "cas" ? comparisonIn(form) : undefined) ?? valueIn(form, name);
 }
 
-/** These take or answer maps, whose fields Clojure names with keywords. */
-const withFields: ReadonlySet<string> = new Set([
+function accountNameOf(account: Edn): string | number {
+  const plainInteger = account.kind === "number" && !account.spelling ? account.value : null;
+  return plainInteger ?? printEdn(account, true);
+}
+
+/** The functions that take or answer maps, whose fields Clojure names with keywords. Such a map becomes an object. */
+const functionsWithMaps: ReadonlySet<string> = new Set([
   "put-entry",
   "delete-entry",
   "change-entries",
@@ -70,16 +79,18 @@ const withFields: ReadonlySet<string> = new Set([
 ]);
 
 function valueIn(form: Edn, name: string): JsonValue {
-  if (form.kind !== "map" || !withFields.has(name)) return ednToJson(form);
-  // An event may end with fields of its own.
-  const inner = (item: Edn): JsonValue => (item.kind === "vector" ? item.items.map(inner) : valueIn(item, name));
+  if (form.kind !== "map" || !functionsWithMaps.has(name)) return ednToJson(form);
+  // The answer of `events` holds vectors, which may hold further maps.
+  const nestedValueIn = (item: Edn): JsonValue =>
+    item.kind === "vector" ? item.items.map(nestedValueIn) : valueIn(item, name);
   return objectOf(
     form.entries,
     (field) => printEdn(field, true).replace(/^:/, ""),
-    name === "events" ? inner : ednToJson,
+    name === "events" ? nestedValueIn : ednToJson,
   );
 }
 
+/** Turns the `[from to]` of a cas into `{expected, new}`. */
 function comparisonIn(form: Edn): JsonValue | undefined {
   const pair = pairOf(form);
   return pair === null ? undefined : { expected: ednToJson(pair[0]), new: ednToJson(pair[1]) };
@@ -100,7 +111,7 @@ function reasonInValue({ type, value }: Entry, call: Entry | null): string | nul
   return value.kind === "string" ? value.value : short(value);
 }
 
-/** The check of each call in turn, which refuses keys that are missing or may be in another field. */
+/** Returns a check for each call in turn. The check refuses a call whose key is missing, or may be in another field. */
 export function keysRequired(keyed: Reading["keyed"]): (call: Call) => void {
   const suspects = new KeySuspects();
   return ({ call, completion }) => {
@@ -116,13 +127,13 @@ export function keysRequired(keyed: Reading["keyed"]): (call: Call) => void {
   };
 }
 
-/** An :info that ends no call is a note, unless it tells of a write. Throws MalformedHistory. */
+/** An :info that ends no call is only a note, unless it tells of a write. Throws MalformedHistory in that case. */
 export function requireNote({ function: name, process, place }: Entry): void {
   if (writing.has(name) || name === "dequeue" || name === "drain")
     throw new MalformedHistory(`process ${process} ends an indeterminate ${name} without a call; record one`, place);
 }
 
-/** An increment of a counter is an add, by default of 1. */
+/** An edit for histories of counters: an increment becomes an add, by default of 1. */
 export function asAdd(entry: Entry): void {
   const { type, function: name, value } = entry;
   if (name !== "inc" && name !== "incr" && name !== "increment") return;
@@ -130,7 +141,10 @@ export function asAdd(entry: Entry): void {
   if (type === "invoke" && (value === null || value.kind === "nil")) entry.value = { kind: "number", value: 1 };
 }
 
-/** Gives the completion of a drain a list for each way to say that it took nothing. Throws MalformedHistory. */
+/**
+ * An edit for the completion of a drain. Tests have several ways to say that a drain took nothing, and each becomes an
+ * `:ok` with an empty list. Throws MalformedHistory.
+ */
 export function withElements(entry: Entry): void {
   const { type, value, place } = entry;
   if (entry.function !== "drain" || (type !== "ok" && type !== "fail")) return;
@@ -138,6 +152,7 @@ export function withElements(entry: Entry): void {
   const word = value?.kind === "keyword" || value?.kind === "string" ? short(value) : null;
   if (type === "fail" && (items?.length ?? 0) > 0)
     throw new MalformedHistory("this drain failed, and yet it has elements: record it as :ok or :info", place);
+
   const isEmpty = reasonIn((type === "fail" ? entry.error : null) ?? word ?? "") === "empty";
   if (isEmpty) Object.assign(entry, { type: "ok", error: null, value: { kind: "vector", items: [] } });
   else if (type === "ok" && items === null && value !== null && value.kind !== "nil")

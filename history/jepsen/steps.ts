@@ -4,7 +4,7 @@ import type { JsonValue } from "../operation.js";
 import { isMicroOperation, type MicroOperation } from "../transactions/micro-operation.js";
 import { itemsIn, nameIn, untag, type Entry } from "./entry.js";
 
-/** Null if the value is not a list of known steps. As in Elle, `[:r k]` is a read of nil. */
+/** The steps in an entry's value, or null if that is not a list of known steps. As in Elle, `[:r k]` is a read of nil. */
 export function stepsOfEntry({ value }: Pick<Entry, "value">): readonly MicroOperation[] | null {
   const steps = itemsIn(value, "vector", "list")?.map((step): JsonValue => {
     const [first = null, ...rest] = itemsIn(step, "vector", "list") ?? [];
@@ -15,7 +15,10 @@ export function stepsOfEntry({ value }: Pick<Entry, "value">): readonly MicroOpe
   return steps?.every(isMicroOperation) === true ? steps : null;
 }
 
-/** Null unless the call is a transaction. An empty list may be a register's value too. */
+/**
+ * The steps of a call, or null unless it is a transaction. An empty list may be a register's value too, so it counts
+ * only for the function `txn`.
+ */
 export function stepsOfCall(call: Entry): readonly MicroOperation[] | null {
   const plain = call.value === null || (call.key !== null && call.key.kind !== "nil") ? null : untag(call.value);
   if ((plain?.kind !== "vector" && plain?.kind !== "list") || plain.items[0]?.kind === "number") return null;

@@ -1,5 +1,6 @@
-// The other fields of a transaction's event. One that bears on the meaning is refused, and the
-// rest are passed over.
+// Checks the fields that the event of a transaction has besides Jepsen's own, such as `:committed false` in an `:ok`.
+// To ignore a field that changes what the event means could cause a false verdict, so such a field is refused.
+// All other fields are ignored.
 import type { Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
@@ -21,13 +22,16 @@ function contradicts(type: Entry["type"], name: string, form: Edn): boolean {
   return roleOf(name) === "success" && flagOf(value) === true && typeof value !== "number";
 }
 
-/** Where :process is missing, such a field may tell the clients apart. */
+/** Whether a field may tell the clients apart in a file without :process. */
 function mayBeProcess(name: string, form: Edn): boolean {
   if (/^(?:proc|pid|client|clerk|session|thread|worker)/i.test(name)) return form.kind !== "nil";
   return form.kind === "number" && Number.isInteger(form.value) && (roleOf(name) ?? "value") === "value";
 }
 
-/** `hasCall`: the event ends a call, which has the steps if the event lacks them. Throws MalformedHistory. */
+/**
+ * Throws MalformedHistory if a field contradicts the outcome, may be the process, or has steps that `:value` lacks.
+ * `hasCall` says that the event completes a call, which has the steps if the event lacks them.
+ */
 export function requirePlainFields(entry: Entry, hasCall: boolean): void {
   const { type, process, fields, place } = entry;
   const refusal = (problem: string) => new MalformedHistory(problem, place);
@@ -38,10 +42,11 @@ export function requirePlainFields(entry: Entry, hasCall: boolean): void {
       );
     if (process === noProcess && mayBeProcess(name, form))
       throw refusal(`:process is missing, and the field "${name}" may be it: call it :process, or ${askAbout(name)}`);
-    const other = stepsOfEntry({ value: form }) ?? [];
-    if (other.length === 0) continue;
+
+    const stepsInField = stepsOfEntry({ value: form }) ?? [];
+    if (stepsInField.length === 0) continue;
     const steps = stepsOfEntry(entry) ?? [];
-    if ((type === "ok" || (!hasCall && steps.length === 0)) && tellsMore(other, steps))
+    if ((type === "ok" || (!hasCall && steps.length === 0)) && tellsMore(stepsInField, steps))
       throw refusal(`the field "${name}" has steps that :value lacks: ${askAbout(name, "value")}`);
   }
 }

@@ -1,5 +1,8 @@
-// What the answer of a write or of a lock says. One rule holds for all formats and models: an answer
-// that is not plainly yes or no is refused, unless it is a value that cannot mean no.
+// Tells whether the answer of a write or of a lock means yes or no.
+//
+// In the files of other tools, an operation may end with ok, and yet answer `false`, `:busy` or `{:ok false}`. To take
+// that for a success could cause a false violation. So one rule holds for all formats and models: an answer that is not
+// plainly yes or no is refused, unless it is a value that cannot mean no.
 import { parseEdn } from "../edn/parse.js";
 import { ednToJson, printEdn } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
@@ -8,6 +11,7 @@ import { deniesSuccess, roleOf, wordsOf, type Extra } from "./fields.js";
 import { flagOf, reasonIn, stringOf } from "./reasons.js";
 
 /**
+ * What an answer means.
  * - `yes`: `true`, "OK", `:acquired` or `{:ok true}`.
  * - `no`: `false`, "no", `:fail` or `{:ok false}`.
  * - `value`: a positive number, an id such as "grant-81", or a map or a list without a sign of failure.
@@ -15,9 +19,14 @@ import { flagOf, reasonIn, stringOf } from "./reasons.js";
  */
 export type Said = "yes" | "no" | "value" | "unclear";
 
-const trouble = /^(?:err|error|exception|fail|failed|failure|denied|refused|rejected|busy|held|full|invalid|not)$/;
+/** Words that make a text an error instead of an id. */
+const errorWord = /^(?:err|error|exception|fail|failed|failure|denied|refused|rejected|busy|held|full|invalid|not)$/;
+/** A keyword, or a text of only letters and separators. */
+const plainWords = /^:?[a-z _-]+$/i;
+/** The ways in which locks say yes, and Maelstrom's types of replies, such as `write_ok`. */
+const grantWord = /^:?(?:acquired|granted|released|unlocked|(?!not?_)[a-z]+_ok)$/i;
 
-/** Nil is `unclear`, because only the other answers of its function show what it means. */
+/** Classifies an answer. Nil is `unclear`, because only the other answers of its function show what it means. */
 export function saidBy(answer: JsonValue): Said {
   if (typeof answer === "boolean") return answer ? "yes" : "no";
   if (typeof answer === "number") return answer > 0 ? "value" : "unclear";
@@ -26,30 +35,34 @@ export function saidBy(answer: JsonValue): Said {
     return items.some((item) => saidBy(item) === "no") ? "unclear" : saidBy(items[0] ?? null);
   }
   const fields = fieldsIn(answer);
-  return fields === null ? saidByText(stringOf(answer) ?? "") : saidByFields(fields);
+  return fields === null ? classifyText(stringOf(answer) ?? "") : classifyFields(fields);
 }
 
-function saidByText(text: string): Said {
+function classifyText(text: string): Said {
   const reason = reasonIn(text);
-  if (/^:?[a-z _-]+$/i.test(text)) {
+  if (plainWords.test(text)) {
     if (flagOf(text) === false || reason === "refused") return "no";
-    const isGranted = /^:?(?:acquired|granted|released|unlocked|(?!not?_)[a-z]+_ok)$/i.test(text);
-    if (flagOf(text) === true || isGranted || (reason === "success" && !/^:?n/i.test(text))) return "yes";
+    // "nil", "null" and "none" are fine in place of an error, but are no yes in place of an answer.
+    const isSuccess = reason === "success" && !/^:?n/i.test(text);
+    if (flagOf(text) === true || grantWord.test(text) || isSuccess) return "yes";
   }
+
+  // An id has a digit other than 0, and neither a sign nor white space.
   const isId = /[1-9]/.test(text) && !/^-|\s/.test(text.replace(/^#uuid /, ""));
-  const isError = !["success", "other"].includes(reason) || wordsOf(text).some((word) => trouble.test(word));
+  const isError = !["success", "other"].includes(reason) || wordsOf(text).some((word) => errorWord.test(word));
   return isId && !isError ? "value" : "unclear";
 }
 
-function saidByFields(fields: readonly Extra[]): Said {
-  const flags = fields.flatMap(([name, value]) => (roleOf(name) === "success" ? [saidBy(value)] : []));
+function classifyFields(fields: readonly Extra[]): Said {
+  const flags = fields.filter(([name]) => roleOf(name) === "success").map(([, value]) => saidBy(value));
   const signsOfFailure = fields.filter(([name, value]) => {
     const role = roleOf(name);
     const isOutcome = role === "status" || role === "value" || name === "type" || name === "reason";
-    const isNoFlag = value === false && (role === null || isOutcome);
-    const isCode = role === "status" && typeof value === "number" && value >= 300;
-    return deniesSuccess([name, value]) || isNoFlag || isCode || (isOutcome && isFailure(value));
+    const isFalseFlag = value === false && (role === null || isOutcome);
+    const isHttpError = role === "status" && typeof value === "number" && value >= 300;
+    return deniesSuccess([name, value]) || isFalseFlag || isHttpError || (isOutcome && isFailure(value));
   });
+
   if (signsOfFailure.length === 0) return flags.includes("yes") ? "yes" : "value";
   // Beside an error, `:ok false` may only say that no answer came.
   return signsOfFailure.length === 1 && flags.includes("no") ? "no" : "unclear";
@@ -60,21 +73,25 @@ const isFailure = (value: JsonValue): boolean =>
   reasonIn(stringOf(value) ?? "") !== "success" &&
   !["yes", "value"].includes(saidBy(value));
 
-/** Maps such as the transfers of a bank repeat, and to parse one takes long. */
+/** A cache by EDN text. Maps such as the transfers of a bank repeat, and parsing one is slow. */
 const fieldsOfTexts = new Map<string, readonly Extra[]>();
 
 /** The fields of a map, whether keywords or strings name them. Null for any other value. */
 export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return null;
   const edn = fieldOf(value, "edn");
-  // For numbers as names, `Object.entries` takes several times as long.
+  // `Object.entries` takes several times as long if the names are numbers.
   if (typeof edn !== "string") return Object.keys(value).map((name) => [name, fieldOf(value, name) as JsonValue]);
+
   const known = fieldsOfTexts.get(edn);
   if (known !== undefined) return known;
   try {
     const [form] = edn.startsWith("{") ? parseEdn(edn).forms : [];
     if (form?.kind !== "map") return null;
-    const fields = form.entries.map(([name, one]): Extra => [printEdn(name).replaceAll(/^:|"/g, ""), ednToJson(one)]);
+    const fields = form.entries.map(([name, fieldValue]): Extra => [
+      printEdn(name).replaceAll(/^:|"/g, ""),
+      ednToJson(fieldValue),
+    ]);
     if (fieldsOfTexts.size < 10_000 && edn.length < 200) fieldsOfTexts.set(edn, fields);
     return fields;
   } catch {
@@ -83,11 +100,14 @@ export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null 
   }
 }
 
-/** Whether it is a status code with which HTTP servers refuse a request. */
+/** Whether an answer is a status code with which HTTP servers refuse a request. */
 export const isErrorCode = (answer: JsonValue): boolean =>
   typeof answer !== "object" && /^(?:40[013489]|41[02]|42[239]|50[0234])$/.test(String(answer));
 
-/** The id in a whole reply, for replies differ although their ids repeat. Any other answer is an id itself. */
+/**
+ * The id that an answer of `generate` holds. Some tests record the server's whole reply. Such replies differ from each
+ * other even if their ids repeat, so only their field `id` counts. Any other answer is an id itself.
+ */
 export function idIn(answer: JsonValue): JsonValue {
   const fields = new Map(fieldsIn(answer));
   const isReply = [...fields.keys()].some((name) => /^(?:type|ok|status|in.?reply.?to|(?:msg|req).*id)$/i.test(name));

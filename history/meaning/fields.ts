@@ -1,10 +1,13 @@
-// What the name of a field suggests. A reader uses or refuses a field that bears on the meaning,
-// and passes over all others.
+// Guesses from the name of a field what it is for.
+//
+// Histories from other tools have fields that Minos does not define, such as `:error`, "Ok" or "ttl". Some of them change
+// what an operation means. So each name gets a role, such as `success` or `harmless`. A reader uses or refuses a field
+// whose role bears on the meaning, and ignores the others. The user can settle any field with `--field NAME=MEANING`.
 import type { JsonValue } from "../operation.js";
 import { flagOf, reasonOf } from "./reasons.js";
 
-/** Names in lower case, without punctuation. */
-const namesOf = {
+/** By role: the names that suggest it, in lower case and without punctuation. */
+const namesByRole = {
   value:
     "value val v values vals data result results output out ret retval returned response resp reply answer payload body content contents element elements elem item items amount delta newvalue newval read got",
   key: "key k keys keyname register reg object obj variable var path",
@@ -24,41 +27,41 @@ const namesOf = {
     "node nodes nodeid server serverid host endpoint replica leader peer client clientid clerkid thread threadid worker session sessionid seq seqno seqnum sequence id opid requestid reqid traceid spanid trace uuid index time timestamp ts latency duration elapsed attempt attempts retries debug log note notes comment meta metadata info tag tags label extra description term revision rev version phase final",
 } as const;
 
-export type Role = keyof typeof namesOf;
+export type Role = keyof typeof namesByRole;
 
 const roles: ReadonlyMap<string, Role> = new Map(
-  Object.entries(namesOf).flatMap(([role, names]) => names.split(" ").map((name) => [name, role as Role] as const)),
+  Object.entries(namesByRole).flatMap(([role, names]) => names.split(" ").map((name) => [name, role as Role] as const)),
 );
 
 /** The roles that `--field` can give. */
 export const fieldMeanings = ["key", "value", "previous", "error", "success", "found", "time", "ignored"] as const;
 export type FieldMeaning = (typeof fieldMeanings)[number];
 
-/** `:timed-out?`, "TimedOut" and "timed_out" are one name. */
+/** A name without case and punctuation, so that `:timed-out?`, "TimedOut" and "timed_out" are equal. */
 export function plainName(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z\d]/g, "");
 }
 
-/** "leaseTtlMs" and `:lease-ttl-ms` have the same three words. */
+/** Splits a name into words in lower case. "leaseTtlMs" and `:lease-ttl-ms` have the same three words. */
 export const wordsOf = (name: string): readonly string[] =>
   name
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ")
     .toLowerCase()
     .split(/[^a-z]+/);
 
-const rolesOfSpellings = new Map<string, Role | null>();
+const roleCache = new Map<string, Role | null>();
 
-/** Null if the name suggests nothing. */
+/** The role that a field's name suggests, or null if it suggests none. A unit after a time, as in "latencyMs", is ignored. */
 export function roleOf(name: string): Role | null {
-  let role = rolesOfSpellings.get(name);
+  let role = roleCache.get(name);
   if (role !== undefined) return role;
   const plain = plainName(name);
   role = roles.get(plain) ?? roles.get(plain.replace(/(?<=latency|duration|elapsed|time)[nmu]?s$/, "")) ?? null;
-  if (rolesOfSpellings.size < 1000) rolesOfSpellings.set(name, role);
+  if (roleCache.size < 1000) roleCache.set(name, role);
   return role;
 }
 
-/** A field that a reader has no fixed place for. */
+/** A field of an event besides those that its format defines. */
 export type Extra = readonly [name: string, value: JsonValue];
 
 /** Whether the field says that its operation did not simply succeed. */
@@ -74,8 +77,9 @@ export function deniesSuccess([name, value]: Extra): boolean {
 }
 
 /**
- * The field that may hold a value which is not at its place. If that value is `missing`, any field
- * may. If it is null, only the name of a value makes it ambiguous.
+ * If an operation lacks its value, the value may be in another field. Returns the name of such a field, or null.
+ * If the value `isMissing` altogether, any field that is not harmless may hold it. If it is recorded as null, only a
+ * field with a name such as "result" may.
  */
 export function carrierIn(extras: readonly Extra[], isMissing: boolean): string | null {
   const suspects = extras.filter(([, value]) => isMissing || value !== null).map(([name]) => name);
@@ -83,17 +87,23 @@ export function carrierIn(extras: readonly Extra[], isMissing: boolean): string 
   return named ?? (isMissing ? suspects.find((name) => roleOf(name) !== "harmless") : null) ?? null;
 }
 
-/** The end of a refusal: how the user says what a field means. */
+/** The advice at the end of an error message: the options with which the user can say what a field means. */
 export function askAbout(name: string, ...meanings: readonly FieldMeaning[]): string {
-  const ways = meanings.map((meaning) => `--field ${name}=${meaning}`);
+  const options = meanings.map((meaning) => `--field ${name}=${meaning}`);
   const ignored = `--field ${name}=ignored if it does not matter`;
-  return `say ${ways.length === 0 ? ignored : `${ways.join(" or ")} if that is its meaning, or ${ignored}`}`;
+  if (options.length === 0) return `say ${ignored}`;
+  return `say ${options.join(" or ")} if that is its meaning, or ${ignored}`;
 }
 
 /** The meanings that the user gave to fields, by their plain names. */
 export function meaningsByName(fields: Readonly<Record<string, FieldMeaning>> = {}): ReadonlyMap<string, FieldMeaning> {
   return new Map(Object.entries(fields).map(([name, meaning]) => [plainName(name), meaning]));
 }
+
+/** Names with "key" in them that are not the key of an object, such as "idempotencyKey" or "keyExists". */
+const otherUseOfKey = /idem|req|trace|dedup|api|exist/i;
+/** Names that may be the key of an object, but also the id of a request or of a client. */
+const possibleKey = /^(?:id|name|row|account|queue|topic|lock|counter|set|doc|table|db)$/i;
 
 /**
  * Finds a field that may be the key of a history that has no keys. All objects would be judged as
@@ -102,18 +112,20 @@ export function meaningsByName(fields: Readonly<Record<string, FieldMeaning>> = 
 export class KeySuspects {
   /** By field, and then by value: the first process that used it. */
   readonly #seen = new Map<string, Map<string, unknown>>();
+  /** The fields of which two processes have used the same value. */
   readonly #shared = new Set<string>();
 
   /** Takes a field of a call. Returns whether it is now known to look like a key. */
   take([name, value]: Extra, process: unknown): boolean {
-    const isNamed = roleOf(name) === "key" || (/key/i.test(name) && !/idem|req|trace|dedup|api|exist/i.test(name));
-    if (!isNamed && !/^(?:id|name|row|account|queue|topic|lock|counter|set|doc|table|db)$/i.test(name)) return false;
-    const users = this.#seen.get(name) ?? new Map<string, unknown>();
-    this.#seen.set(name, users);
+    const isNamed = roleOf(name) === "key" || (/key/i.test(name) && !otherUseOfKey.test(name));
+    if (!isNamed && !possibleKey.test(name)) return false;
+
+    const firstUsers = this.#seen.get(name) ?? new Map<string, unknown>();
+    this.#seen.set(name, firstUsers);
     const text = JSON.stringify(value);
-    if (!users.has(text)) users.set(text, process);
+    if (!firstUsers.has(text)) firstUsers.set(text, process);
     // The id of a request or of a client is not shared by processes.
-    else if (users.get(text) !== process) this.#shared.add(name);
-    return users.size > 1 && (isNamed || this.#shared.has(name));
+    else if (firstUsers.get(text) !== process) this.#shared.add(name);
+    return firstUsers.size > 1 && (isNamed || this.#shared.has(name));
   }
 }

@@ -1,7 +1,9 @@
-// The names under which tests record the functions of Minos' models.
+// The functions of Minos' models, such as get, put and cas: the names under which other tools record them, and the
+// groups of functions that the readers treat alike.
 import type { JsonValue } from "../operation.js";
 import { plainName } from "./fields.js";
 
+/** Minos' name of a function, by each spelling that it recognises. */
 const names: ReadonlyMap<string, string> = new Map(
   Object.entries({
     get: "get read strongread",
@@ -33,19 +35,22 @@ export const writing: ReadonlySet<string> = new Set(
   "put cas append delete add remove enqueue acquire release".split(" "),
 );
 
-/** The writes of the other models that need no answer either. Their models refuse an unclear one. */
+/** The writes of the other models, which need no answer either. Those models refuse an unclear answer themselves. */
 export const acknowledging: ReadonlySet<string> = new Set(
   "broadcast transfer set-add counter-add lease-release commit".split(" "),
 );
 
-/** What `--function` calls a function whose operations are left out. */
+/** `--function NAME=ignored` leaves out the operations of a function. */
 export const ignoredFunction = "ignored";
 
-/** Whether a history is judged as one of counters, or as one of sets. */
+/** Whether a model is one of counters. */
 export const isCounter = (model: string): boolean => model.endsWith("counter");
+/** Whether a model is one of sets. */
 export const isSet = (model: string): boolean => /(?:^|-)set(?:-|$)/.test(model);
 
 /** What a read of nil stands for. A counter, a set or a text does not exist before its first write. */
 export function nothingIn(model: string): JsonValue {
-  return isCounter(model) ? 0 : isSet(model) ? [] : model === "kv-append" ? "" : null;
+  if (isCounter(model)) return 0;
+  if (isSet(model)) return [];
+  return model === "kv-append" ? "" : null;
 }

@@ -1,4 +1,5 @@
-// Values are stored and compared as JSON. There all Maps and Sets are equal, and NaN is null.
+// Finds values that JSON cannot carry. Minos stores and compares values as JSON, where all Maps and Sets are equal and
+// NaN is null. Such a value could hide a violation, so it is refused.
 
 const maxDepth = 200;
 
@@ -8,6 +9,7 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
   if (typeof value === "number") return Number.isFinite(value) ? null : String(value);
   if (typeof value !== "object") return value === undefined ? "undefined" : `a ${typeof value}`;
   if (depth > maxDepth) return `a cycle, or more than ${maxDepth} levels`;
+
   const isList = Array.isArray(value);
   // An instance of a class may hide its state. A test runner may have its own Object.prototype.
   const prototype: unknown = Object.getPrototypeOf(value);
@@ -15,6 +17,7 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
     return `an instance of ${value.constructor.name}`;
   if (Object.getOwnPropertySymbols(value).some((name) => Object.prototype.propertyIsEnumerable.call(value, name)))
     return "a field that is named by a symbol";
+
   for (const part of isList ? (value as readonly unknown[]) : Object.values(value)) {
     // An undefined field is a field that is left out.
     const found = part === undefined && !isList ? null : notJsonIn(part, depth + 1);
@@ -23,7 +26,7 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
   return null;
 }
 
-/** The sentence for what `notJsonIn` has found at `place`. */
+/** The error message for a result of `notJsonIn`. `place` names the value that was checked. */
 export function onlyJson(place: string, found: string): string {
   return `${place} must hold only JSON values, and holds ${found}; turn others into strings, lists or plain objects`;
 }

@@ -1,4 +1,8 @@
 // What the values of a lock's calls and answers mean in the files of other tools.
+//
+// The value of an acquire may be the owner, or the name of one of several locks. The answer of a successful acquire, a
+// grant, may be an id, or a fencing token, which must rise from grant to grant. Where the file does not tell, the reader
+// returns an `Ambiguity`: a question that the user must answer if the verdict depends on it.
 import { canonical } from "../canonical.js";
 import type { Ambiguity } from "../document.js";
 import { orMalformed } from "../malformed.js";
@@ -7,8 +11,8 @@ import { fieldsIn, isErrorCode } from "./answers.js";
 import type { Stated, Understanding } from "./stated.js";
 
 /**
- * Tells whether a release names an owner. It may also name the grant that an acquire has answered,
- * or carry a value of another kind. Neither shows who holds the lock.
+ * Returns a test for whether the input of a release names an owner. It may instead name the grant that an acquire has
+ * answered, or be a value of another kind than all owners. Neither shows who holds the lock.
  */
 export function ownersIn(acquires: readonly Stated[]): (input: JsonValue) => boolean {
   const owners = new Set(acquires.map(({ input = null }) => canonical(input)));
@@ -17,19 +21,28 @@ export function ownersIn(acquires: readonly Stated[]): (input: JsonValue) => boo
   return (input) => owners.has(canonical(input)) || (!grants.has(canonical(input)) && kinds.has(kindOf(input) ?? ""));
 }
 
-/** Null for a list, or a map with several fields, which may hold more than the owner. */
+/**
+ * The type of a value, for comparing it with the owners. Null for a list, and for a map with several fields, which may
+ * hold more than the owner.
+ */
 function kindOf(value: JsonValue): string | null {
   const fields = fieldsIn(value);
   if (fields?.length === 1) return `{${fields[0]?.[0]}}`;
-  return typeof value !== "object" ? typeof value : canonical(value).startsWith('{"edn":":') ? "keyword" : null;
+  if (typeof value !== "object") return typeof value;
+  return canonical(value).startsWith('{"edn":":') ? "keyword" : null;
 }
 
-/** A process keeps its owner, or takes a new one. Values that processes use in turn may be the names of locks. */
+/**
+ * Asks whether the values of the acquires are owners or names of locks. They are plainly owners if each process keeps
+ * to one value, or if no two processes share one.
+ */
 export function ambiguityOfNames(acquires: readonly Stated[], { keyed }: Understanding): Ambiguity | undefined {
   const calls = keyed === undefined ? acquires : [];
-  const count = (of: (call: Stated) => JsonValue) => new Set(calls.map((call) => canonical(of(call)))).size;
-  const pairs = count(({ process, input = null }) => [process, input]);
-  if (pairs === count(({ process }) => process) || pairs === count(({ input = null }) => input)) return undefined;
+  const countDistinct = (valueOf: (call: Stated) => JsonValue) =>
+    new Set(calls.map((call) => canonical(valueOf(call)))).size;
+  const pairs = countDistinct(({ process, input = null }) => [process, input]);
+  if (pairs === countDistinct(({ process }) => process) || pairs === countDistinct(({ input = null }) => input))
+    return undefined;
   return {
     problem: `line ${calls[0]?.place.line}: the processes share the values of their acquires, which may be the names of several locks: record such a name as the key, or say --no-keyed if the values are the owners of one lock`,
     choices: [{ when: "the values are the owners of one lock", options: { keyed: false } }],
@@ -43,17 +56,20 @@ export function tokenIn(answer: JsonValue | undefined): number | null {
   return typeof token === "number" && Number.isSafeInteger(token) && token >= 0 ? token : null;
 }
 
-/** A fencing token may be 409 too, but then other tokens are no status codes. */
+/**
+ * Whether all acquires answer only HTTP status codes, or no number at all. A fencing token may be 409 too, but then the
+ * other tokens are no status codes.
+ */
 export const answersOnlyCodes = (acquires: readonly Stated[]): boolean =>
   acquires.every(({ answer = null }) => isErrorCode(answer) || /^(?:null|20[0-4])$/.test(`${tokenIn(answer)}`));
 
-/** Numbers that grants answer may be fencing tokens, which must rise, or ids, which need not. A constant is no token. */
-export function ambiguityOfTokens(acquires: readonly Stated[], how: Understanding): Ambiguity | undefined {
+/** Asks whether the numbers that the grants answer are fencing tokens or ids. A number that never changes is no token. */
+export function ambiguityOfTokens(acquires: readonly Stated[], options: Understanding): Ambiguity | undefined {
   const grants = acquires.filter(
     ({ outcome, input, answer }) => outcome === "ok" && answer !== input && tokenIn(answer) !== null,
   );
   const [first] = grants;
-  if (how.writeAnswer !== undefined || grants.every(({ answer }) => tokenIn(answer) === tokenIn(first?.answer)))
+  if (options.writeAnswer !== undefined || grants.every(({ answer }) => tokenIn(answer) === tokenIn(first?.answer)))
     return undefined;
   return {
     problem: `line ${first?.place.line}: the grants of this lock answer numbers, and the verdict depends on what they are: say --write-answer token if they are fencing tokens, which must rise, or --write-answer ignored`,
@@ -61,6 +77,6 @@ export function ambiguityOfTokens(acquires: readonly Stated[], how: Understandin
       { when: "they are fencing tokens", options: { writeAnswer: "token" } },
       { when: "they need not rise", options: { writeAnswer: "ignored" } },
     ],
-    other: () => orMalformed(() => how.readAgain({ writeAnswer: "token" })),
+    other: () => orMalformed(() => options.readAgain({ writeAnswer: "token" })),
   };
 }

@@ -4,6 +4,7 @@ import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
 
 /**
+ * What an error or a status says about its operation.
  * - `success`: there was no error.
  * - `empty`: the queue was empty.
  * - `absent`: the key had no value.
@@ -14,8 +15,11 @@ import type { JsonValue } from "../operation.js";
  */
 export type Reason = "success" | "empty" | "absent" | "mismatch" | "refused" | "unknown" | "other";
 
-/** The first match counts. "empty response" and "retries exhausted" say nothing about a queue. */
-const reasons: readonly (readonly [Reason, RegExp])[] = [
+/**
+ * The patterns of each reason, for a text in lower case without punctuation. The first match counts. The patterns for
+ * `empty` are narrow, because "empty response" and "retries exhausted" say nothing about a queue.
+ */
+const reasonPatterns: readonly (readonly [Reason, RegExp])[] = [
   ["success", /^(?:|ok|okay|success(?:ful)?|succeeded|done|acked|ack|stored|nil|null|none|noerr(?:or)?|0|2\d\d)$/],
   ["success", /^(?:committed|applied|written|completed|(?:status|code|result|200)(?:ok|success))$/],
   [
@@ -42,6 +46,8 @@ export function reasonIn(text: string): Reason {
   const [, head] = /^\[:([\w-]+)/.exec(text) ?? [];
   const reason = head === undefined ? "other" : reasonIn(head);
   if (reason !== "other") return reason;
+
+  // Drop a prefix such as the "Err" of Go's "ErrNoKey", and all but letters and digits.
   const word = text
     .slice(0, 200)
     .replace(/^(?:Err(?=[A-Z])|ERR[_ ]|:?err-)/, "")
@@ -49,7 +55,7 @@ export function reasonIn(text: string): Reason {
     .replaceAll(/[^\p{L}\d]/gu, "");
   // Go writes most errors as `{}`.
   if (word === "" && text.trim() !== "") return "other";
-  return reasons.find(([, pattern]) => pattern.test(word))?.[0] ?? "other";
+  return reasonPatterns.find(([, pattern]) => pattern.test(word))?.[0] ?? "other";
 }
 
 /** Like `reasonIn`, for the value of a field. Null and false are no error. */
@@ -64,11 +70,12 @@ export function stringOf(value: JsonValue | undefined): string | null {
   return typeof word === "string" ? word : null;
 }
 
-/** Null if the value is no way to say yes or no. */
+/** Reads a value as a flag: true, "yes" and 1 are true, and their opposites are false. Null for anything else. */
 export function flagOf(value: JsonValue): boolean | null {
   if (typeof value === "boolean") return value;
   const word = (typeof value === "number" ? String(value) : (stringOf(value) ?? "")).replace(/^:/, "").toLowerCase();
-  return /^(?:true|yes|1)$/.test(word) ? true : /^(?:false|no|0)$/.test(word) ? false : null;
+  if (/^(?:true|yes|1)$/.test(word)) return true;
+  return /^(?:false|no|0)$/.test(word) ? false : null;
 }
 
 /** A bare "failed" may mean that the operation did not happen, or only that it got no answer. */

@@ -1,5 +1,8 @@
-// The rule for records in Minos' own shape, from JSON Lines or from a caller of `check`: a field
-// that bears on the meaning is used or refused.
+// Checks records (events or operations) in Minos' own shape, from JSON Lines or from a caller of `check`.
+//
+// People write such records by hand or from their own programs, and add fields. A record with the outcome "ok" and the
+// field `success: false` contradicts itself, and to ignore the field could cause a false verdict. So a field that bears
+// on the meaning is used or refused. Most functions here return the text of a problem, or null if there is none.
 import { canonical } from "../canonical.js";
 import { answering, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
@@ -22,38 +25,39 @@ export function extrasOf(record: Fields, known: ReadonlySet<string>): readonly E
   return extras;
 }
 
-/** What speaks against an operation that is recorded as ok, or null. */
+/** The problem of an operation that is recorded as ok, if its error or another field says otherwise. */
 export function againstSuccess({ error, attempts }: Fields, extras: readonly Extra[]): string | null {
   // After several attempts, the error may be that of an earlier one.
-  const reason = error === undefined || error === null || attempts !== undefined ? "success" : reasonIn(textOf(error));
+  const hasError = error !== undefined && error !== null && attempts === undefined;
+  const reason = hasError ? reasonIn(textOf(error)) : "success";
+  // Some errors are answers, such as "not found".
   const isAnswer = ["success", "absent", "empty", "mismatch"].includes(reason);
-  const [name] = isAnswer ? (extras.find((extra) => deniesSuccess(extra) || namesOutcome(extra)) ?? []) : ["error"];
-  return name === undefined
-    ? null
-    : `it counts as ok, but its field \`${name}\` says otherwise; record the outcome "fail" or "info", or remove the field`;
+  const name = isAnswer ? extras.find((extra) => deniesSuccess(extra) || namesOutcome(extra))?.[0] : "error";
+  if (name === undefined) return null;
+  return `it counts as ok, but its field \`${name}\` says otherwise; record the outcome "fail" or "info", or remove the field`;
 }
 
 const textOf = (error: unknown): string => (typeof error === "string" ? error : "an object");
 
-/** An outcome under a misspelt name. */
+/** Whether a field holds "fail" or "info", and so may be the outcome under a misspelt name. */
 export function namesOutcome([name, value]: Extra): boolean {
   return (
     value !== "ok" && outcomes.some((outcome) => outcome === value) && roleOf(name) !== "harmless" && name !== "level"
   );
 }
 
-/** The problem of a null in the field `name` whose value may be in another field, or null. */
+/** The problem of a field `name` that has no value, if that value may be in one of the `extras`. */
 export function misplaced(name: string, value: unknown, extras: readonly Extra[]): string | null {
   const carrier = extras.length === 0 || (value ?? null) !== null ? null : carrierIn(extras, value === undefined);
   return carrier === null ? null : `\`${name}\` has no value, and \`${carrier}\` has one; move it, or remove the field`;
 }
 
-/** The fields of calls and completions. */
+/** The fields that calls and completions may have. */
 export const ofEvents: ReadonlySet<string> = new Set(
   "type time process thread node function key input output error intended phase attempts systemIndex".split(" "),
 );
 
-/** What the other fields of a call or a completion say against it, or null. */
+/** The problem of a call or a completion whose further fields contradict it. */
 export function contradictionIn(event: Fields): string | null {
   const { type } = event;
   if (type === "invoke")
@@ -62,12 +66,13 @@ export function contradictionIn(event: Fields): string | null {
       : null;
   if (type === "fail") return unclearDequeue(event, ofEvents);
   if (type !== "ok") return null;
+
   const extras = extrasOf(event, ofEvents);
   const isRead = answering.includes(String(event["function"]));
   return againstSuccess(event, extras) ?? (isRead ? misplaced("output", event["output"], extras) : null);
 }
 
-/** The problem of a failed dequeue that may have found the queue empty, but does not say so in `error`. Or null. */
+/** The problem of a failed dequeue that may have found the queue empty, but does not say so in `error`. */
 export function unclearDequeue(failed: Fields, known: ReadonlySet<string>): string | null {
   if (failed["function"] !== "dequeue") return null;
   const { error = null } = failed;
@@ -90,22 +95,21 @@ export function foundQueueEmpty(
 /** A request and its answer. */
 export type Exchange = Pick<Operation, "function" | "input" | "outcome" | "output">;
 
-/** What is wrong with the answer of a write, if its model would pass over a part that matters. */
-export function refusedAnswer({ function: called, input, outcome, output }: Exchange): string | null {
+/** The problem of a write's answer, if the model would ignore a part of it that matters. */
+export function refusedAnswer({ function: functionName, input, outcome, output }: Exchange): string | null {
   if (outcome !== "ok" || output === null) return null;
-  const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(called)?.includes(name));
+  const fields = fieldsIn(output)?.filter(([name]) => !judgedFields.get(functionName)?.includes(name));
   for (const [name, value] of fields ?? []) {
-    if (
-      deniesSuccess([name, value]) ||
-      roleOf(name) === "observed" ||
-      /^(?:obs|prev(?!.*(?:rev|vers|ind)))/i.test(name)
-    )
+    // Such as "observedValue" or "prevValue", but not "prevRevision".
+    const mayBeEarlierValue = /^(?:obs|prev(?!.*(?:rev|vers|ind)))/i.test(name);
+    if (deniesSuccess([name, value]) || roleOf(name) === "observed" || mayBeEarlierValue)
       return `no model judges the field "${name}" of its answer; use "status", "observed" or "previous", or remove it`;
   }
-  const said = saidBy(fields === undefined ? output : Object.fromEntries(fields));
+
+  const answerKind = saidBy(fields === undefined ? output : Object.fromEntries(fields));
   // A counter may answer its new value, and any write may repeat its input.
-  const isTotal = typeof output === "number" && called.endsWith("add");
-  if (said === "yes" || said === "value" || isTotal || canonical(output) === canonical(input)) return null;
+  const isTotal = typeof output === "number" && functionName.endsWith("add");
+  if (answerKind === "yes" || answerKind === "value" || isTotal || canonical(output) === canonical(input)) return null;
   return `it counts as ok, but answers ${jsonToEdn(output).slice(0, 60)}; record the outcome "fail" or "info", or the answer null if it succeeded`;
 }
 
@@ -114,19 +118,19 @@ const judgedFields: ReadonlyMap<string, readonly string[]> = new Map(
   ["put", "cas", "delete"].map((name) => [name, ["status", "observed", "previous"]]),
 );
 
-const ofRecords = new Set([...ofEvents, "callNs", "returnNs", "outcome", "callEvent", "returnEvent"]);
+const recordFields = new Set([...ofEvents, "callNs", "returnNs", "outcome", "callEvent", "returnEvent"]);
 
 /** Names the fields of these events or operations which no model judges. */
 export function unjudgedIn(records: readonly object[]) {
   const unjudged = new Unjudged();
-  // The events of a run come from Minos itself.
+  // Only a run of Minos has events of phases, and Minos' own fields need no warning.
   if (!(records as readonly Fields[]).some(({ type }) => type === "phase"))
     for (const [index, record] of records.entries()) takeRecord(unjudged, record as Fields, `item ${index}`);
   return unjudged.result();
 }
 
-/** Hands over the fields of an event or an operation which no model judges. */
-export function takeRecord(unjudged: Unjudged, record: Fields, place: string, others = extrasOf(record, ofRecords)) {
+/** Gives `unjudged` the fields of an event or an operation that no model judges. `place` names the record in messages. */
+export function takeRecord(unjudged: Unjudged, record: Fields, place: string, others = extrasOf(record, recordFields)) {
   const { type, outcome = type, function: name, input = null, output = null } = record;
   if (typeof name !== "string" || outcome === "fail") return;
   const extras = others.filter(([, value]) => value !== null || outcome === "ok");

@@ -1,4 +1,6 @@
-// An operation as another tool's file states it, and the refusals of one that is unclear.
+// The input and the output of the `Interpreter` (understand.ts). Each reader of another tool's files turns an operation
+// into a `Stated`, which is what the file says about it, and gets back a `Meaning`, which is what goes into the history.
+// This file also has the errors with which an unclear operation is refused.
 import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { jsonToEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
@@ -11,24 +13,27 @@ import { flagOf, reasonIn } from "./reasons.js";
 export interface Stated {
   readonly function: string;
   readonly process: number | null;
-  /** The value of the call. Of a cas: `{expected, new}`. */
+  /** The value of the call. For a cas it is `{expected, new}`. */
   readonly input: JsonValue | undefined;
   readonly outcome: Outcome;
   /** The value of the completion. Jepsen's writes repeat their input here. */
   readonly answer: JsonValue | undefined;
   readonly error: string | null;
-  /** The other fields of the call, and those of the completion. */
+  /** The further fields of the call. */
   readonly called: readonly Extra[];
+  /** The further fields of the completion. */
   readonly answered: readonly Extra[];
   readonly place: TextPlace;
 }
 
+/** An operation as the models expect it. */
 export interface Meaning {
   readonly input: JsonValue;
   readonly outcome: Outcome;
   readonly output: JsonValue;
 }
 
+/** The options that decide what operations mean. */
 export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswer" | "fields" | "keyed"> {
   readonly model: string;
   /** Whether a failed cas without another reason means a failed comparison. */
@@ -37,8 +42,11 @@ export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswe
   readonly readAgain: (options: ReadOptions) => HistoryDocument;
 }
 
+/** The beginning of a value's EDN text, for messages. */
 export const shown = (value: JsonValue | undefined): string => jsonToEdn(value ?? null).slice(0, 60);
+/** An error that points to the operation's line. */
 export const refusal = ({ place }: Stated, problem: string) => new MalformedHistory(problem, place);
+/** The value of the field with the name `wanted`, or undefined. */
 export const valueOf = (extras: readonly Extra[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
 
 /** The answers that many languages take for no. */
@@ -57,7 +65,7 @@ export function requireSuccess(stated: Stated): void {
   );
 }
 
-/** The same for a write, whose result may also be in a field. */
+/** Like `requireSuccess`, for a write. Also refuses a field that may be the write's result, and that says no. */
 export function requireAcknowledgement(stated: Stated): void {
   const { function: name, answered } = stated;
   requireSuccess(stated);
@@ -77,32 +85,37 @@ export function requireAcknowledgement(stated: Stated): void {
 /** The refusal of an answer that may mean several things. */
 export function unclear(stated: Stated): MalformedHistory {
   const { function: name, input, answer } = stated;
-  const results: Readonly<Record<string, string>> = {
+  const possibleResults: Readonly<Record<string, string>> = {
     put: "the value before it",
     delete: "the value before it, or whether there was one",
     cas: "the value that it found",
     add: "the new value of a counter, or whether a set changed",
     remove: "whether the set changed",
   };
-  const start = `this ${name} is called with ${shown(input)} and answers ${shown(answer)}`;
+
+  const problem = `this ${name} is called with ${shown(input)} and answers ${shown(answer)}`;
   if (name === "acquire" || name === "release" || answer === null) {
-    const no =
-      isFalsy(answer ?? null) && results[name] === undefined ? "say --write-answer result" : "record it as fail";
+    const adviceForNo =
+      isFalsy(answer ?? null) && possibleResults[name] === undefined
+        ? "say --write-answer result"
+        : "record it as fail";
     return refusal(
       stated,
-      `${start}, which is not plainly yes or no: ${no} if that means no, or say --write-answer ignored if it means yes`,
+      `${problem}, which is not plainly yes or no: ${adviceForNo} if that means no, or say --write-answer ignored if it means yes`,
     );
   }
-  const result = results[name] === undefined ? "" : `--write-answer result if it is ${results[name]}, `;
+
+  const result = possibleResults[name] === undefined ? "" : `--write-answer result if it is ${possibleResults[name]}, `;
   return refusal(
     stated,
-    `${start}: say --write-answer written if that is what it wrote, ${result}or --write-answer ignored`,
+    `${problem}: say --write-answer written if that is what it wrote, ${result}or --write-answer ignored`,
   );
 }
 
+/** The refusal of an operation that needs a value and has none. */
 export function lacksValue(stated: Stated): MalformedHistory {
   const carrier = carrierIn([...stated.called, ...stated.answered], true);
-  const way =
+  const advice =
     carrier === null ? "record one in its call" : `it has the field "${carrier}": ${askAbout(carrier, "value")}`;
-  return refusal(stated, `this ${stated.function} has no value; ${way}`);
+  return refusal(stated, `this ${stated.function} has no value; ${advice}`);
 }

@@ -1,5 +1,8 @@
-// A field that bears on the meaning is judged, or named as not judged. Each reader hands over the
-// fields that it does not pass on to the model.
+// Tells the user about fields that may matter, but that no model judges.
+//
+// Each reader hands over the fields that it does not pass on to the model. An unknown field causes a warning. Some fields
+// could even explain a violation: a write with a `:ttl` may vanish from a correct system. Such a field causes an
+// `Ambiguity`, which turns a violation into an unknown verdict until the user says that the field does not matter.
 import type { Ambiguity, ReadOptions } from "../document.js";
 import type { JsonValue } from "../operation.js";
 import { fieldsIn, saidBy } from "./answers.js";
@@ -7,37 +10,44 @@ import { meaningsByName, plainName, roleOf, wordsOf, type Extra } from "./fields
 import { acknowledging, takesValue, writing } from "./functions.js";
 import { flagOf, reasonOf, stringOf } from "./reasons.js";
 
-/** With these, a correct system may drop what was written. */
+/** With a field that has one of these words in its name, a correct system may drop what was written. */
 const expiring = /^(?:ttl|expir[a-z]+|lease|lifetime|retention|evict[a-z]*|dry)$/;
-/** By function: with these, a correct system may reorder messages, share a lock or answer from the past. */
+/** By function: with a field of such a name, a correct system may reorder messages, share a lock or answer from the past. */
 const weakening: ReadonlyMap<string, RegExp> = new Map([
   ["enqueue", /^(?:priority|prio|delay(?:ed)?|visib[a-z]+|deliver|schedul[a-z]+|dedup[a-z]*|group|capacity|maxlen)$/],
   ["acquire", /^(?:mode|shared?|exclusive|read(?:only)?|permits?|capacity|reentrant|recursive|force|steal)$/],
   ["get", /^(?:consistency|stale(?:ness)?|serializable|snapshot|cached?|limit)$/],
 ]);
-/** As the value of such a field, these ask for what the models require. */
+/** As the value of such a field, these words ask for just what the models require. */
 const strict = /^:?(?:exclusive|write|linearizable|strong|strict)$/i;
+/** Words that suggest a further promise of the system, such as that versions rise. */
 const promising = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder)$/;
-/** Jepsen's tests record these for people. */
+/** The fields that Jepsen's tests record only for people, and Minos' own. */
 const ordinary = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog|endprocess)$/;
+/** The warning names at most this many fields. */
 const maxNamed = 8;
 
-const has = (name: string, kind: RegExp): boolean => wordsOf(name).some((word) => kind.test(word));
+const hasWord = (name: string, kind: RegExp): boolean => wordsOf(name).some((word) => kind.test(word));
 
 /** Whether the name of a field suggests a promise, or an expiry, that no model knows. */
-const bearsOnMeaning = (name: string): boolean => has(name, expiring) || has(name, promising);
+const bearsOnMeaning = (name: string): boolean => hasWord(name, expiring) || hasWord(name, promising);
 
 /** Whether a field may explain a violation. `:lease 0`, `:nx false` and `:exclusive true` cannot. */
-function mayExplain([name, value]: Extra, called: string): boolean {
+function mayExplain([name, value]: Extra, functionName: string): boolean {
   // A lock that is taken may answer with an empty grant.
-  if (called === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
-  if (value === null || flagOf(value) === /exclusive/i.test(name) || strict.test(stringOf(value) ?? "")) return false;
+  if (functionName === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
+
+  // A flag that is off explains nothing. For "exclusive" it is the other way round.
+  const isHarmlessFlag = flagOf(value) === /exclusive/i.test(name);
+  if (value === null || isHarmlessFlag || strict.test(stringOf(value) ?? "")) return false;
+
   const role = roleOf(name);
-  const words = weakening.get(called);
-  if (words !== undefined && has(name, words)) return true;
-  if (!writing.has(called) && !acknowledging.has(called) && !/^(?:txn|transaction)$/.test(called)) return false;
+  const words = weakening.get(functionName);
+  if (words !== undefined && hasWord(name, words)) return true;
+  if (!writing.has(functionName) && !acknowledging.has(functionName) && !/^(?:txn|transaction)$/.test(functionName))
+    return false;
   const mayBeNo = role === "status" || (/^(?:result|response|reply)$/i.test(name) && saidBy(value) === "unclear");
-  return has(name, expiring) || role === "condition" || mayBeNo;
+  return hasWord(name, expiring) || role === "condition" || mayBeNo;
 }
 
 /** Whether a field beside the value may matter, because Minos does not know what it means. */
@@ -45,53 +55,71 @@ export const isUnknownField = (name: string): boolean =>
   bearsOnMeaning(name) ||
   ([null, "value", "condition", "status"].includes(roleOf(name)) && !ordinary.test(plainName(name)));
 
+/** Only a short word, a flag or nil changes what a field means. All other values count as the same, and give null. */
+function significantPartOf(value: JsonValue): string | boolean | null {
+  if (value === null) return "";
+  if (typeof value === "number" && value > 1) return null;
+  const text = stringOf(value);
+  return text !== null && /^\D{0,20}$/.test(text) ? text : flagOf(value);
+}
+
 /** Collects the fields that no model judges. */
 export class Unjudged {
   /** By name: the place of its first use. */
   readonly #fields = new Map<string, string>();
-  /** By name and function: the words that a field has had, beside a value and in it. */
+  /**
+   * By name and function: the words that a field has had as its value, so that each is examined only once. The first set
+   * is for a field of the event, and the second for a field within its value.
+   */
   readonly #seen = new Map<string, Map<string, readonly [Set<unknown>, Set<unknown>]>>();
-  readonly #told: ReadonlyMap<string, unknown>;
+  readonly #meaningsFromUser: ReadonlyMap<string, unknown>;
   readonly #notes = new Map<string, string>();
   /** Set if a field may explain a violation. */
   #ambiguity: Ambiguity | undefined;
 
-  /** `told`: the fields whose meaning the user has given. */
-  constructor(told?: ReadOptions["fields"]) {
-    this.#told = meaningsByName(told);
+  /** `fieldMeanings` are the fields whose meaning the user has given. They cause no warning. */
+  constructor(fieldMeanings?: ReadOptions["fields"]) {
+    this.#meaningsFromUser = meaningsByName(fieldMeanings);
   }
 
-  /** Takes the other fields of an operation that may have happened, and its call's and answer's values. */
+  /**
+   * Takes an operation that may have happened: its function's name, its further fields, its input and its answer.
+   * `place` locates the operation in messages.
+   */
   take(name: string, extras: readonly Extra[], input: JsonValue, answer: JsonValue, place: string): void {
-    for (const extra of extras) this.#field(extra, false, name, place);
+    for (const extra of extras) this.#takeField(extra, false, name, place);
     if (!writing.has(name) && !acknowledging.has(name) && name !== "lease-acquire") return;
     // A model compares written values as a whole.
     if (!takesValue.has(name) && name !== "cas")
       for (const field of fieldsIn(input) ?? [])
-        if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#field(field, true, name, place);
-    for (const field of fieldsIn(answer) ?? []) this.#field(field, true, name, place);
+        if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#takeField(field, true, name, place);
+    for (const field of fieldsIn(answer) ?? []) this.#takeField(field, true, name, place);
   }
 
-  /** Names something other than a field, once for each `subject`. */
+  /** Adds a warning about something other than a field, once for each `subject`. */
   note(subject: string, describe: () => string): void {
     if (!this.#notes.has(subject)) this.#notes.set(subject, describe());
   }
 
-  #field([name, value]: Extra, isInValue: boolean, called: string, place: string): void {
+  #takeField([name, value]: Extra, isInValue: boolean, functionName: string, place: string): void {
     // The readers use or refuse each status that they understand.
     if (roleOf(name) === "status" && reasonOf(value) !== "other") return;
-    // Only a word, a flag or nil changes what a field means.
-    const word =
-      typeof value === "number" && value > 1
-        ? null
-        : (/^\D{0,20}$/.exec(stringOf(value) ?? "0")?.[0] ?? (value === null ? "" : flagOf(value)));
+
     let uses = this.#seen.get(name);
-    if (uses === undefined) this.#seen.set(name, (uses = new Map()));
-    if (!uses.has(called)) uses.set(called, [new Set(), new Set()]);
-    const words = uses.get(called)?.[isInValue ? 1 : 0];
-    if (words?.size === words?.add(word).size || this.#told.has(plainName(name))) return;
-    const explains = mayExplain([name, value], called);
-    if (!explains && (value === null || !(isInValue ? bearsOnMeaning : isUnknownField)(name))) return;
+    if (uses === undefined) {
+      uses = new Map();
+      this.#seen.set(name, uses);
+    }
+    if (!uses.has(functionName)) uses.set(functionName, [new Set(), new Set()]);
+    const words = uses.get(functionName)?.[isInValue ? 1 : 0];
+    const word = significantPartOf(value);
+    if (words === undefined || words.has(word)) return;
+    words.add(word);
+    if (this.#meaningsFromUser.has(plainName(name))) return;
+
+    const explains = mayExplain([name, value], functionName);
+    const mayMatter = isInValue ? bearsOnMeaning : isUnknownField;
+    if (!explains && (value === null || !mayMatter(name))) return;
     if (!this.#fields.has(name)) this.#fields.set(name, place);
     if (!explains) return;
     this.#ambiguity ??= {

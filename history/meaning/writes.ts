@@ -1,4 +1,5 @@
-// What the calls and answers of writes say about the values that were written.
+// Helpers of the `Interpreter` (understand.ts) for writes: which values a history writes, and what the answer of a write
+// says about its value.
 import { canonical, same } from "../canonical.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
@@ -10,7 +11,10 @@ import { type Meaning, type Stated } from "./stated.js";
 
 export const isComposite = (value: unknown): boolean => typeof value === "object" && value !== null;
 
-/** The canonical texts of the values of a history. A positive number never looks like an outcome, so it is left out. */
+/**
+ * The canonical texts of all values that a history writes. An answer such as "timeout" is an ordinary value if it is among
+ * them. A positive number never looks like an error, so those are left out.
+ */
 export function writtenIn(all: Iterable<Stated>, initial: JsonValue): ReadonlySet<string> {
   const written = new Set([initial].flat().map(canonical));
   const add = (value: JsonValue = null) => (typeof value === "number" && value > 0) || written.add(canonical(value));
@@ -35,12 +39,16 @@ export function isErrorFor(input: JsonValue, answer: JsonValue): boolean {
   return typeof answer !== typeof input && typeof answer !== "number";
 }
 
-/** What a failed cas has found. The expected value can only come from a later read. */
+/**
+ * The value that a failed cas has found, or undefined if the file does not say. If the recorded value is the expected one,
+ * it can only come from a later read, and so does not count.
+ */
 export function foundBy(input: JsonValue, answered: readonly Extra[]): JsonValue | undefined {
   const [, found] = answered.find(([name]) => roleOf(name) === "observed") ?? [];
   return found === undefined || found === null || same(found, fieldOf(input, "expected") ?? null) ? undefined : found;
 }
 
+/** The meaning of a cas whose comparison failed. To the models, that is an answer, so its outcome is ok. */
 export function mismatch(input: JsonValue, answered: readonly Extra[]): Meaning {
   const observed = foundBy(input, answered);
   return { input, outcome: "ok", output: { status: "mismatch", ...(observed === undefined ? {} : { observed }) } };

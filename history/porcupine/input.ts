@@ -1,11 +1,14 @@
-// Reads what an operation asks for. Each program defines its own inputs. Numbers of functions are
-// guessed from Porcupine's examples, and refused if the data contradicts the guess.
+// Reads the "Input" of an operation in Porcupine's format: its function, its key and its value.
+//
+// Each program defines its own struct for inputs, and often names the function only by a number. The meaning of such a
+// number is guessed from Porcupine's examples, and the file is refused if its data contradicts the guess.
 import { short } from "../jepsen/entry.js";
 import { MalformedHistory } from "../malformed.js";
 import { knownFunction, takesValue } from "../meaning/functions.js";
 import type { JsonValue } from "../operation.js";
 import { isZero, jsonOf, take, type Fields, type Names, type Recorded } from "./record.js";
 
+/** What an operation's "Input" asks for. A part that the input lacks is undefined. */
 export interface Asked {
   readonly function: string;
   /** The number or boolean from which the function was guessed. */
@@ -14,39 +17,48 @@ export interface Asked {
   readonly input: JsonValue | undefined;
   /** The version that a put expects to replace, as in the key-value server of MIT's course 6.5840. */
   readonly version: JsonValue | undefined;
+  /** The fields of the input that the reader has not used. */
   readonly others: Fields;
 }
 
-/** The fields of a cas, which all other inputs of the same struct have too. */
+/** Common names for the two values of a cas. Go writes these fields in all inputs of the same struct, not only in a cas. */
 const fromNames = ["from", "expected", "expect", "old", "oldvalue", "compare", "arg1"];
 const toNames = ["to", "new", "newvalue", "swap", "arg2"];
 
-/** `functions` has the user's names for the file's. Throws MalformedHistory. */
+/** `functions` maps the file's names of functions to those that the user has given. Throws MalformedHistory. */
 export function askedBy({ input: form, place }: Recorded, names: Names, functions: ReadonlyMap<string, string>): Asked {
   const others = names.fieldsOf(form);
   const op =
     jsonOf(take(others, "op", "operation", "optype", "type", "kind", "f", "function", "method", "name")) ?? null;
   const word = typeof op === "object" ? "" : String(op);
-  const told = functions.get(word) ?? (typeof op === "string" ? op : null);
-  // registerInput: false puts, true gets. etcdInput: read, write, cas. kvInput: get, put, append.
+  const namedFunction = functions.get(word) ?? (typeof op === "string" ? op : null);
+
+  // In Porcupine's examples, registerInput has false for put and true for get. etcdInput numbers read, write and cas
+  // from 0, and kvInput numbers get, put and append.
   const guesses = ["get", "put", others.has("arg1") ? "cas" : "append"];
-  const guess = typeof op === "boolean" ? (op ? "get" : "put") : typeof op === "number" ? guesses[op] : undefined;
-  const name = (told === null ? guess : (knownFunction(told) ?? functions.get(word))) ?? null;
+  let guess: string | undefined;
+  if (typeof op === "boolean") guess = op ? "get" : "put";
+  else if (typeof op === "number") guess = guesses[op];
+
+  const name = (namedFunction === null ? guess : (knownFunction(namedFunction) ?? functions.get(word))) ?? null;
   if (name === null || name === "drain") {
-    const way = word === "" ? "" : `; say what it means, as in --function ${word}=delete`;
+    const advice = word === "" ? "" : `; say what it means, as in --function ${word}=delete`;
     throw new MalformedHistory(
-      `expected an "Input" with an "Op" that is read, write, cas or append (or its number in Porcupine's examples), found ${short(form)}${way}`,
+      `expected an "Input" with an "Op" that is read, write, cas or append (or its number in Porcupine's examples), found ${short(form)}${advice}`,
       place,
     );
   }
+
   const key = jsonOf(take(others, "key", "k"));
   const version = jsonOf(take(others, "version"));
   const input = name === "cas" ? comparisonIn(others) : jsonOf(take(others, "value", "val", "v", "arg1", "arg"));
   if (name === "cas" && input === undefined)
     throw new MalformedHistory(`a cas needs the fields "Old" and "New", found ${short(form)}`, place);
+
+  // Drop the fields of the struct that this function does not use.
   for (const unused of [...fromNames, ...toNames, "value"])
     if (others.size > 0 && isZero(jsonOf(others.get(unused)?.form ?? null))) others.delete(unused);
-  return { function: name, guessedFrom: told === null ? word : null, key, input, version, others };
+  return { function: name, guessedFrom: namedFunction === null ? word : null, key, input, version, others };
 }
 
 function comparisonIn(fields: Fields): JsonValue | undefined {
@@ -55,7 +67,7 @@ function comparisonIn(fields: Fields): JsonValue | undefined {
   return from === undefined || to === undefined ? undefined : { expected: from, new: to };
 }
 
-/** What speaks against the guess of this operation's function, or null. `answer` is the value of its output. */
+/** A clause that says why the guess of this operation's function is wrong, or null. `answer` is the value of its output. */
 export function againstGuess({ function: name, input, others }: Asked, answer: JsonValue | undefined): string | null {
   if (name === "get") return isZero(input) || input === answer ? null : "it is given a value";
   if (name === "append" && isZero(input)) return "it appends nothing";

@@ -1,5 +1,5 @@
-// Reads what an operation answers. Each program defines its own outputs, with flags, errors and
-// statuses beside the value.
+// Reads the "Output" of an operation in Porcupine's format. Each program defines its own struct for outputs, with flags,
+// errors and statuses beside the value. The role of each field is guessed from its name (see meaning/fields.ts).
 import type { TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
@@ -8,42 +8,52 @@ import { flagOf, reasonOf, saysFailed, type Reason } from "../meaning/reasons.js
 import type { JsonValue } from "../operation.js";
 import { jsonOf, take, type Field, type Fields, type Names, type Recorded } from "./record.js";
 
+/** What an operation's "Output" says. */
 export interface Answered {
   /** Undefined if the output has no value. */
   readonly value: JsonValue | undefined;
   readonly version: JsonValue | undefined;
-  /** What its errors and statuses say. */
+  /** What the errors and statuses of the output say. */
   readonly reason: Reason;
   readonly error: string | null;
   /** The name of a status that says "failed", if no other field says whether the operation may have happened. */
   readonly failedIn: string | null;
-  /** A flag such as `Ok`, which may mean "it succeeded", "it was found" or "it swapped". `isTold`: the user says the first. */
-  readonly success: { readonly name: string; readonly isSet: boolean; readonly isTold: boolean } | null;
+  /** A flag such as `Ok`, which may mean "it succeeded", "it was found" or "it swapped". Null if there is none. */
+  readonly success: {
+    readonly name: string;
+    readonly isSet: boolean;
+    /** The user has said, with `--field`, that the flag means "it succeeded". */
+    readonly isTold: boolean;
+  } | null;
+  /** A flag such as `Exists`. Null if there is none. */
   readonly found: boolean | null;
+  /** The fields of the output that the reader has not used. */
   readonly others: Fields;
 }
 
-/** Throws MalformedHistory. */
-export function answeredBy({ output, others: beside, place }: Recorded, names: Names): Answered {
+/** Reads the output, and the flags and errors that stand beside it in the record. Throws MalformedHistory. */
+export function answeredBy({ output, others: besideOutput, place }: Recorded, names: Names): Answered {
   const others = names.fieldsOf(output);
   const value = output?.kind === "map" ? jsonOf(take(others, "value", "val", "v")) : jsonOf(output);
   const version = jsonOf(take(others, "version"));
+
   let reason: Reason = "success";
   let error: string | null = null;
   let success: Answered["success"] = null;
   let found: boolean | null = null;
   let failed: Field | null = null;
-  for (const fields of [others, beside])
+
+  for (const fields of [others, besideOutput])
     for (const [name, field] of fields) {
       const role = roleOf(name);
-      let said: Reason = "success";
+      let fieldReason: Reason = "success";
       const word = field.form.kind === "string" ? field.form.value : "";
       if (role === "status" && saysFailed(word)) failed = field;
       else if (role === "success" && word !== "" && flagOf(word) === null)
-        said = saysFailed(word) ? "refused" : reasonIn(field, "status", place);
-      else if (role === "error" || role === "status") said = reasonIn(field, role, place);
+        fieldReason = saysFailed(word) ? "refused" : reasonIn(field, "status", place);
+      else if (role === "error" || role === "status") fieldReason = reasonIn(field, role, place);
       else if (role === "unknown" || role === "failure" || role === "missing")
-        said = field.form.kind !== "number" && isSet(field, place) === true ? flagged[role] : "success";
+        fieldReason = field.form.kind !== "number" && isSet(field, place) === true ? reasonOfFlag[role] : "success";
       else if (role === "found") found = isSet(field, place) ?? found;
       else if (role === "success") {
         const flag = isSet(field, place);
@@ -51,20 +61,25 @@ export function answeredBy({ output, others: beside, place }: Recorded, names: N
         if (flag !== null && success?.isSet !== false)
           success = { name: field.name, isSet: flag, isTold: plainName(field.name) !== name };
       } else continue;
+
       fields.delete(name);
-      if (said === "success" || reason === "unknown") continue;
-      reason = said;
+      if (fieldReason === "success" || reason === "unknown") continue;
+      reason = fieldReason;
       error =
         field.form.kind === "string" ? field.form.value : `${field.name}: ${JSON.stringify(ednToJson(field.form))}`;
     }
+
   const answered = { value, version, reason, error, failedIn: null, success, found, others };
   if (failed === null || reason !== "success") return answered;
   return { ...answered, reason: "unknown", error: `${failed.name}: failed`, failedIn: failed.name };
 }
 
-const flagged = { unknown: "unknown", failure: "refused", missing: "absent" } as const;
+const reasonOfFlag = { unknown: "unknown", failure: "refused", missing: "absent" } as const;
 
-/** An error that Minos does not know leaves the outcome indeterminate. Such a status may also be a success. */
+/**
+ * The reason in an error or a status. An error that Minos does not know leaves the outcome indeterminate. An unknown
+ * status may also be a success, so it is refused.
+ */
 function reasonIn({ name, form }: Field, role: "error" | "status", place: TextPlace): Reason {
   const value = ednToJson(form);
   const reason = role === "status" && typeof value === "boolean" ? "other" : reasonOf(value);

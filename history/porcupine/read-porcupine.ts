@@ -2,8 +2,10 @@
 // {"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}
 // It also reads ordered events, which are paired by Id:
 //   {"ClientId":0,"Kind":false,"Value":{"Op":1,"Key":"x","Value":"a"},"Id":0}
-// Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's
-// examples, ignores the case of names, and asks about everything else.
+//
+// Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's examples, ignores the case
+// of names, and asks the user about everything else. An operation passes through record.ts (its times and client),
+// input.ts and output.ts (its fields), stated.ts (what those say in the light of the whole file), and the `Interpreter`.
 import {
   historyDocument,
   type Ambiguity,
@@ -35,7 +37,8 @@ import { answeredBy } from "./output.js";
 import { inStage, isZero, Names, recordOf, recordsOfEvents, type Recorded } from "./record.js";
 import { parsedOf, Statements, type Parsed } from "./stated.js";
 
-interface Understood {
+/** An operation whose meaning has been decided. */
+interface Interpreted {
   readonly record: Parsed["record"];
   readonly function: string;
   readonly key: JsonValue;
@@ -43,6 +46,7 @@ interface Understood {
   readonly meaning: Meaning;
 }
 
+/** Whether the beginning of a file looks like Porcupine's operations or events. */
 export function isPorcupine(text: string): boolean {
   const begin = text.slice(0, 2000);
   const has = (name: string) => new RegExp(`"${name}"\\s*:`, "i").test(begin);
@@ -54,6 +58,7 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
   const reader = new FormReader(source, "json");
   const names = new Names(meaningsByName(options.fields));
   const functions = new Map(Object.entries(options.functions ?? {}));
+
   const hasForms = reader.next();
   const first = names.fieldsOf(hasForms ? reader.form() : null);
   const isEvents = first.has("kind") && !first.has("call");
@@ -61,6 +66,7 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
   const records = isEvents
     ? recordsOfEvents(forms, names)
     : inStage(forms, ([form, place]) => recordOf(form, place, names));
+
   const ignored = countIgnored();
   const parse = (record: Recorded): Parsed | null => {
     const asked = askedBy(record, names, functions);
@@ -68,18 +74,22 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
     ignored.add(record.place.line);
     return null;
   };
-  const all = [...inStage(records, parse)].filter((one) => one !== null);
+  const all = [...inStage(records, parse)].filter((operation) => operation !== null);
+
   const { torn, warnings } = reader;
   const readAgain = (more: ReadOptions): HistoryDocument => readPorcupine(source, { ...options, ...more });
   const hasAppends = all.some(({ asked }) => asked.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
+  const defaultInitial = hasAppends ? "" : null;
   const statements = new Statements(all, options.writeAnswer === "result");
-  const understood = (emptyRead: "absent" | "failed", failed: "fail" | "info") => {
+
+  /** Decides what all operations mean, given what a read without a value means, and what the status "failed" does. */
+  const interpret = (emptyRead: "absent" | "failed", failed: "fail" | "info") => {
     const stated = lazySequence(all.length, (at) => statements.of(itemAt(all, at), emptyRead, failed));
-    // What is wrong with an output is named before what is unclear.
+    // A first pass finds the outputs that are wrong, which are reported before those that are only unclear.
     for (let at = 0; at < all.length; at++) stated.at(at);
     const interpreter = new Interpreter(stated, { ...options, model, failedCas: "unknown-reason", readAgain });
-    const operations: Understood[] = [];
+    const operations: Interpreted[] = [];
     for (const [at, { record, asked, answered }] of all.entries()) {
       const meaning = interpreter.take(itemAt(stated, at));
       if (meaning !== null)
@@ -87,13 +97,14 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
     }
     return { operations, unjudged: interpreter.finish() };
   };
-  const documentOf = ({ operations, unjudged }: ReturnType<typeof understood>): HistoryDocument =>
+
+  const documentOf = ({ operations, unjudged }: ReturnType<typeof interpret>): HistoryDocument =>
     historyDocument({
       kind: "history",
       format: "porcupine",
       header: null,
       model,
-      initial: options.initial !== undefined ? options.initial : hasAppends ? "" : null,
+      initial: options.initial === undefined ? defaultInitial : options.initial,
       reading: {
         keyed: operations.some(({ key }) => key !== null) ? "yes" : "no",
         clock: isEvents ? "events" : "times",
@@ -102,26 +113,30 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
           ...(torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }]),
         ],
       },
-      ...packedOf(operations),
+      ...toHistory(operations),
       torn,
       ...unjudged,
       warnings: [...warnings, ...unjudged.warnings, ...(isVersionDropped(all) ? [versionsNotJudged] : [])],
     });
-  const strict = understood(options.emptyRead ?? "absent", "fail");
+
+  const strict = interpret(options.emptyRead ?? "absent", "fail");
   const emptyRead = options.emptyRead === undefined ? statements.firstEmptyRead : null;
   const versions = versionsIn(all, strict.operations);
   const failed = all.find(({ asked, answered }) => answered.failedIn !== null && asked.function !== "get");
   if (emptyRead === null && failed === undefined && versions.length === 0) return documentOf(strict);
-  // One reading requires the least, and the other the most. If they agree, so do all between them.
-  const other = () => orMalformed(() => documentOf({ ...strict, operations: [...strict.operations, ...versions] }));
+
+  // The file has several readings. The document has the one that requires the least, and the ambiguity offers the one that
+  // requires the most. If the verdicts on these two agree, so do those on all readings between them.
+  const readStrictest = () =>
+    orMalformed(() => documentOf({ ...strict, operations: [...strict.operations, ...versions] }));
   const ambiguities = [
     ...(failed === undefined ? [] : [ambiguityOfFailure(failed)]),
     ...(emptyRead === null && versions.length === 0 ? [] : [ambiguityOf(emptyRead, versions.length > 0)]),
   ];
-  const problem = ambiguities.map((one) => one.problem).join("; and ");
-  const ambiguity = { problem, choices: ambiguities.flatMap(({ choices }) => choices), other };
+  const problem = ambiguities.map((ambiguity) => ambiguity.problem).join("; and ");
+  const ambiguity = { problem, choices: ambiguities.flatMap(({ choices }) => choices), other: readStrictest };
   const isStrict = emptyRead === null && failed === undefined;
-  return historyDocument(documentOf(isStrict ? strict : understood(options.emptyRead ?? "failed", "info")), {
+  return historyDocument(documentOf(isStrict ? strict : interpret(options.emptyRead ?? "failed", "info")), {
     ambiguity,
   });
 }
@@ -143,6 +158,7 @@ function ambiguityOfFailure({ record, answered }: Parsed): Omit<Ambiguity, "othe
   };
 }
 
+/** The question about reads without a value, or else about the versions of puts. */
 function ambiguityOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Ambiguity, "other"> {
   const versions = 'a put may need its "Version" to match, and by that rule the history is not valid';
   const ignoring = { when: "versions do not matter", options: { fields: { Version: "ignored" } } } as const;
@@ -163,51 +179,63 @@ const isVersionDropped = (all: readonly Parsed[]): boolean =>
   !all.some(namesVersion) && all.some(({ asked, answered }) => !isZero(asked.version ?? answered.version));
 const versionsNotJudged = 'the field "Version" was not judged, because no put names the version that it replaces';
 
-/** If puts name the version that they replace, the versions of each key are a register of their own. */
-function versionsIn(all: readonly Parsed[], operations: readonly Understood[]): readonly Understood[] {
+/**
+ * If puts name the version that they replace, the versions of each key are a register of their own. Returns the operations
+ * on those registers: a read for each get, and a cas to the next version for each put.
+ */
+function versionsIn(all: readonly Parsed[], operations: readonly Interpreted[]): readonly Interpreted[] {
   if (!all.some(namesVersion)) return [];
-  const parsed = new Map(all.map((one) => [one.record, one]));
+  const parsed = new Map(all.map((operation) => [operation.record, operation]));
   // A key without a value has the version 0.
-  const held = (version: number): number | null => (version === 0 ? null : version);
-  return operations.flatMap((one): readonly Understood[] => {
-    const { asked, answered } = parsed.get(one.record) ?? {};
-    const { outcome } = one.meaning;
-    const key = ["version of", one.key];
-    if (one.function === "get" && outcome === "ok" && typeof answered?.version === "number")
-      return [{ ...one, key, meaning: { input: null, outcome, output: held(answered.version) } }];
-    if (one.function !== "put" || typeof asked?.version !== "number" || outcome === "fail") return [];
-    const input = { expected: held(asked.version), new: asked.version + 1 };
+  const asValue = (version: number): number | null => (version === 0 ? null : version);
+  return operations.flatMap((operation): readonly Interpreted[] => {
+    const { asked, answered } = parsed.get(operation.record) ?? {};
+    const { outcome } = operation.meaning;
+    const key = ["version of", operation.key];
+    if (operation.function === "get" && outcome === "ok" && typeof answered?.version === "number")
+      return [{ ...operation, key, meaning: { input: null, outcome, output: asValue(answered.version) } }];
+    if (operation.function !== "put" || typeof asked?.version !== "number" || outcome === "fail") return [];
+    const input = { expected: asValue(asked.version), new: asked.version + 1 };
     return [
-      { ...one, key, function: "cas", meaning: { input, outcome, output: outcome === "ok" ? { status: "ok" } : null } },
+      {
+        ...operation,
+        key,
+        function: "cas",
+        meaning: { input, outcome, output: outcome === "ok" ? { status: "ok" } : null },
+      },
     ];
   });
 }
 
 /** Packs the events in time order. Calls come first on ties, so touching intervals are concurrent. */
-function packedOf(operations: readonly Understood[]) {
+function toHistory(operations: readonly Interpreted[]) {
   const timeOf = fromFirst(
     operations.flatMap(({ record: { call, returned } }) => (returned === null ? [call] : [call, returned])),
   );
   if (timeOf === null)
     throw new MalformedHistory("the times lie more than 52 days of nanoseconds apart", operations[0]?.record.place);
+
   const nextProcess = numbersAbove(operations.map(({ record }) => record.client));
-  const last = new Map<number, number>();
+  const busyUntil = new Map<number, number>();
   const inOrder = operations
-    .map((one) => ({
-      one,
-      from: timeOf(one.record.call),
-      to: one.record.returned === null ? Infinity : timeOf(one.record.returned),
+    .map((operation) => ({
+      operation,
+      from: timeOf(operation.record.call),
+      to: operation.record.returned === null ? Infinity : timeOf(operation.record.returned),
       process: 0,
     }))
     .sort((left, right) => left.from - right.from);
-  // Porcupine needs no ids of clients. An id whose answered operations overlap is shared, and so is no session.
-  const shared = new Set<number>();
-  const answered = new Map<number, number>();
-  for (const { one, from, to } of inOrder) {
-    const { client, returned } = one.record;
-    if (from < (answered.get(client) ?? -Infinity)) shared.add(client);
-    if (returned !== null && one.meaning.outcome !== "info") answered.set(client, to);
+
+  // Porcupine ignores the ids of clients, so a program may use one id for all. An id whose answered operations overlap is
+  // no sequential client, and its operations get processes of their own.
+  const sharedIds = new Set<number>();
+  const answeredUntil = new Map<number, number>();
+  for (const { operation, from, to } of inOrder) {
+    const { client, returned } = operation.record;
+    if (from < (answeredUntil.get(client) ?? -Infinity)) sharedIds.add(client);
+    if (returned !== null && operation.meaning.outcome !== "info") answeredUntil.set(client, to);
   }
+
   const packed = new History();
   const lines = new IntList();
   const indents = new IntList();
@@ -220,24 +248,29 @@ function packedOf(operations: readonly Understood[]) {
     pairing.take(event, packed.events.length);
     packed.append(event);
   };
+
   const ends = inOrder.filter(({ to }) => to < Infinity).sort((left, right) => left.to - right.to);
   let ended = 0;
   const endBefore = (time: number): void => {
-    for (let next; (next = ends[ended]) !== undefined && next.to < time; ended++) {
-      const { record, function: name, key, error, meaning } = next.one;
+    for (; ; ended++) {
+      const next = ends[ended];
+      if (next === undefined || next.to >= time) return;
+      const { record, function: name, key, error, meaning } = next.operation;
       const { outcome: type, output } = meaning;
       const { to, process } = next;
       const end = { type, time: to, process, function: name, key, output };
       append(error === null ? end : { ...end, error }, record.place);
     }
   };
+
   for (const next of inOrder) {
-    const { record, function: name, key, meaning } = next.one;
+    const { record, function: name, key, meaning } = next.operation;
     const { client, place } = record;
     const { from: time, to } = next;
     endBefore(time);
-    const process = (next.process = time > (last.get(client) ?? -Infinity) ? client : nextProcess(client));
-    if (process === client) last.set(client, shared.has(client) || meaning.outcome === "info" ? Infinity : to);
+    const process = time > (busyUntil.get(client) ?? -Infinity) ? client : nextProcess(client);
+    next.process = process;
+    if (process === client) busyUntil.set(client, sharedIds.has(client) || meaning.outcome === "info" ? Infinity : to);
     append(
       { type: "invoke", time, process, thread: client, node: null, function: name, key, input: meaning.input },
       place,

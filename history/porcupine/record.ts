@@ -1,5 +1,7 @@
-// One operation as Go writes it, with its fields by name. Each field must be taken by the reader,
-// or be harmless.
+// Reads the outer part of an operation in Porcupine's format: its client, its times, and its input and output as forms.
+//
+// The reader removes each field that it uses from a map of `Fields`. Whatever is left in the end must be harmless, which
+// stated.ts checks.
 import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { ednToJson, printEdn } from "../edn/values.js";
@@ -10,29 +12,34 @@ import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 
 export interface Field {
-  /** As the file spells it. */
+  /** The name as the file spells it. */
   readonly name: string;
   readonly form: Edn;
 }
 
-/** By plain name, or by the meaning that the user gave. */
+/** The fields of an object, by their plain names (see `plainName`), or by the meanings that the user gave them. */
 export type Fields = Map<string, Field>;
 
+/** One operation as the file records it. */
 export interface Recorded {
   readonly place: TextPlace;
   readonly client: number;
+  /** The time of the call. */
   readonly call: bigint;
-  /** Null: it never returned. */
+  /** The time of the return, or null if the operation never returned. */
   readonly returned: bigint | null;
   readonly input: Edn;
-  /** Null: the record has no output, which differs from a null one. */
+  /** Null if the record has no output, which differs from an output that is JSON's null. */
   readonly output: Edn | null;
-  /** The fields beside these. */
+  /** All other fields of the record. */
   readonly others: Fields;
 }
 
+/** Indexes the fields of objects by their plain names, and applies the user's `--field` options. */
 export class Names {
+  /** A cache of plain names. */
   readonly #plain = new Map<string, string>();
+
   constructor(private readonly meanings: ReadonlyMap<string, FieldMeaning>) {}
 
   /** An object's fields. Other forms have none. */
@@ -45,7 +52,7 @@ export class Names {
       const meaning = this.meanings.get(plain);
       if (meaning === undefined ? !fields.has(plain) : meaning !== "ignored")
         fields.set(meaning ?? plain, { name, form: value });
-      // Go reads "Value" and "value" as one field.
+      // Go reads "Value" and "value" as one field. The second one is kept under another name, so that it gets refused.
       else if (meaning === undefined && !this.meanings.has(plainName(fields.get(plain)?.name ?? "")))
         fields.set(`${plain} again`, { name, form: value });
     }
@@ -68,14 +75,14 @@ export function take(fields: Fields, ...names: readonly string[]): Edn | null {
   return null;
 }
 
-/** Go writes every field of a struct, and these values in those that a program has not set. */
+/** Whether a value is one of Go's zero values. Go writes every field of a struct, even one that a program has not set. */
 export function isZero(value: JsonValue | undefined): boolean {
   return value === undefined || value === null || value === "" || value === 0 || value === false;
 }
 
 export const jsonOf = (form: Edn | null): JsonValue | undefined => (form === null ? undefined : ednToJson(form));
 
-/** Throws MalformedHistory. */
+/** Reads one operation. Throws MalformedHistory. */
 export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
   const others = names.fieldsOf(form);
   const input = take(others, "input");
@@ -83,6 +90,7 @@ export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
   const call = integerIn(take(others, "call"));
   const end = take(others, "return");
   const returned = integerIn(end);
+
   const isOpen = end === null ? output === null || output.kind === "nil" : end.kind === "nil";
   if (input === null || call === null || (returned === null && !isOpen))
     throw new MalformedHistory(
@@ -91,13 +99,16 @@ export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
     );
   if (returned !== null && returned < call)
     throw new MalformedHistory(`it returns at ${returned}, before its call at ${call}`, place);
+
   const client = clientIn(others);
+  // Without a "Return", another number may be the time of the return.
   const [stray] = end === null ? [...others.values()].filter((field) => field.form.kind === "number") : [];
   if (stray !== undefined)
     throw new MalformedHistory(
       `this operation has no "Return", but "${stray.name}": write "Return": null if it never returned`,
       place,
     );
+
   // Programs write the end of time for an operation that got no answer.
   const answered = returned !== null && returned < 2n ** 62n ? returned : null;
   return { place, client, call, returned: answered, input, output, others };
@@ -117,6 +128,7 @@ export function recordsOfEvents(forms: Iterable<readonly [Edn, TextPlace]>, name
     const isReturn = /^(?:true|1|"return.*)$/i.test(kind);
     if (id === null || (!isReturn && (value === null || !/^(?:false|0|"(?:call|invoke).*)$/i.test(kind))))
       throw new MalformedHistory(`expected {"ClientId":…,"Kind":…,"Value":…,"Id":…}, found ${short(form)}`, place);
+
     const stamp = others.get("time") ?? others.get("timestamp") ?? others.get("ts");
     if (stamp?.form.kind === "number") {
       if (Number(printEdn(stamp.form)) < latest)
@@ -126,6 +138,7 @@ export function recordsOfEvents(forms: Iterable<readonly [Edn, TextPlace]>, name
         );
       latest = Number(printEdn(stamp.form));
     }
+
     const known = records.get(short(id));
     time += 1n;
     if (isReturn && known?.returned === null)
@@ -147,7 +160,10 @@ export function recordsOfEvents(forms: Iterable<readonly [Edn, TextPlace]>, name
   return records.values();
 }
 
-/** Like `map`, item by item. Its first MalformedHistory waits for those that the making of later items throws. */
+/**
+ * Maps items one by one, as one stage of a pipeline. If `map` throws MalformedHistory, the remaining items are still
+ * pulled before that error is thrown. So a mistake that an earlier stage finds, such as one of syntax, is reported first.
+ */
 export function* inStage<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Generator<Result> {
   let result: Result | MalformedHistory | undefined;
   for (const item of items) {

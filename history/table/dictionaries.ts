@@ -1,4 +1,5 @@
-// Numbers what many operations have in common.
+// Many operations of a history have the same key, function or node. These tables store each only once, so that the row
+// of an operation (see rows.ts) needs only a number for it.
 import { canonical } from "../canonical.js";
 import type { Phase } from "../event.js";
 import type { JsonValue } from "../operation.js";
@@ -7,16 +8,19 @@ import type { JsonValue } from "../operation.js";
 export class Keys {
   readonly list: JsonValue[] = [];
   readonly #scalars = new Map<JsonValue, number>();
-  /** By canonical JSON. */
+  /** The numbers of the keys that are lists or objects, by their canonical JSON. */
   readonly #others = new Map<JsonValue, number>();
 
+  /** The index of a key in `list`. A new key is added. */
   numberOf(key: JsonValue): number {
     const isScalar = typeof key !== "object" || key === null;
     const numbers = isScalar ? this.#scalars : this.#others;
     const name = isScalar ? key : canonical(key);
     const known = numbers.get(name);
     if (known !== undefined) return known;
-    // The copy keeps later changes of the caller's object out. It lacks undefined fields, so it may be a known key.
+
+    // A copy is stored, because the caller may change its object later. The copy lacks undefined fields, so it may equal a
+    // known key even though the original does not.
     const copy = typeof key === "string" ? key : (JSON.parse(JSON.stringify(key)) as JsonValue);
     const number = (isScalar ? copy : canonical(copy)) === name ? this.list.push(copy) - 1 : this.numberOf(copy);
     numbers.set(name, number);
@@ -24,6 +28,7 @@ export class Keys {
   }
 }
 
+/** The parts of a call that take only a few different values, and are therefore stored together as one number. */
 export interface Kind {
   readonly function: string;
   readonly node: string | null;
@@ -34,11 +39,19 @@ export class Kinds {
   readonly list: Kind[] = [];
   readonly #byFunction = new Map<string, Map<string | null, number[]>>();
 
+  /** The index in `list` of the combination of a function's name, a node and a phase. A new one is added. */
   numberOf(name: string, node: string | null, phase: Phase | undefined): number {
     let byNode = this.#byFunction.get(name);
-    if (byNode === undefined) this.#byFunction.set(name, (byNode = new Map()));
+    if (byNode === undefined) {
+      byNode = new Map();
+      this.#byFunction.set(name, byNode);
+    }
     let numbers = byNode.get(node);
-    if (numbers === undefined) byNode.set(node, (numbers = []));
+    if (numbers === undefined) {
+      numbers = [];
+      byNode.set(node, numbers);
+    }
+
     for (const number of numbers) if (this.list[number]?.phase === phase) return number;
     numbers.push(this.list.length);
     return this.list.push({ function: name, node, phase }) - 1;

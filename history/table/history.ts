@@ -1,5 +1,8 @@
-// A history in about 90 bytes for each operation; as objects it takes 600. It makes operations and
-// events on demand, and gives single fields without making anything.
+// A history in memory, in about 90 bytes for each operation. As objects, an operation and its two events take 600.
+//
+// Each operation is a row of numbers (rows.ts), whose values are packed (packed-values.ts). `History` makes the objects of
+// operations and events on demand. Methods such as `callNs(index)` give a single field without making any object, so a
+// pass over millions of operations should use those. An `index` counts operations, and a `position` counts events.
 import { countWhile } from "../../common/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, Phase } from "../event.js";
 import { outcomes, type JsonValue, type Operation, type Outcome, type TimeNs } from "../operation.js";
@@ -17,7 +20,9 @@ export interface KeyPart {
 }
 
 const noKind: Kind = { function: "", node: null, phase: undefined };
-const open = outcomes.indexOf("info");
+/** An operation without a completion has the outcome `info`. */
+const openOutcome = outcomes.indexOf("info");
+/** The number of attempts shares a field with the outcome, and is capped to fit. */
 const maxAttempts = 2 ** 28;
 
 /** As a sequence, it holds the operations in order of call. Each `index` is `Operation.index`. */
@@ -27,15 +32,19 @@ export class History implements Sequence<Operation> {
   readonly #rows = new Rows();
   readonly #keys = new Keys();
   readonly #kinds = new Kinds();
-  /** For each event: twice its operation's index, plus 1 for a completion; or the complement of its place in `others`. */
+  /**
+   * For each event: twice its operation's index for a call, and 1 more for a completion. For any other event: the bitwise
+   * complement of its index in `others`.
+   */
   readonly #order = new IntList();
   /** The open operation of each process. */
   readonly #open = new Map<number, number | undefined>();
-  /** Objects, once they were given or asked for. */
+  /** All events and operations as objects, once a caller has given them or asked for them. */
   #events: readonly HistoryEvent[] | null = null;
   #operations: readonly Operation[] | null = null;
-  /** The rows lack the values, because the objects hold them. */
-  #isGiven = false;
+  /** True for a history from `History.of`. Its rows lack the values, because the caller's objects hold them. */
+  #wrapsObjects = false;
+  /** The last result of `byKey`, and the number of operations that it covers. */
   #parts: { readonly length: number; readonly parts: readonly KeyPart[] } | null = null;
 
   /** `values` packs the values for `addCall` and `addCompletion`. */
@@ -45,8 +54,8 @@ export class History implements Sequence<Operation> {
   static of(events: readonly HistoryEvent[]): History {
     const history = new History();
     const operations = operationsOf(events);
-    for (const event of events) history.#take(event, false);
-    history.#isGiven = true;
+    for (const event of events) history.#addEvent(event, false);
+    history.#wrapsObjects = true;
     history.#events = [...events];
     history.#operations = operations;
     return history;
@@ -54,9 +63,10 @@ export class History implements Sequence<Operation> {
 
   /** Adds a copy of an event, as JSON would carry it. The caller guarantees what `operationsOf` checks. */
   append(event: HistoryEvent): void {
-    if (this.#isGiven) throw new Error("invariant: a history of given objects cannot grow");
-    this.#take(event, true);
-    this.#events = this.#operations = null;
+    if (this.#wrapsObjects) throw new Error("invariant: a history of given objects cannot grow");
+    this.#addEvent(event, true);
+    this.#events = null;
+    this.#operations = null;
   }
 
   /** A copy with each event changed. The caller guarantees what `operationsOf` checks. */
@@ -66,7 +76,7 @@ export class History implements Sequence<Operation> {
     return copy;
   }
 
-  /** The number of a key for `addCall`. A new key joins `keys`, so ask only for those that are used, in that order. */
+  /** The number of a key, for `addCall`. A new key is added to `keys`, so ask only for keys that are used, in that order. */
   keyNumberOf(key: JsonValue): number {
     return this.#keys.numberOf(key);
   }
@@ -76,7 +86,10 @@ export class History implements Sequence<Operation> {
     return this.#kinds.numberOf(name, node, phase);
   }
 
-  /** Appends a call without an object, and returns its index. `lag` is the time since its intended start. */
+  /**
+   * Appends a call without making an object, and returns its index. `kind` and `key` are numbers from `kindNumberOf` and
+   * `keyNumberOf`. `lag` is the packed time, in nanoseconds, by which the call came after its intended start.
+   */
   addCall(timeNs: TimeNs, process: number, thread: number, kind: number, key: number, input: Packed, lag = packedNull) {
     const rows = this.#rows;
     const index = rows.add();
@@ -92,7 +105,7 @@ export class History implements Sequence<Operation> {
     rows.setInt(index, field.callEvent, this.#order.length);
     rows.setInt(index, field.returnEvent, -1);
     rows.setInt(index, field.kind, kind);
-    rows.setInt(index, field.ending, open);
+    rows.setInt(index, field.ending, openOutcome);
     this.#order.push(2 * index);
     return index;
   }
@@ -108,6 +121,7 @@ export class History implements Sequence<Operation> {
     systemIndex = packedNull,
   ): void {
     const rows = this.#rows;
+    // 0 stands for an unknown number of attempts.
     const stored = attempts === undefined ? 0 : Math.min(attempts, maxAttempts) + 1;
     rows.setTime(index, time.end, timeNs);
     rows.setInt(index, field.output, output);
@@ -132,7 +146,7 @@ export class History implements Sequence<Operation> {
     return itemsOf(this);
   }
 
-  /** All events, in order. It grows with the history. */
+  /** All events, in order. The sequence grows with the history. */
   readonly events: Sequence<HistoryEvent> = sequenceOf(
     () => this.#order.length,
     (position) => {
@@ -143,12 +157,14 @@ export class History implements Sequence<Operation> {
 
   /** All operations as objects, which takes much memory. */
   operationList(): readonly Operation[] {
-    return (this.#operations ??= toArray(this));
+    this.#operations ??= toArray(this);
+    return this.#operations;
   }
 
   /** All events as objects, which takes much memory. */
   eventList(): readonly HistoryEvent[] {
-    return (this.#events ??= toArray(this.events));
+    this.#events ??= toArray(this.events);
+    return this.#events;
   }
 
   /** The time of the last event; 0 if there is none. */
@@ -199,19 +215,19 @@ export class History implements Sequence<Operation> {
   }
 
   input(index: number): JsonValue {
-    return this.#isGiven ? (this.at(index)?.input ?? null) : this.#value(index, field.input);
+    return this.#wrapsObjects ? (this.at(index)?.input ?? null) : this.#value(index, field.input);
   }
 
   output(index: number): JsonValue {
-    return this.#isGiven ? (this.at(index)?.output ?? null) : this.#value(index, field.output);
+    return this.#wrapsObjects ? (this.at(index)?.output ?? null) : this.#value(index, field.output);
   }
 
-  /** The phase in which it was called, if the history says. */
+  /** The phase in which the operation was called, if the history says. */
   phase(index: number): Phase | undefined {
     return this.#kind(index).phase;
   }
 
-  /** Its key's place in `keys`. */
+  /** The index of the operation's key in `keys`. */
   keyNumber(index: number): number {
     return this.#rows.int(index, field.key);
   }
@@ -241,12 +257,12 @@ export class History implements Sequence<Operation> {
     return countWhile(this.length, (index) => this.callNs(index) <= timeNs);
   }
 
-  /** The number of operations that overlap a closed interval. An unknown one is open until its client gives up. */
+  /** The number of operations that overlap a closed interval. An indeterminate one is open until its client gives up. */
   openBetween(fromNs: TimeNs, untilNs: TimeNs): number {
     const { others } = this;
     const events = countWhile(this.#order.length, (position) => this.#timeAt(position) < fromNs);
     const calls = countWhile(this.length, (index) => this.callNs(index) < fromNs);
-    const completions = events - calls - countWhile(others.length, (place) => timeOf(others[place]) < fromNs);
+    const completions = events - calls - countWhile(others.length, (index) => timeOf(others[index]) < fromNs);
     return this.calledBy(untilNs) - completions;
   }
 
@@ -254,28 +270,31 @@ export class History implements Sequence<Operation> {
   byKey(): readonly KeyPart[] {
     const { length } = this;
     if (this.#parts?.length === length) return this.#parts.parts;
+
+    // A counting sort by key. `next` has, for each key, the next free slot in `indices`.
     const next = new Int32Array(this.keys.length + 1);
     for (let index = 0; index < length; index++) increment(next, this.keyNumber(index) + 1);
     for (let key = 1; key < next.length; key++) next[key] = (next[key] ?? 0) + (next[key - 1] ?? 0);
-    const places = new Int32Array(length);
+    const indices = new Int32Array(length);
     const parts = this.keys.map((key, number) => ({
       key,
-      operations: new Picked(this, places.subarray(next[number], next[number + 1])),
+      operations: new Picked(this, indices.subarray(next[number], next[number + 1])),
     }));
-    for (let index = 0; index < length; index++) places[increment(next, this.keyNumber(index))] = index;
+    for (let index = 0; index < length; index++) indices[increment(next, this.keyNumber(index))] = index;
     this.#parts = { length, parts };
     return parts;
   }
 
-  /** Values that exist as objects need no copy. */
-  #take(event: HistoryEvent, withValues: boolean): void {
-    if (event.type === "invoke") return this.#call(event, withValues);
-    if (event.type === "ok" || event.type === "fail" || event.type === "info") return this.#complete(event, withValues);
+  /** Adds an event. Without `withValues`, its values are not copied, because the caller's objects are kept. */
+  #addEvent(event: HistoryEvent, withValues: boolean): void {
+    if (event.type === "invoke") return this.#addCallEvent(event, withValues);
+    if (event.type === "ok" || event.type === "fail" || event.type === "info")
+      return this.#addCompletionEvent(event, withValues);
     const kept = withValues ? (JSON.parse(JSON.stringify(event)) as HistoryEvent) : event;
     this.#order.push(~(this.others.push(kept) - 1));
   }
 
-  #call(event: InvokeEvent, withValues: boolean): void {
+  #addCallEvent(event: InvokeEvent, withValues: boolean): void {
     const { values } = this;
     const kind = this.kindNumberOf(event.function, event.node, event.phase);
     const input = withValues ? values.pack(event.input) : packedNull;
@@ -285,7 +304,7 @@ export class History implements Sequence<Operation> {
     this.#open.set(event.process, index);
   }
 
-  #complete(event: CompleteEvent, withValues: boolean): void {
+  #addCompletionEvent(event: CompleteEvent, withValues: boolean): void {
     const index = this.#open.get(event.process);
     if (index === undefined) throw new Error(`invariant: process ${event.process} has no open operation`);
     const { values } = this;
@@ -293,7 +312,7 @@ export class History implements Sequence<Operation> {
     const error = withValues ? values.pack(event.error ?? null) : packedNull;
     const systemIndex = withValues ? values.pack(event.systemIndex ?? null) : packedNull;
     this.addCompletion(index, event.time, event.type, output, error, event.attempts, systemIndex);
-    // Deleting is slow, so it is left for a process that has ended.
+    // Deleting from a map is slow, so it is done only for a process that has ended.
     if (event.type === "info") this.#open.delete(event.process);
     else this.#open.set(event.process, undefined);
   }
@@ -302,8 +321,8 @@ export class History implements Sequence<Operation> {
     return this.#kinds.list[this.#rows.int(index, field.kind)] ?? noKind;
   }
 
-  #value(index: number, place: number): JsonValue {
-    return this.values.unpack(this.#rows.int(index, place));
+  #value(index: number, fieldIndex: number): JsonValue {
+    return this.values.unpack(this.#rows.int(index, fieldIndex));
   }
 
   #timeAt(position: number): TimeNs {
@@ -336,8 +355,9 @@ export class History implements Sequence<Operation> {
   /** The fields have the order in which a run writes them. */
   #eventAt(position: number): HistoryEvent {
     const entry = this.#order.get(position);
-    const other = entry < 0 ? this.others[~entry] : undefined;
-    if (other !== undefined) return other;
+    const otherEvent = entry < 0 ? this.others[~entry] : undefined;
+    if (otherEvent !== undefined) return otherEvent;
+
     const index = entry >> 1;
     const { function: name, node, phase } = this.#kind(index);
     const process = this.#value(index, field.process) as number;
@@ -352,6 +372,7 @@ export class History implements Sequence<Operation> {
       if (phase !== undefined) call.phase = phase;
       return call;
     }
+
     const output = this.#value(index, field.output);
     const time = this.completedNs(index);
     const end: Open<CompleteEvent> = { type: this.outcome(index), time, process, function: name, key, output };
@@ -365,15 +386,15 @@ export class History implements Sequence<Operation> {
   }
 }
 
-/** An event to which optional fields may still be added. */
+/** The same type without `readonly`, for an event to which optional fields are still being added. */
 export type Open<Event> = { -readonly [Name in keyof Event]: Event[Name] };
 
 const timeOf = (event: HistoryEvent | undefined): TimeNs =>
   event === undefined || event.type === "header" ? -Infinity : event.time;
 
-/** Returns the count before. */
-function increment(counts: Int32Array, place: number): number {
-  const before = counts[place] ?? 0;
-  counts[place] = before + 1;
+/** Adds 1 to a count, and returns what it was before. */
+function increment(counts: Int32Array, index: number): number {
+  const before = counts[index] ?? 0;
+  counts[index] = before + 1;
   return before;
 }

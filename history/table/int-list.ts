@@ -6,7 +6,7 @@ export class IntList {
   readonly #pages: Int32Array[] = [];
   length = 0;
 
-  /** Adds `count` zeros, and returns the place of the first. */
+  /** Adds `count` zeros, and returns the index of the first. */
   reserve(count: number): number {
     this.length += count;
     while (this.#pages.length * pageLength < this.length) this.#pages.push(new Int32Array(pageLength));
@@ -17,6 +17,7 @@ export class IntList {
     this.set(this.reserve(1), value);
   }
 
+  /** Returns 0 for an index beyond the end. */
   get(place: number): number {
     return this.#pages[place >> pageBits]?.[place & (pageLength - 1)] ?? 0;
   }

@@ -1,19 +1,22 @@
-// Keeps JSON values as integers, outside of the heap. The value `{ expected: 3, new: 9 }` takes 20 bytes.
+// Stores JSON values as 32-bit integers in typed arrays, which the garbage collector need not visit. The value
+// `{ expected: 3, new: 9 }` takes 20 bytes. Only leaves stay JavaScript values: strings, booleans, and those numbers that
+// are negative, large or no integers.
 import type { JsonValue } from "../operation.js";
 import { IntList } from "./int-list.js";
 
 /**
- * A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves. Otherwise the
- * lowest bit of the complement tells a list or an object from a leaf, and the other bits say where it is.
+ * A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves. Any other value is negative.
+ * The lowest bit of its bitwise complement is 1 for a list or an object, and 0 for a leaf. The other bits are its index
+ * among the cells or the leaves of its `PackedValues`.
  */
 export type Packed = number;
 export const packedNull: Packed = ~0;
 
-/** Later texts are kept once for each use, because they are probably unique. */
+/** Equal strings share one leaf, up to this many. Further ones are probably unique, and get a leaf for each use. */
 const maxSharedLeaves = 2 ** 16;
-const maxPlaces = 2 ** 30;
+const maxCells = 2 ** 30;
 
-/** V8 sets a field such as "7" much faster by its number. */
+/** Turns a name such as "7" into its number, by which V8 sets a field much faster. 57 is the code of the digit 9. */
 export const asIndex = (name: string): string | number =>
   name.charCodeAt(0) <= 57 && String(Number(name) >>> 0) === name ? Number(name) : name;
 
@@ -23,30 +26,33 @@ export class PackedValues {
   /** Each list or object: twice its length, plus 1 for an object; then its items, or its names and values. */
   readonly #cells = new IntList();
 
-  /** Takes a copy, as JSON would: without undefined fields, and with 0 for -0. Throws RangeError when full. */
+  /**
+   * Stores a copy of a value, as JSON would: without undefined fields, and with 0 for -0.
+   * Throws RangeError when the table is full.
+   */
   pack(value: JsonValue): Packed {
     if (value === null) return packedNull;
-    if (typeof value === "number") return (value & 0x7fffffff) === value ? value | 0 : this.#leaf(value);
-    if (typeof value === "object") return this.#composite(value);
+    if (typeof value === "number") return (value & 0x7fffffff) === value ? value | 0 : this.#packLeaf(value);
+    if (typeof value === "object") return this.#packComposite(value);
     const known = this.#shared.get(value);
     if (known !== undefined) return known;
-    const packed = this.#leaf(value);
+    const packed = this.#packLeaf(value);
     if (this.#shared.size < maxSharedLeaves) this.#shared.set(value, packed);
     return packed;
   }
 
-  /** Each call makes new lists and objects. */
+  /** The value that was packed. Each call makes new lists and objects. */
   unpack(packed: Packed): JsonValue {
     if (packed >= 0) return packed;
-    const place = ~packed >> 1;
-    return (~packed & 1) === 0 ? (this.#leaves[place] ?? null) : this.#compositeAt(place);
+    const index = ~packed >> 1;
+    return (~packed & 1) === 0 ? (this.#leaves[index] ?? null) : this.#compositeAt(index);
   }
 
-  #leaf(value: JsonValue): Packed {
+  #packLeaf(value: JsonValue): Packed {
     return ~(2 * (this.#leaves.push(value) - 1));
   }
 
-  #composite(value: Extract<JsonValue, object>): Packed {
+  #packComposite(value: Extract<JsonValue, object>): Packed {
     const isList = Array.isArray(value);
     const fields = value as { readonly [name: string]: JsonValue | undefined };
     const items: JsonValue[] = isList ? value : [];
@@ -55,26 +61,28 @@ export class PackedValues {
         const item = fields[name];
         if (item !== undefined) items.push(asIndex(name), item);
       }
+
     const cells = this.#cells;
-    if (cells.length + items.length >= maxPlaces) throw new RangeError("the values of a history exceed 4 GiB");
-    const place = cells.reserve(1 + items.length);
-    cells.set(place, 2 * items.length + (isList ? 0 : 1));
-    for (let at = 0; at < items.length; at++) cells.set(place + 1 + at, this.pack(items[at] ?? null));
-    return ~(2 * place + 1);
+    if (cells.length + items.length >= maxCells) throw new RangeError("the values of a history exceed 4 GiB");
+    const start = cells.reserve(1 + items.length);
+    cells.set(start, 2 * items.length + (isList ? 0 : 1));
+    for (let at = 0; at < items.length; at++) cells.set(start + 1 + at, this.pack(items[at] ?? null));
+    return ~(2 * start + 1);
   }
 
-  #compositeAt(place: number): JsonValue {
+  #compositeAt(start: number): JsonValue {
     const cells = this.#cells;
-    const head = cells.get(place);
-    const end = place + 1 + (head >> 1);
+    const head = cells.get(start);
+    const end = start + 1 + (head >> 1);
     if ((head & 1) === 0) {
       // oxlint-disable-next-line unicorn/no-new-array -- a list that grows reserves room for 17 items; most have two
       const list = new Array<JsonValue>(head >> 1);
-      for (let at = 0; at < list.length; at++) list[at] = this.unpack(cells.get(place + 1 + at));
+      for (let at = 0; at < list.length; at++) list[at] = this.unpack(cells.get(start + 1 + at));
       return list;
     }
+
     let object: Record<string, JsonValue> = {};
-    for (let at = place + 1; at < end; at += 2) {
+    for (let at = start + 1; at < end; at += 2) {
       const name = this.unpack(cells.get(at)) as string;
       const item = this.unpack(cells.get(at + 1));
       if (setCommonField(object, name, item)) continue;

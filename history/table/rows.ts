@@ -1,7 +1,10 @@
-// One row of 64 bytes for each operation. That is one cache line, so the operations of one key,
-// which lie far apart, cost one miss each.
+// The table in which `History` keeps one row of 64 bytes for each operation. A row is one cache line. The operations of
+// one key lie far apart, so reading each of them costs only one cache miss.
 
-/** The 32-bit fields of a row, by their place. The two times take the first four places. */
+/**
+ * The indices of the 32-bit fields within a row. The two times take the room of the first four. `key` and `kind` are
+ * numbers from dictionaries.ts, the events are positions, and the fields for values are packed (see packed-values.ts).
+ */
 export const field = {
   process: 4,
   thread: 5,
@@ -17,16 +20,18 @@ export const field = {
   returnEvent: 13,
   /** Function, node and phase. */
   kind: 14,
-  /** Outcome and attempts. */
+  /** The outcome in the lowest two bits. The other bits are the number of attempts plus 1, or 0 if that is not known. */
   ending: 15,
 } as const;
 
+/** The indices of the two 64-bit times within a row. */
 export const time = { call: 0, end: 1 } as const;
 
 const pageBits = 10;
 const rowMask = (1 << pageBits) - 1;
 const rowBytes = 64;
 
+/** The rows are stored in pages. Each page has two views: 16 integers for each row, and 8 doubles. */
 export class Rows {
   readonly #ints: Int32Array[] = [];
   readonly #times: Float64Array[] = [];
@@ -42,21 +47,21 @@ export class Rows {
     return this.length++;
   }
 
-  int(row: number, place: number): number {
-    return this.#ints[row >> pageBits]?.[((row & rowMask) << 4) + place] ?? 0;
+  int(row: number, fieldIndex: number): number {
+    return this.#ints[row >> pageBits]?.[((row & rowMask) << 4) + fieldIndex] ?? 0;
   }
 
-  setInt(row: number, place: number, value: number): void {
+  setInt(row: number, fieldIndex: number, value: number): void {
     const page = this.#ints[row >> pageBits];
-    if (page !== undefined) page[((row & rowMask) << 4) + place] = value;
+    if (page !== undefined) page[((row & rowMask) << 4) + fieldIndex] = value;
   }
 
-  time(row: number, place: number): number {
-    return this.#times[row >> pageBits]?.[((row & rowMask) << 3) + place] ?? 0;
+  time(row: number, timeIndex: number): number {
+    return this.#times[row >> pageBits]?.[((row & rowMask) << 3) + timeIndex] ?? 0;
   }
 
-  setTime(row: number, place: number, value: number): void {
+  setTime(row: number, timeIndex: number, value: number): void {
     const page = this.#times[row >> pageBits];
-    if (page !== undefined) page[((row & rowMask) << 3) + place] = value;
+    if (page !== undefined) page[((row & rowMask) << 3) + timeIndex] = value;
   }
 }

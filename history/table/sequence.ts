@@ -1,14 +1,15 @@
-// A list that may make its items on demand. So a long history needs no object for each operation.
+// A sequence is a list that may make its items on demand, so that a long history needs no object for each operation.
+// This file also has the counterparts of `filter`, `find` and the like, which work without turning it into an array.
 import { guardLimits } from "../read-file.js";
 
-/** What an array and a `History` have in common. Two reads of one place may give different objects. */
+/** What an array and a `History` have in common. Two reads of one index may give different objects. */
 export interface Sequence<Item> extends Iterable<Item> {
   readonly length: number;
-  /** `place` counts from 0, and is never negative. */
-  at(place: number): Item | undefined;
+  /** `index` counts from 0, and is never negative. */
+  at(index: number): Item | undefined;
 }
 
-/** The items at some places of another sequence. */
+/** A view of the items at some indices of another sequence. */
 export class Picked<Item> implements Sequence<Item> {
   readonly length: number;
 
@@ -29,7 +30,7 @@ export class Picked<Item> implements Sequence<Item> {
   }
 }
 
-/** A sequence that may grow. */
+/** A sequence that may grow: it asks `lengthOf` for its length each time. */
 export function sequenceOf<Item>(lengthOf: () => number, at: Sequence<Item>["at"]): Sequence<Item> {
   return {
     get length() {
@@ -49,7 +50,7 @@ export function* itemsOf<Item>(items: Pick<Sequence<Item>, "length" | "at">): Ge
   }
 }
 
-/** The item at a place that must exist. */
+/** The item at an index that must exist. */
 export function itemAt<Item>(items: Sequence<Item>, place: number): Item {
   const item = place < 0 ? undefined : items.at(place);
   if (item === undefined) throw new Error(`invariant: a sequence of ${items.length} items has none at ${place}`);
@@ -61,11 +62,14 @@ export function toArray<Item>(items: Sequence<Item>): readonly Item[] {
   if (Array.isArray(items)) return items as readonly Item[];
   const list: Item[] = [];
   // An iterator would take as long as making the items.
-  for (let item; (item = items.at(list.length)) !== undefined; guardLimits()) list.push(item);
+  for (let item = items.at(0); item !== undefined; item = items.at(list.length)) {
+    list.push(item);
+    guardLimits();
+  }
   return list;
 }
 
-/** Like `filter`, but it keeps no item. */
+/** Like an array's `filter`, but lazy: it keeps no item in memory. */
 export function* filter<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): Generator<Item> {
   for (const item of items) if (holds(item)) yield item;
 }
@@ -92,12 +96,13 @@ export function lazySequence<Item>(length: number, make: (place: number) => Item
   return sequenceOf(() => length, at);
 }
 
-/** Like `filter`, but it keeps only the places of the items. */
+/** Like an array's `filter`, but it keeps only the indices of the items. */
 export function pickWhere<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Picked<Item> {
   const places = placesBelow(items.length).filter((place) => holds(itemAt(items, place)));
   return new Picked(items, places);
 }
 
+/** The numbers from 0 to `length - 1`. */
 export function placesBelow(length: number): Int32Array {
   const places = new Int32Array(length);
   for (let place = 0; place < length; place++) places[place] = place;

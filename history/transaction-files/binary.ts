@@ -5,35 +5,42 @@ import { bytesOf, type Source } from "../source.js";
 import type { Atom } from "../transactions/interning.js";
 import type { Sessions } from "./sessions.js";
 
-/** The file has no signature. It begins with an id, four small counts and a small length. */
+/**
+ * Whether the beginning of a file looks like dbcop's format, which has no signature. It begins with an id, four small counts
+ * and a small length, so the upper halves of those five numbers are zero.
+ */
 export function isDbcop(head: Buffer): boolean {
   return (
     head.length >= 48 && [12, 20, 28, 36, 44].every((at) => head.readUInt32LE(at) === 0) && head.readUInt32LE(8) > 0
   );
 }
 
-/** Five parameters and three strings, then sessions of transactions of steps. */
+/** Reads dbcop's format: five parameters and three strings, and then lists of sessions, of transactions and of steps. */
 export function readDbcop(source: Source, sessions: Sessions): void {
   const file = new Cursor(source, sessions, "little", "");
   sessions.describePlace = byteDescriber(null);
   file.skip(40);
   for (let text = 0; text < 3; text++) file.skip(file.length());
-  let partial = 0;
+
+  let partlyFailed = 0;
   for (let session = 0, count = file.length(); session < count; session++)
-    for (let left = file.length(); left > 0; left--) if (readDbcopTransaction(file, session, sessions)) partial++;
+    for (let left = file.length(); left > 0; left--) if (readDbcopTransaction(file, session, sessions)) partlyFailed++;
   if (!file.isAtEnd()) throw file.malformed("expected the end of the file after the last session", 0);
-  if (partial > 0)
+
+  if (partlyFailed > 0)
     sessions.warnings.push(
-      `a step failed in ${partial} of the committed transactions: the other steps count as committed, and failed writes as an aborted transaction`,
+      `a step failed in ${partlyFailed} of the committed transactions: the other steps count as committed, and failed writes as an aborted transaction`,
     );
 }
 
-/** Returns whether it committed although a step failed. */
+/** Reads one transaction. Each step ends with a flag for its success. Returns whether it committed although a step failed. */
 function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions): boolean {
   const start = file.at;
   const transaction = sessions.begin(session, "fail", start);
+  // The failed writes of a transaction are collected in a second transaction, which counts as aborted.
   let aborted = -1;
   let hasFailure = false;
+
   for (let left = file.length(); left > 0; left--) {
     const isWrite = file.flag();
     const key = file.integer();
@@ -45,21 +52,25 @@ function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions)
       if (isWrite) sessions.add(aborted, true, key, value);
     }
   }
+
   if (!file.flag()) return false;
   sessions.outcomes[transaction] = "ok";
   return hasFailure;
 }
 
-/** The start of a transaction and a further record, with bytes that no text has. */
+/** Whether a file begins like a log of Cobra: the start of a transaction and a further record, with bytes that no text has. */
 export function isCobraLog(head: Buffer): boolean {
   const start = head.toString("latin1", 0, 34);
   return /^S.{8}[RWC]/s.test(start) && start.includes("\0");
 }
 
-/** The ids of the write in a read of the initial value, and in a read of an absent key. */
+/** Cobra gives these as the id of the write in a read of the initial value, and in a read of an absent key. */
 const cobraUnwritten = [0xbebeebee, 0xdeadbeef];
 
-/** One log for each session, by its name. The id of a write stands for its value. */
+/**
+ * Reads Cobra's logs, one for each session. A transaction is a record `S` (start), records `R` (read) and `W` (write), and a
+ * record `C` (commit). A log has only hashes of values, so the id of a write stands for its value.
+ */
 export function readCobra(logs: readonly (readonly [name: string, source: Source])[], sessions: Sessions): void {
   const { atoms } = sessions;
   sessions.describePlace = byteDescriber(logs.map(([name]) => name));
@@ -71,6 +82,7 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
     // A read with the right id and other content must not pass for that write.
     return hashes.get(id) === hash ? id : atoms.ofList([id, hash]);
   };
+
   for (const [session, [name, source]] of logs.entries()) {
     const file = new Cursor(source, sessions, "big", `${name}, `);
     while (!file.isAtEnd()) {
@@ -78,7 +90,9 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
       file.letter("S");
       const id = file.integer();
       let record = "";
-      while (!file.isAtEnd() && (record = file.letter("RWC")) !== "C") {
+      while (!file.isAtEnd()) {
+        record = file.letter("RWC");
+        if (record === "C") break;
         // A read also names the transaction of its write.
         if (record === "R") file.skip(8);
         const write = file.integer();
@@ -91,17 +105,18 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
   }
 }
 
-/** `files` has the name of each session's file. */
+/** Returns the function that says where a transaction begins. `files` has the name of each session's file, if there are several. */
 function byteDescriber(files: readonly string[] | null): Sessions["describePlace"] {
   return (byte, session) => `${files === null ? "" : `${files[session]}, `}byte ${byte}`;
 }
 
-/** Methods throw MalformedHistory. */
+/** Reads the numbers of a binary file one after another. The methods throw MalformedHistory. */
 class Cursor {
+  /** The offset in the file of the next byte. */
   at = 0;
-  /** The bytes from `#viewAt` on. */
+  /** The part of the file that is in memory, which begins at the offset `#viewStart`. */
   #view: DataView = new DataView(new ArrayBuffer(0));
-  #viewAt = 0;
+  #viewStart = 0;
 
   constructor(
     private readonly source: Source,
@@ -114,15 +129,16 @@ class Cursor {
     return this.at === this.source.size;
   }
 
-  /** Returns the place of the skipped bytes in the view, which a caller must look at only afterwards. */
+  /** Passes some bytes, and returns their offset in `#view`. This may replace `#view`, so read that only afterwards. */
   skip(count: number): number {
     if (this.at + count > this.source.size) throw this.malformed("the file ends inside a record", 0);
-    if (this.at + count > this.#viewAt + this.#view.byteLength) {
-      const bytes = bytesOf(this.source, (this.#viewAt = this.at), 2 ** 16);
+    if (this.at + count > this.#viewStart + this.#view.byteLength) {
+      this.#viewStart = this.at;
+      const bytes = bytesOf(this.source, this.at, 2 ** 16);
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     }
     this.at += count;
-    return this.at - count - this.#viewAt;
+    return this.at - count - this.#viewStart;
   }
 
   integer(): Atom {

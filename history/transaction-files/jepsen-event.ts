@@ -1,4 +1,7 @@
-// One event of a Jepsen history of transactions. A reader fills the same object again and again.
+// One event of a Jepsen history of transactions, with its steps as numbers.
+//
+// A file may have millions of steps, so they go from the scanner's cells (see edn/cells.ts) to the builder's atoms (see
+// transactions/interning.ts) without ever being objects. The reader fills the same `JepsenEvent` again and again.
 import { endOf, isList, kindOf, nilCell, untagged, type Leaves } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
 import { ednToJson } from "../edn/values.js";
@@ -8,25 +11,33 @@ import type { TransactionHistoryBuilder } from "../transactions/builder.js";
 import { nullAtom, type Atom, type Atoms } from "../transactions/interning.js";
 import { isVersion, type Version } from "../transactions/micro-operation.js";
 
+/** The codes of a step's action. `readList` is a read that returns a list. */
 const actions = { r: 0, readList: 1, w: 2, append: 3 } as const;
+
+/** The parts of a step in `Steps.cells`, as offsets from its action. The values go on up to the next step. */
+const keyPart = 1;
+const versionPart = 2;
+const nextStepPart = 3;
+const valuePart = 4;
 
 const actionNamed = (name: string | null) => (name === "r" || name === "w" || name === "append" ? actions[name] : -1);
 
 export class JepsenEvent {
   type: Entry["type"] = "invoke";
   process = noProcess;
-  /** -1: none. */
+  /** The event's `:index`, or -1 if it has none. */
   index = -1;
   line = 1;
   hasTime = false;
-  /** Nanoseconds since 1970 do not fit one number. Both parts have the sign of the time. */
+  /** The time in two parts, because nanoseconds since 1970 do not fit one number. Both have the sign of the time. */
   seconds = 0;
   nanoseconds = 0;
   steps = new Steps();
 }
 
-/** Converts the cells of a file's forms, and each leaf only once. */
+/** Converts the cells of a file's forms into atoms and actions. Each leaf is converted only once. */
 export class CellAtoms {
+  /** Both caches are by the index of a leaf. */
   readonly #atoms: (Atom | null)[] = [];
   readonly #actions: (number | undefined)[] = [];
 
@@ -35,52 +46,78 @@ export class CellAtoms {
     readonly atoms: Atoms,
   ) {}
 
+  /** The atom of the form that begins at `cells[at]`. */
   at(cells: Int32Array, at: number): Atom {
     const cell = cells[at] ?? 0;
     if (cell >= 0) return cell;
     if (kindOf(cell) !== kinds.leaf) return this.atoms.of(ednToJson(this.leaves.formAt(cells, at)));
-    while (this.#atoms.length <= ~cell >> 3) this.#atoms.push(null);
-    return (this.#atoms[~cell >> 3] ??= this.atoms.of(ednToJson(this.leaves.formAt(cells, at))));
+
+    const leaf = ~cell >> 3;
+    while (this.#atoms.length <= leaf) this.#atoms.push(null);
+    const known = this.#atoms[leaf] ?? null;
+    if (known !== null) return known;
+    const atom = this.atoms.of(ednToJson(this.leaves.formAt(cells, at)));
+    this.#atoms[leaf] = atom;
+    return atom;
   }
 
-  /** -1 if the form names no action. */
+  /** The code of the action that the form at `cells[at]` names, or -1 if it names none. */
   actionAt(cells: Int32Array, at: number): number {
     if (kindOf(cells[at]) !== kinds.leaf) return -1;
-    return (this.#actions[~(cells[at] ?? 0) >> 3] ??= actionNamed(nameIn(this.leaves.formAt(cells, at))));
+    const leaf = ~(cells[at] ?? 0) >> 3;
+    const known = this.#actions[leaf];
+    if (known !== undefined) return known;
+    const action = actionNamed(nameIn(this.leaves.formAt(cells, at)));
+    this.#actions[leaf] = action;
+    return action;
   }
 }
 
+/** The steps of one event. */
 export class Steps {
   count = 0;
   /** False if the event has no list of steps, not even an empty one. */
   areRecorded = false;
-  /** For each step: its action, key and version, where the next step begins, and its values. */
+  /** For each step: its action, its key, its version, the index at which the next step begins, and its values. */
   readonly cells: Atom[] = [];
 
-  /** Takes the steps that `stepsOfEntry` finds in the form at `value`, which is -1 for none. Returns `areRecorded`. */
+  /**
+   * Fills this object from the form that begins at `forms[value]`, where `value` is -1 if the event has none. Accepts the
+   * same steps as `stepsOfEntry`. Returns `areRecorded`.
+   */
   read(forms: Int32Array, value: number, atoms: CellAtoms): boolean {
     const list = value < 0 ? -1 : untagged(forms, value);
     this.areRecorded = list >= 0 && isList(forms[list]);
     const end = this.areRecorded ? endOf(forms, list) : 0;
+
     let count = 0;
-    for (let at = list + 1, size = 0; at < end && this.areRecorded; at = endOf(forms, at), count++)
-      this.areRecorded = (size = this.#step(forms, at, size, atoms)) >= 0;
+    let size = 0;
+    for (let at = list + 1; at < end && this.areRecorded; at = endOf(forms, at)) {
+      size = this.#readStep(forms, at, size, atoms);
+      this.areRecorded = size >= 0;
+      count++;
+    }
     this.count = this.areRecorded ? count : 0;
     return this.areRecorded;
   }
 
-  /** Puts a step at `start`. Returns where the next one begins, or -1 if the form is no step. */
-  #step(forms: Int32Array, form: number, start: number, atoms: CellAtoms): number {
+  /**
+   * Converts the form at `forms[form]`, which should be `[action key value version]`, into a step at `cells[start]`.
+   * Returns where the next step begins, or -1 if the form is no step.
+   */
+  #readStep(forms: Int32Array, form: number, start: number, atoms: CellAtoms): number {
     const { cells } = this;
     const step = untagged(forms, form);
     const end = endOf(forms, step);
     const action = step + 2 < end && isList(forms[step]) ? atoms.actionAt(forms, step + 1) : -1;
+    // The value takes the cells between `from` and `to`. A read may lack it, and any step may lack the version.
     const from = endOf(forms, step + 2);
     const to = from < end ? endOf(forms, from) : end;
     const version = to < end ? atoms.at(forms, to) : nullAtom;
     if (action < 0 || (from === end && action !== actions.r)) return -1;
     if (to < end && (action === actions.append || endOf(forms, to) < end || !isVersion(atoms.atoms.valueAt(version))))
       return -1;
+
     const hasList = action === actions.r && from < end && isList(forms[from]);
     let size = start;
     cells[size++] = hasList ? actions.readList : action;
@@ -94,20 +131,24 @@ export class Steps {
       cells[size++] = cell >= nilCell ? cell : atoms.at(forms, at);
       if (cell < nilCell) at = endOf(forms, at) - 1;
     }
-    return (cells[start + 3] = size);
+    cells[start + nextStepPart] = size;
+    return size;
   }
 
   /**
-   * Whether these steps include the `fewer` ones in their order. Those may leave a value, or the key
-   * of a read, open. A version that only they have is copied.
+   * Whether these steps include those of a shorter or equally long list, in their order. The other list may leave a value,
+   * or the key of a read, open as nil. If only the other list has the version of a write, that is copied to this one.
    */
   include({ count, cells: fewer }: Steps): boolean {
     const { cells } = this;
     let found = 0;
-    for (let step = 0, at = 0, from = 0; step < this.count && found < count; step++, at = cells[at + 3] ?? 0) {
+    let from = 0;
+    for (let step = 0, at = 0; step < this.count && found < count; at = cells[at + nextStepPart] ?? 0) {
+      step++;
       if (!isSameStep(cells, at, fewer, from)) continue;
-      if (cells[at + 2] === nullAtom && !isRead(cells[at])) cells[at + 2] = fewer[from + 2] ?? nullAtom;
-      from = fewer[from + 3] ?? 0;
+      if (cells[at + versionPart] === nullAtom && !isRead(cells[at]))
+        cells[at + versionPart] = fewer[from + versionPart] ?? nullAtom;
+      from = fewer[from + nextStepPart] ?? 0;
       found++;
     }
     return found === count;
@@ -116,48 +157,68 @@ export class Steps {
   countWrites(): number {
     const { cells } = this;
     let writes = 0;
-    for (let step = 0, at = 0; step < this.count; step++, at = cells[at + 3] ?? 0)
-      if (cells[at] === actions.w || cells[at] === actions.append) writes++;
+    let at = 0;
+    for (let step = 0; step < this.count; step++) {
+      if (!isRead(cells[at])) writes++;
+      at = cells[at + nextStepPart] ?? 0;
+    }
     return writes;
   }
 
   /** Whether a write has the value nil, which may stand for one that the client chose later. */
   hasOpenValue(): boolean {
     const { cells } = this;
-    for (let step = 0, at = 0; step < this.count; step++, at = cells[at + 3] ?? 0)
-      if ((cells[at] === actions.w || cells[at] === actions.append) && cells[at + 4] === nullAtom) return true;
+    let at = 0;
+    for (let step = 0; step < this.count; step++) {
+      if (!isRead(cells[at]) && cells[at + valuePart] === nullAtom) return true;
+      at = cells[at + nextStepPart] ?? 0;
+    }
     return false;
   }
 
-  /** A write tells the model before its value is read: a register may hold a list too. */
+  /**
+   * Tells the builder from the writes whether the keys are registers or lists. The builder must know that before it gets a
+   * read that returns a list, because a register may hold a list too.
+   */
   tellModel(builder: TransactionHistoryBuilder): void {
-    for (let step = 0, at = 0; step < this.count; step++, at = this.cells[at + 3] ?? 0) {
-      if (this.cells[at] === actions.w) builder.expect("rw-register");
-      else if (this.cells[at] === actions.append) builder.expect("list-append");
+    const { cells } = this;
+    let at = 0;
+    for (let step = 0; step < this.count; step++) {
+      if (cells[at] === actions.w) builder.expect("rw-register");
+      else if (cells[at] === actions.append) builder.expect("list-append");
+      at = cells[at + nextStepPart] ?? 0;
     }
   }
 
-  /** `rank` is the version of each write that has none of its own. */
+  /** Adds the steps to the builder's latest completion. `rank` is the version of each write that has none of its own. */
   addTo(builder: TransactionHistoryBuilder, rank?: Version): void {
     const { cells } = this;
-    for (let step = 0, at = 0; step < this.count; step++, at = cells[at + 3] ?? 0) {
+    let at = 0;
+    for (let step = 0; step < this.count; step++) {
       const action = cells[at];
-      const key = cells[at + 1] ?? nullAtom;
-      const version = cells[at + 2] ?? nullAtom;
-      if (action === actions.readList) builder.readList(key, cells, at + 4, cells[at + 3] ?? 0);
-      else if (action === actions.r) builder.read(key, cells[at + 4] ?? nullAtom);
-      else builder.write(action === actions.w ? "rw-register" : "list-append", key, cells[at + 4] ?? nullAtom);
+      const key = cells[at + keyPart] ?? nullAtom;
+      const version = cells[at + versionPart] ?? nullAtom;
+      const next = cells[at + nextStepPart] ?? 0;
+      if (action === actions.readList) builder.readList(key, cells, at + valuePart, next);
+      else if (action === actions.r) builder.read(key, cells[at + valuePart] ?? nullAtom);
+      else builder.write(action === actions.w ? "rw-register" : "list-append", key, cells[at + valuePart] ?? nullAtom);
+
       if (version !== nullAtom) builder.setVersion(builder.atoms.valueAt(version) as Version);
       else if (rank !== undefined && action === actions.w) builder.setVersion(rank);
+      at = next;
     }
   }
 }
 
 const isRead = (action: Atom | undefined): boolean => action === actions.r || action === actions.readList;
+
+/** Whether an atom equals another one, which may be nil to leave it open. */
 const fits = (atom: Atom | undefined, open: Atom | undefined): boolean => atom === open || open === nullAtom;
 
-function isSameStep(cells: readonly Atom[], at: number, other: readonly Atom[], from: number): boolean {
-  if (isRead(other[from])) return isRead(cells[at]) && fits(cells[at + 1], other[from + 1]);
-  if (cells[at] !== other[from] || cells[at + 1] !== other[from + 1]) return false;
-  return fits(cells[at + 4], other[from + 4]) && (cells[at + 2] === nullAtom || fits(cells[at + 2], other[from + 2]));
+/** Whether the step at `cells[at]` is the one at `fewer[from]`, apart from what that leaves open. */
+function isSameStep(cells: readonly Atom[], at: number, fewer: readonly Atom[], from: number): boolean {
+  if (isRead(fewer[from])) return isRead(cells[at]) && fits(cells[at + keyPart], fewer[from + keyPart]);
+  if (cells[at] !== fewer[from] || cells[at + keyPart] !== fewer[from + keyPart]) return false;
+  if (!fits(cells[at + valuePart], fewer[from + valuePart])) return false;
+  return cells[at + versionPart] === nullAtom || fits(cells[at + versionPart], fewer[from + versionPart]);
 }

@@ -1,4 +1,8 @@
-// Builds transactions from Jepsen's calls and completions as they arrive.
+// Builds transactions from Jepsen's calls and completions as they arrive, without keeping the events.
+//
+// A file either has a call for each transaction, or only completions, as in Elle's examples. The class also works out how
+// far the file's times can be trusted, and notices transactions that may have committed without saying what they write.
+// With such a transaction, a read of a value that nobody wrote proves no bug, so the file is refused instead.
 import { AscendingClock, linesOrTimes } from "../jepsen/clock.js";
 import { noProcess, Pairing, type Client } from "../jepsen/pairing.js";
 import { MalformedHistory } from "../malformed.js";
@@ -11,10 +15,10 @@ import type { TransactionHistory } from "../transactions/transaction-history.js"
 import { Steps, type JepsenEvent } from "./jepsen-event.js";
 import { Places } from "./places.js";
 
-/** Later times and negative ones count from the first event, to be exact and at least 0. */
+/** If the first time is later than this, or negative, all times count from the first event. That keeps them exact and positive. */
 const maxSeconds = 4_000_000;
 
-/** Methods throw MalformedHistory, without a place. */
+/** A position is the number of an event in the file, from 1. The methods throw MalformedHistory, without a place. */
 export class JepsenPairing {
   readonly #pairing = new Pairing();
   /** By client: the steps of its latest call. */
@@ -24,19 +28,21 @@ export class JepsenPairing {
   /** The :index and the line of each completion, or else of its call. */
   readonly #places = new Places();
   #latestLine = 0;
+  /** Whether two events stand on one line, so that a line number does not name an event. */
   #hasSharedLines = false;
+  /** Whether the transactions have a :process. Null before the first one. */
   #areNamed: boolean | null = null;
   #hasIndex = false;
   #hasCalls = false;
   #hasLoneCompletions = false;
   #latestCall = -1;
-  /** A call without a completion does not count, because grouped lines have such calls too. */
+  /** Whether a transaction ended after a later one began. If none did, the lines may be grouped by transaction. */
   #hasOverlap = false;
   /** The position of an event that may have committed and whose writes the file lacks, or -1. */
-  #unrecorded = -1;
-  /** The same for an event that has only the writes of its call. It counts if calls lack writes. */
-  #onlyCalled = -1;
-  /** A client that chooses its writes from its reads names them only in the completion. */
+  #withUnknownWrites = -1;
+  /** The position of a transaction that may have committed, and of which only the writes in its call are known, or -1. */
+  #withOnlyCalledWrites = -1;
+  /** Whether some completion has more writes than its call, as when a client chooses its writes from its reads. */
   #callsLackWrites = false;
 
   readonly clock = new AscendingClock(true);
@@ -48,7 +54,10 @@ export class JepsenPairing {
   /** Whether the times contradict even the order of some client's own events. */
   #hasLateClient = false;
 
-  /** `warn` is told about the current event. `ranks` has versions by the index of a completion. */
+  /**
+   * `warn` adds a warning about the current event. `ranks` gives the writes of a transaction a version, by the :index of its
+   * completion. `order` is "lines" if the user says that the lines are in the order of events.
+   */
   constructor(
     private readonly builder: TransactionHistoryBuilder,
     private readonly warn: (message: string) => void,
@@ -56,31 +65,36 @@ export class JepsenPairing {
     private readonly order?: "lines",
   ) {}
 
+  /** Whether the process has an open call. */
   isWaiting(process: number): boolean {
     return (this.#pairing.clients.get(process)?.open ?? -1) >= 0;
   }
 
-  /** The event at this position is cut short. Without calls, no other event has its writes. */
+  /** Notes that the event at this position was cut short. In a file without calls, no other event has its writes. */
   lose(position: number): void {
-    if (!this.#hasCalls) this.#unrecorded = position;
+    if (!this.#hasCalls) this.#withUnknownWrites = position;
   }
 
   add(event: JepsenEvent, position: number): void {
     const { process, type, steps } = event;
     const client = this.#pairing.clientOf(process);
-    const called = (this.#called[client.id] ??= new Steps());
+    const called = this.#called[client.id] ?? new Steps();
+    this.#called[client.id] = called;
     if (type === "info" && client.open < 0 && steps.count === 0) {
       this.warn("an :info without a call and without steps is left out");
-      if (!steps.areRecorded && !this.#hasCalls) this.#unrecorded = position;
+      if (!steps.areRecorded && !this.#hasCalls) this.#withUnknownWrites = position;
       return;
     }
+
     this.#advanceClock(event, client);
     if (type === "invoke" || client.open < 0) this.#call(client, event, position);
     this.#places.set(client.open, event.index, event.line);
     if (event.line === this.#latestLine) this.#hasSharedLines = true;
     this.#latestLine = event.line;
     if (event.index >= 0) this.#hasIndex = true;
+
     if (type === "invoke") {
+      // Keep the steps of the call, and give the event the client's old buffer to fill next.
       event.steps = called;
       this.#called[client.id] = steps;
     } else this.#complete(client, called, type, event, position);
@@ -94,19 +108,22 @@ export class JepsenPairing {
           ? `process ${client.process} calls while its last call is still open; give each concurrent client its own process`
           : ":process is missing, and two calls are open",
       );
+
     // Where transactions have calls, an :info before the first call is only a note.
-    if (type === "invoke" && !this.#hasCalls) this.#unrecorded = -1;
+    if (type === "invoke" && !this.#hasCalls) this.#withUnknownWrites = -1;
     if (type === "invoke") this.#hasCalls = true;
     else this.#hasLoneCompletions = true;
     if (this.#hasCalls && this.#hasLoneCompletions)
       throw new MalformedHistory(
         type === "invoke" ? "this call follows a completion that has no call" : "this completion has no call",
       );
-    if ((this.#areNamed ??= isNamed) !== isNamed)
+    this.#areNamed ??= isNamed;
+    if (this.#areNamed !== isNamed)
       throw new MalformedHistory(
         `this transaction ${isNamed ? "has a" : "has no"} :process, unlike the earlier ones: give one to each`,
       );
     if (!isNamed) this.warn("a transaction without :process counts as a client of its own");
+
     steps.tellModel(this.builder);
     this.#pairing.call(client, ++this.#latestCall);
     this.builder.call(client.session, this.clock.nowNs);
@@ -118,20 +135,22 @@ export class JepsenPairing {
     const { open } = client;
     if (outcome === "ok" && steps.count < called.count)
       throw new MalformedHistory(`the call has ${called.count} steps, and its answer has ${steps.count}`);
-    const known = steps.count < called.count ? called : steps;
-    if (!known.include(known === steps ? called : steps))
+    const fullerSteps = steps.count < called.count ? called : steps;
+    if (!fullerSteps.include(fullerSteps === steps ? called : steps))
       throw new MalformedHistory("this completion has other steps than its call");
-    if (this.ranks !== null && this.#hasIndex && index < 0 && outcome === "ok" && known.countWrites() > 0)
+    if (this.ranks !== null && this.#hasIndex && index < 0 && outcome === "ok" && fullerSteps.countWrites() > 0)
       throw new MalformedHistory("this completion has no :index, which the order of transactions needs");
+
     if (steps.count + called.count === 0) this.warn("an operation without steps counts as an empty transaction");
     this.builder.complete(open, outcome, this.clock.nowNs);
-    known.addTo(this.builder, this.ranks?.get(index));
+    fullerSteps.addTo(this.builder, this.ranks?.get(index));
     this.#positions[2 * open + 1] = position;
     if (open !== this.#latestCall) this.#hasOverlap = true;
-    if (outcome !== "fail" && !steps.areRecorded && !called.areRecorded) this.#unrecorded = position;
-    if (outcome === "info" && known.hasOpenValue()) this.#unrecorded = position;
-    if (known.countWrites() > called.countWrites()) this.#callsLackWrites ||= called.areRecorded;
-    else if (outcome === "info" && called.areRecorded) this.#onlyCalled = position;
+
+    if (outcome !== "fail" && !steps.areRecorded && !called.areRecorded) this.#withUnknownWrites = position;
+    if (outcome === "info" && fullerSteps.hasOpenValue()) this.#withUnknownWrites = position;
+    if (fullerSteps.countWrites() > called.countWrites()) this.#callsLackWrites ||= called.areRecorded;
+    else if (outcome === "info" && called.areRecorded) this.#withOnlyCalledWrites = position;
     this.#pairing.complete(client, false);
   }
 
@@ -140,7 +159,10 @@ export class JepsenPairing {
       this.#lacksTime = true;
       return;
     }
-    this.#originSeconds ??= seconds + nanoseconds < 0 ? seconds - 1 : seconds > maxSeconds ? seconds : 0;
+    if (this.#originSeconds === null) {
+      if (seconds + nanoseconds < 0) this.#originSeconds = seconds - 1;
+      else this.#originSeconds = seconds > maxSeconds ? seconds : 0;
+    }
     if (seconds - this.#originSeconds > 2 * maxSeconds) this.#lacksTime = true;
     const recordedNs = (seconds - this.#originSeconds) * 1e9 + nanoseconds;
     if (recordedNs < (this.#latestNs[id] ?? -Infinity)) this.#hasLateClient = true;
@@ -150,20 +172,24 @@ export class JepsenPairing {
   }
 
   finish(): { readonly history: TransactionHistory; readonly warnings: readonly string[] } {
+    // A call that is still open is indeterminate.
     for (const { id, open } of this.#pairing.clients.values()) {
       const called = this.#called[id];
       if (open < 0 || called === undefined) continue;
-      this.#onlyCalled = this.#positions[2 * open] ?? 0;
-      if (!called.areRecorded || called.hasOpenValue()) this.#unrecorded = this.#onlyCalled;
+      this.#withOnlyCalledWrites = this.#positions[2 * open] ?? 0;
+      if (!called.areRecorded || called.hasOpenValue()) this.#withUnknownWrites = this.#withOnlyCalledWrites;
       this.builder.complete(open, "info", Infinity);
       called.addTo(this.builder);
     }
+
     const [time, ...warnings] = this.#kindOfTime();
     const history = this.builder.finish(time, placeNames(this.#places, this.#hasSharedLines ? this.#positions : null));
     if (this.ranks !== null && history.version === null)
       throw new MalformedHistory("the order of transactions names no :index of a completion that writes a register");
-    const unrecorded = Math.max(this.#unrecorded, this.#callsLackWrites ? this.#onlyCalled : -1);
+    const unrecorded = Math.max(this.#withUnknownWrites, this.#callsLackWrites ? this.#withOnlyCalledWrites : -1);
     if (unrecorded >= 0) requireWriters(history, `event ${unrecorded} of the file`);
+
+    // Replace sessions by process numbers, and times that cannot be trusted by positions.
     const { process, callNs, returnNs } = history;
     const { processes } = this.#pairing.finish();
     for (let at = 0; at < history.count; at++) {
@@ -175,6 +201,7 @@ export class JepsenPairing {
     return { history, warnings };
   }
 
+  /** What the times of the history say, and the warnings about that. */
   #kindOfTime(): [TransactionHistory["time"], ...warnings: string[]] {
     if (!this.#hasCalls && this.#hasLateClient && this.order === undefined)
       throw new MalformedHistory(
@@ -191,7 +218,7 @@ export class JepsenPairing {
   }
 }
 
-/** Where events share lines, `positions` tells them apart. */
+/** Returns the function that says where a transaction stands in the file. Where events share lines, `positions` tells them apart. */
 function placeNames(places: Places, positions: Int32Array | null): (transaction: number) => string {
   return (transaction) => {
     const [index, line] = places.at(transaction);

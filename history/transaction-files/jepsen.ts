@@ -1,4 +1,7 @@
-// Streams Jepsen's transactions from EDN or JSON into their columns.
+// Reads a Jepsen history of transactions from EDN or JSON into a `TransactionHistory`.
+//
+// Unlike the general reader in history/jepsen, this one takes a single pass and keeps no events, so it can read files with
+// millions of transactions. It makes an `Entry` object only for an event whose further fields need a closer look.
 import type { TransactionsRead } from "../document.js";
 import { endOf, isList, kindOf, nilCell, untagged } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
@@ -18,23 +21,26 @@ import type { Version } from "../transactions/micro-operation.js";
 import { CellAtoms, JepsenEvent } from "./jepsen-event.js";
 import { JepsenPairing } from "./jepsen-pairing.js";
 
-/** A file may have any number of different fields. */
+/** The reader remembers at most this many checked values for each field. */
 const maxRemembered = 1000;
 
 export class JepsenReader {
+  /** The latest `:index`, or -1. */
   #index = -1;
+  /** What the file says about the run that recorded it. */
   #ofRun: Pick<TransactionsRead, "isRunNotValid"> = {};
   readonly #forms: FormReader;
   readonly #map: ScannedMap;
   readonly #event = new JepsenEvent();
   readonly #atoms: CellAtoms;
   readonly #pairing: JepsenPairing;
+  /** By message: the first line that caused the warning, and how many did. */
   readonly #warnings = new Map<string, { readonly line: number; count: number }>();
   readonly #unjudged = new Unjudged();
   /** By shape and field: the values that have passed the checks. */
-  readonly #passed: Set<number | string>[][] = [];
+  readonly #checkedValues: Set<number | string>[][] = [];
 
-  /** Throws MalformedHistory, as `read` does. */
+  /** `ranks` and `order` are those of `JepsenPairing`, and `meanings` are the user's names for fields. Throws MalformedHistory. */
   constructor(
     source: Source,
     syntax: "edn" | "json",
@@ -53,40 +59,44 @@ export class JepsenReader {
   read(): TransactionsRead {
     const forms = this.#forms;
     try {
-      while (forms.next()) this.#add();
+      while (forms.next()) this.#addEvent();
     } catch (error) {
       const isUnplaced = error instanceof MalformedHistory && error.line === null;
       throw isUnplaced ? new MalformedHistory(error.problem, forms.place) : error;
     }
+
     const leftOut = forms.torn === null ? [] : [{ count: 1, why: "line that was cut short", line: forms.torn.line }];
     if (forms.torn !== null) this.#pairing.lose(forms.count + 1);
     const { history, warnings } = this.#pairing.finish();
-    const placed = [...this.#warnings].map(
+    const lineWarnings = [...this.#warnings].map(
       ([message, { line, count }]) => `line ${line}${count > 1 ? ` and ${count - 1} more` : ""}: ${message}`,
     );
     const unjudged = this.#unjudged.result();
-    const all = [...placed, ...warnings, ...forms.warnings, ...unjudged.warnings];
-    return { ...unjudged, ...this.#ofRun, history, leftOut, warnings: all };
+    const allWarnings = [...lineWarnings, ...warnings, ...forms.warnings, ...unjudged.warnings];
+    return { ...unjudged, ...this.#ofRun, history, leftOut, warnings: allWarnings };
   }
 
-  #add(): void {
+  #addEvent(): void {
     const map = this.#map;
     const event = this.#event;
     const forms = this.#forms;
     map.read();
     const { shape, process, index, seconds, nanoseconds } = map;
-    if (index >= 0) this.#count(index);
+    if (index >= 0) this.#checkIndex(index);
+
     const { cells } = forms.scanner;
     const at = shape.hasValue ? (map.starts[shape.slots[0] ?? 0] ?? 0) : -1;
     const hasSteps = event.steps.read(cells, at, this.#atoms);
-    if (!shape.isClient || shape.hasKey || !this.#arePassed(cells)) this.#checkFields();
+    if (!shape.isClient || shape.hasKey || !this.#areFieldsKnown(cells)) this.#checkFields();
     if (!shape.isClient) return;
+
     // A failure may have its reason in place of the steps, which its call has then.
     const isFailure = shape.type === "fail" || shape.type === "info";
     if (!hasSteps && at >= 0 && cells[at] !== nilCell && !(isFailure && this.#pairing.isWaiting(process)))
       throw new MalformedHistory(
         `expected steps like [:r key value], [:w key value] or [:append key element], found ${short(map.formOf(shape.slots[0] ?? 0))}`,
       );
+
     event.type = shape.type;
     event.process = process;
     event.index = index;
@@ -98,31 +108,39 @@ export class JepsenReader {
     this.#pairing.add(event, forms.count);
   }
 
-  /** Whether each other field has a value like one that an earlier event of this shape had. Remembers the new ones. */
-  #arePassed(cells: Int32Array): boolean {
+  /**
+   * Whether each further field has a value like one that an earlier event of this shape had, so that the slow checks of the
+   * fields can be skipped. Remembers the new values.
+   */
+  #areFieldsKnown(cells: Int32Array): boolean {
     const { shape, starts, process } = this.#map;
     const { names, slots, type } = shape;
     if (names.length === 0) return true;
-    if (shape.number < 0) shape.number = this.#passed.push(names.map(() => new Set())) - 1;
-    let arePassed = process !== noProcess;
+    if (shape.number < 0) shape.number = this.#checkedValues.push(names.map(() => new Set())) - 1;
+
+    let areKnown = process !== noProcess;
     for (let field = 0; field < names.length; field++) {
       const at = starts[slots[slots.length - names.length + field] ?? 0] ?? 0;
       const cell = cells[at] ?? 0;
       const end = endOf(cells, at);
       const role = roleOf(names[field] ?? "");
       const isNumber = cell > 1 || kindOf(cell) === kinds.long;
-      const isFree = role === "harmless" || (role === "error" && type !== "ok") || (role === null && isNumber);
+      const isValueIrrelevant =
+        role === "harmless" || (role === "error" && type !== "ok") || (role === null && isNumber);
+
       // Whether steps say more than :value depends on the whole event.
       const list = untagged(cells, at);
-      if (isList(cells[list]) && list + 1 < end && isList(cells[untagged(cells, list + 1)])) arePassed = false;
-      const isFixed = cell === nilCell || cell === 0 || cell === 1 || (!isFree && end === at + 1);
-      const value = isFixed ? cell : isFree ? "any" : cells.subarray(at, end).join();
-      const passed = this.#passed[shape.number]?.[field];
-      if (passed?.has(value) === true) continue;
-      arePassed = false;
-      if (passed !== undefined && passed.size < maxRemembered) passed.add(value);
+      if (isList(cells[list]) && list + 1 < end && isList(cells[untagged(cells, list + 1)])) areKnown = false;
+
+      const isSingleCell = cell === nilCell || cell === 0 || cell === 1 || (!isValueIrrelevant && end === at + 1);
+      let value: number | string = cell;
+      if (!isSingleCell) value = isValueIrrelevant ? "any" : cells.subarray(at, end).join();
+      const checked = this.#checkedValues[shape.number]?.[field];
+      if (checked?.has(value) === true) continue;
+      areKnown = false;
+      if (checked !== undefined && checked.size < maxRemembered) checked.add(value);
     }
-    return arePassed;
+    return areKnown;
   }
 
   #checkFields(): void {
@@ -142,7 +160,7 @@ export class JepsenReader {
     this.#unjudged.take("txn", extrasOf(entry), null, null, `line ${entry.place.line}`);
   }
 
-  #count(index: number): void {
+  #checkIndex(index: number): void {
     if (index <= this.#index)
       throw new MalformedHistory(`:index ${index} follows :index ${this.#index}; it must ascend`);
     if (this.#index >= 0 && index > this.#index + 1)

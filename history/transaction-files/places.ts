@@ -1,7 +1,10 @@
-// Where each transaction stands in its file. Sentences name a transaction by that.
+// Remembers where each transaction stands in its file, so that an explanation can name it, as in "client 3 (line 12)".
 import { grown } from "../transactions/column.js";
 
-/** Two numbers for each transaction, which become text only when a message needs them. */
+/**
+ * Two numbers for each transaction, which become text only when a message needs them. The reader chooses what they are:
+ * for example a line and a session, or an :index and a line.
+ */
 export class Places {
   #cells = new Float64Array(16);
 

@@ -1,4 +1,6 @@
-// Collects the transactions of formats that have sessions of registers, but no clock.
+// Collects the transactions of the formats of dbcop, Cobra, Plume and AWDIT. These have sessions (clients) that read and
+// write registers, but no clock. Their steps may come in any order, so they are kept here until the file has been read, and
+// only then go to the `TransactionHistoryBuilder`.
 import type { TransactionsRead } from "../document.js";
 import { integerOf } from "../edn/values.js";
 import type { JsonValue, Outcome } from "../operation.js";
@@ -7,22 +9,24 @@ import { grown } from "../transactions/column.js";
 import type { Atom, Atoms } from "../transactions/interning.js";
 import { Places } from "./places.js";
 
+/** `place` is the line or the byte at which a transaction begins. */
 type DescribePlace = (place: number, session: number) => string;
 
 export class Sessions {
   readonly atoms: Atoms;
   readonly initial: Atom;
-  /** By transaction. */
+  /** By transaction: its outcome. A reader may change it until `finish`. */
   readonly outcomes: Outcome[] = [];
   readonly warnings: string[] = [];
   /** Describes the place of a transaction. */
   describePlace: DescribePlace = (line) => `line ${line}`;
   readonly #builder: TransactionHistoryBuilder;
   readonly #places = new Places();
-  /** For each transaction: its session, and its first and last step or 0. */
+  /** Three numbers for each transaction: its session, and the indices in `#cells` of its first and last step, or 0. */
   #rows = new Int32Array(3 * 256);
-  /** For each step: 1 if it writes, its key and value, and its transaction's next step or 0. */
+  /** Four numbers for each step: 1 if it writes, its key, its value, and the index of its transaction's next step, or 0. */
   #cells = new Int32Array(1024);
+  /** The used length of `#cells`. The first four stay empty, so that the index 0 can mean "none". */
   #size = 4;
 
   constructor(initial: JsonValue) {
@@ -44,7 +48,7 @@ export class Sessions {
     return this.#rows[3 * transaction] ?? 0;
   }
 
-  /** The steps of different transactions may alternate. */
+  /** Adds a step to a transaction. The steps of different transactions may alternate. */
   add(transaction: number, isWrite: boolean, key: Atom, value: Atom): void {
     const step = this.#size;
     if (step === this.#cells.length) this.#cells = grown(this.#cells);
@@ -52,6 +56,7 @@ export class Sessions {
     if (last === 0) this.#rows[3 * transaction + 1] = step;
     else this.#cells[last + 3] = step;
     this.#rows[3 * transaction + 2] = step;
+
     this.#cells[step] = isWrite ? 1 : 0;
     this.#cells[step + 1] = key;
     this.#cells[step + 2] = value;
@@ -62,6 +67,7 @@ export class Sessions {
     return this.atoms.of(integerOf(String(value)));
   }
 
+  /** Builds the history. Transactions at the start of a session that only write the initial value are left out. */
   finish(): TransactionsRead {
     const begun = new Set<number>();
     let setUps = 0;
@@ -73,6 +79,7 @@ export class Sessions {
         this.#build(transaction, session);
       }
     }
+
     const why = `first ${setUps === 1 ? "transaction" : "transactions"} with only writes of the initial value`;
     return {
       history: this.#builder.finish("none", placeNames(this.#places, this.describePlace)),
@@ -86,6 +93,7 @@ export class Sessions {
     const cells = this.#cells;
     const number = builder.call(session, 2 * transaction + 1);
     builder.complete(number, this.outcomes[transaction] ?? "info", 2 * transaction + 2);
+    // If transactions were left out, this one has a smaller number in the history than here.
     if (number < transaction) this.#places.set(number, ...this.#places.at(transaction));
     for (let step = this.#rows[3 * transaction + 1] ?? 0; step > 0; step = cells[step + 3] ?? 0) {
       if (cells[step] === 1) builder.write("rw-register", cells[step + 1] ?? 0, cells[step + 2] ?? 0);
@@ -93,7 +101,7 @@ export class Sessions {
     }
   }
 
-  /** Some tools record the initial state as a transaction. */
+  /** Whether a transaction only writes the initial value. Some tools record the initial state in that way. */
   #isSetUp(transaction: number): boolean {
     const first = this.#rows[3 * transaction + 1] ?? 0;
     for (let step = first; step > 0; step = this.#cells[step + 3] ?? 0)
@@ -102,7 +110,7 @@ export class Sessions {
   }
 }
 
-/** A closure in `Sessions` would keep its tables alive. */
+/** Made outside of `Sessions`, because a closure in there would keep its tables alive. */
 function placeNames(places: Places, describe: DescribePlace): (transaction: number) => string {
   return (transaction) => describe(...places.at(transaction));
 }

@@ -1,4 +1,5 @@
-// The two text formats that AWDIT reads (github.com/lassemoldrup/AWDIT).
+// Reads two text formats for transactions on registers: that of the checker AWDIT (github.com/lassemoldrup/AWDIT), and that
+// of the checker Plume, which AWDIT reads too.
 import { MalformedHistory } from "../malformed.js";
 import { nullAtom, Numbering, type Atom } from "../transactions/interning.js";
 import * as ascii from "../ascii.js";
@@ -33,7 +34,9 @@ export function readPlume(source: Source, sessions: Sessions): void {
     const session = text.skip(",").integer();
     const name = text.skip(",").integer();
     text.skip(")");
-    // Most files count the transactions of all sessions together, and the table is fastest for such names alone.
+
+    // Most files number the transactions of all sessions together, and the lookup is fastest by that number alone. The
+    // session becomes part of the name only if another session has used the same number.
     let transaction = transactions.of(nullAtom, name);
     if (transaction < sessions.outcomes.length && sessions.sessionOf(transaction) !== session)
       transaction = transactions.of(session, name);
@@ -43,16 +46,17 @@ export function readPlume(source: Source, sessions: Sessions): void {
   while (text.nextLine()) readLine();
 }
 
-/** Methods throw MalformedHistory. */
+/** Reads the tokens of a text one after another. The methods throw MalformedHistory. */
 class Cursor {
   line = 1;
   #at = 0;
   #lineStart = 0;
-  /** Some whole lines, and their place in the source. */
+  /** The whole lines that are in memory, and their offset in the source. `#at` and `#lineStart` are offsets in them. */
   #bytes: Buffer = Buffer.alloc(0);
   #offset = 0;
   readonly #parts: ReturnType<typeof partsOf>;
 
+  /** `expected` describes a valid line, for error messages. */
   constructor(
     private readonly source: Source,
     private readonly sessions: Sessions,
@@ -61,7 +65,7 @@ class Cursor {
     this.#parts = partsOf(source, () => this.line);
   }
 
-  /** False at the end of the text. */
+  /** Goes on to the next line that is not blank. Returns false at the end of the text. */
   nextLine(): boolean {
     for (;;) {
       for (; this.#peek() === ascii.newline; this.#at++) this.line++;
@@ -74,18 +78,21 @@ class Cursor {
     }
   }
 
+  /** Passes a run of this character, and returns whether there was any. */
   takeAll(letter: string): boolean {
     const from = this.#at;
     while (this.#bytes[this.#at] === letter.charCodeAt(0)) this.#at++;
     return this.#at > from;
   }
 
+  /** Passes this character, which must come next. */
   skip(letter: string): this {
     if (this.#peek() !== letter.charCodeAt(0)) throw this.#unexpected();
     this.#at++;
     return this;
   }
 
+  /** Passes the letter `r` or `w`. */
   isWrite(): boolean {
     const isWrite = this.#peek() === ascii.w;
     this.skip(isWrite ? "w" : "r");
@@ -94,15 +101,18 @@ class Cursor {
 
   integer(): Atom {
     const bytes = this.#bytes;
-    const signs = this.#peek() === ascii.minus ? 1 : 0;
+    const signLength = this.#peek() === ascii.minus ? 1 : 0;
     const from = this.#at;
-    let at = from + signs;
+    let at = from + signLength;
     let value = 0;
     for (let byte = bytes[at] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++at] ?? 0)
       value = (10 * value + byte - ascii.zero) | 0;
-    if (at === from + signs || at > from + 20) throw this.#unexpected();
+    if (at === from + signLength || at > from + 20) throw this.#unexpected();
     this.#at = at;
-    return signs === 0 && at <= from + 9 ? value : this.sessions.integer(BigInt(bytes.toString("latin1", from, at)));
+    // Up to nine digits are their own atom.
+    return signLength === 0 && at <= from + 9
+      ? value
+      : this.sessions.integer(BigInt(bytes.toString("latin1", from, at)));
   }
 
   /** The next byte after spaces, tabs and carriage returns. */

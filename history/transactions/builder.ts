@@ -1,4 +1,11 @@
-// Collects transactions into the columns of a TransactionHistory.
+// Collects transactions into the columns of a TransactionHistory (see transaction-history.ts).
+//
+//   const builder = new TransactionHistoryBuilder();
+//   const transaction = builder.call(process, callNs);
+//   builder.complete(transaction, "ok", returnNs);
+//   builder.step(["append", "x", 1]);
+//   builder.step(["r", "x", [1]]);
+//   const history = builder.finish("nanoseconds");
 import { asWritten } from "../canonical.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
@@ -10,7 +17,7 @@ import { outcomeCodes, type TransactionHistory } from "./transaction-history.js"
 import { Versions } from "./versions.js";
 
 export interface BuildOptions {
-  /** Default: told from the steps. */
+  /** Whether the keys are lists or registers. By default, the builder infers that from the steps. */
   readonly model?: TransactionModel | undefined;
   /** What every register holds at first. Default: null. Lists are empty at first. */
   readonly initial?: JsonValue | undefined;
@@ -25,8 +32,8 @@ type StepColumns = Pick<TransactionHistory, "firstStep" | "isWrite" | "key" | "f
 export class TransactionHistoryBuilder {
   readonly atoms = new Atoms();
   #model: TransactionModel | null;
-  /** The value of the read that told the model of registers, if a read did. */
-  #tellingRead: Atom | null = null;
+  /** If the builder has inferred from a read that the keys are registers: the value of that read, for an error message. */
+  #decidingRead: Atom | null = null;
   readonly #initial: Atom;
   readonly #keys = new Numbering();
   readonly #distinctValues = new Numbering();
@@ -41,6 +48,7 @@ export class TransactionHistoryBuilder {
   #completion = new Int32Array(8);
   #completed = 0;
   #firstStep = new Int32Array(8);
+  /** Whether the latest completion is `ok`. The reads of other transactions are dropped. */
   #keepsReads = true;
 
   #stepCount = 0;
@@ -48,6 +56,7 @@ export class TransactionHistoryBuilder {
   #key = new Int32Array(16);
   #firstValue = new Int32Array(16);
   #valueCount = 0;
+  /** The number of the last step's value, or -1 if that step was dropped or has none. */
   #lastValue = -1;
   #values = new Int32Array(16);
 
@@ -56,7 +65,7 @@ export class TransactionHistoryBuilder {
     this.#initial = this.atoms.of(initial);
   }
 
-  /** Returns the transaction's number. */
+  /** Begins a transaction, and returns its number. */
   call(process: number, callNs: number): number {
     if (this.#count % 4096 === 0) guardTime();
     if (this.#count + 1 === this.#process.length) {
@@ -74,14 +83,14 @@ export class TransactionHistoryBuilder {
 
   complete(transaction: number, outcome: Outcome, returnNs: number): void {
     this.#keepsReads = outcome === "ok";
-    this.#outcome[transaction] =
-      outcome === "ok" ? outcomeCodes.ok : outcome === "fail" ? outcomeCodes.fail : outcomeCodes.info;
+    if (outcome === "ok") this.#outcome[transaction] = outcomeCodes.ok;
+    else this.#outcome[transaction] = outcome === "fail" ? outcomeCodes.fail : outcomeCodes.info;
     this.#returnNs[transaction] = outcome === "info" ? Infinity : returnNs;
     this.#completion[transaction] = this.#completed;
     this.#firstStep[this.#completed++] = this.#stepCount;
   }
 
-  /** Adds any step. Readers of large files use the methods below, which take atoms. */
+  /** Adds a step to the latest completion. Readers of large files use the methods below instead, which take atoms. */
   step([action, name, value, version]: MicroOperation): void {
     const { atoms } = this;
     const key = atoms.of(name);
@@ -104,23 +113,24 @@ export class TransactionHistoryBuilder {
     if (!this.#keepsReads) return;
     if (value !== nullAtom) {
       if (this.#model === "list-append") throw this.#notAList("this read", value);
-      if (this.#model === null) this.#tellingRead = value;
+      if (this.#model === null) this.#decidingRead = value;
       this.#model = "rw-register";
     }
     // Before the first write, only the initial value tells that null is an empty list.
     else if (this.#model === null && this.#initial === this.atoms.of([])) this.#model = "list-append";
-    const number = this.#addStep(0, key);
-    if (value !== this.#initial && this.#model !== "list-append") this.#addValue(number, value);
+
+    const keyNumber = this.#addStep(0, key);
+    if (value !== this.#initial && this.#model !== "list-append") this.#addValue(keyNumber, value);
   }
 
-  /** The list is `elements` from `from` to before `to`. A register may hold a list too. */
+  /** A read that returns the list of the `elements` from `from` to before `to`. A register may hold a list too. */
   readList(key: Atom, elements: readonly Atom[], from: number, to: number): void {
     this.#lastValue = -1;
     if (!this.#keepsReads) return;
     if (this.#model === "rw-register") return this.read(key, this.atoms.ofList(elements.slice(from, to)));
     this.#model = "list-append";
-    const number = this.#addStep(0, key);
-    for (let at = from; at < to; at++) this.#addValue(number, elements[at] ?? 0);
+    const keyNumber = this.#addStep(0, key);
+    for (let at = from; at < to; at++) this.#addValue(keyNumber, elements[at] ?? 0);
   }
 
   /** Gives a version to the value of the last step, if that step was kept and has a value. */
@@ -131,9 +141,10 @@ export class TransactionHistoryBuilder {
     this.#versions.set(value, version);
   }
 
+  /** Settles whether the keys are lists or registers. Throws if earlier steps say otherwise. */
   expect(model: TransactionModel): void {
     if (this.#model === model) return;
-    if (this.#tellingRead !== null) throw this.#notAList("an earlier read", this.#tellingRead);
+    if (this.#decidingRead !== null) throw this.#notAList("an earlier read", this.#decidingRead);
     if (this.#model !== null)
       throw new MalformedHistory(`expected steps of ${this.#model} only, found one of ${model}`);
     this.#model = model;
@@ -147,6 +158,7 @@ export class TransactionHistoryBuilder {
       throw new MalformedHistory(
         "lists are empty at first: an initial value applies only to registers, so leave it out",
       );
+
     const valueCount = this.#distinctValues.count;
     return {
       model,
@@ -174,7 +186,7 @@ export class TransactionHistoryBuilder {
     );
   }
 
-  /** Returns the key's number. */
+  /** Adds a step without values, and returns its key's number. */
   #addStep(isWrite: 0 | 1, key: Atom): number {
     const step = this.#stepCount++;
     if (step + 1 === this.#key.length) {
@@ -184,12 +196,15 @@ export class TransactionHistoryBuilder {
     }
     this.#isWrite[step] = isWrite;
     this.#firstValue[step] = this.#valueCount;
-    return (this.#key[step] = this.#keys.of(0, key));
+    const keyNumber = this.#keys.of(0, key);
+    this.#key[step] = keyNumber;
+    return keyNumber;
   }
 
   #addValue(key: number, value: Atom): void {
     if (this.#valueCount === this.#values.length) this.#values = grown(this.#values);
-    this.#values[this.#valueCount++] = this.#lastValue = this.#distinctValues.of(key, value);
+    this.#lastValue = this.#distinctValues.of(key, value);
+    this.#values[this.#valueCount++] = this.#lastValue;
   }
 
   #stepsInCallOrder(): StepColumns {
@@ -207,11 +222,12 @@ export class TransactionHistoryBuilder {
   }
 }
 
-/** A closure in the builder would keep its tables alive. */
+/** Returns a function that gives the value for a number. A closure inside the builder would keep its tables alive. */
 function lookUp(atoms: Atoms, column: Int32Array): (number: number) => JsonValue {
   return (number) => atoms.valueAt(column[number] ?? nullAtom);
 }
 
+/** Sorts the steps by transaction. `order` has, for each transaction, its position in `stored`. */
 function reordered(stored: StepColumns, order: Int32Array): StepColumns {
   const firstStep = new Int32Array(stored.firstStep.length);
   const isWrite = new Uint8Array(stored.isWrite.length);
@@ -220,6 +236,7 @@ function reordered(stored: StepColumns, order: Int32Array): StepColumns {
   const values = new Int32Array(stored.values.length);
   let steps = 0;
   let filled = 0;
+
   for (let transaction = 0; transaction < order.length; transaction++) {
     const position = order[transaction] ?? 0;
     for (let step = stored.firstStep[position] ?? 0; step < (stored.firstStep[position + 1] ?? 0); step++) {

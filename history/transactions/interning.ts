@@ -1,15 +1,19 @@
-// Gives numbers to keys and values, without an object or a string for each small integer.
+// Gives numbers to the keys and values of transactions, so that a history fits into typed arrays.
+//
+// That takes two stages. `Atoms` turns any JSON value into an integer, its atom, so that equal values have equal atoms.
+// `Numbering` then counts the atoms that occur from 0 up, so that they can serve as indices.
 import { canonical } from "../canonical.js";
 import type { JsonValue } from "../operation.js";
 import { grown } from "./column.js";
 
-/** A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves. */
+/** A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves, and other values are negative. */
 export type Atom = number;
 export const nullAtom: Atom = -1;
 
 export class Atoms {
   readonly #values: JsonValue[] = [null];
   readonly #primitives = new Map<JsonValue, Atom>([[null, nullAtom]]);
+  /** The atoms of lists and objects, by their canonical JSON. */
   readonly #objects = new Map<JsonValue, Atom>();
 
   of(value: JsonValue): Atom {
@@ -18,7 +22,10 @@ export class Atoms {
     const known = isObject ? this.#objects : this.#primitives;
     const name = isObject ? canonical(value) : value;
     let atom = known.get(name);
-    if (atom === undefined) known.set(name, (atom = -this.#values.push(value)));
+    if (atom === undefined) {
+      atom = -this.#values.push(value);
+      known.set(name, atom);
+    }
     return atom;
   }
 
@@ -31,16 +38,20 @@ export class Atoms {
   }
 }
 
-/** Numbers the atoms of several groups from 0, in a hash table with chains. */
+/**
+ * Numbers pairs of a group and an atom from 0, in the order of their first use. The group of a value is its key, so that
+ * equal values of different keys get different numbers. This is a hash table with chaining, in typed arrays.
+ */
 export class Numbering {
   count = 0;
-  /** By number. */
+  /** By number: its atom. */
   atom = new Int32Array(16);
   #group = new Int32Array(16);
-  /** Links hold a number plus 1, so that 0 ends a chain. */
+  /** `#buckets` and `#next` link the numbers of a bucket. Each link is a number plus 1, so that 0 ends the chain. */
   #next = new Int32Array(16);
   #buckets = new Int32Array(16);
 
+  /** The number of an atom in a group. A new pair gets the next number. */
   of(group: number, atom: Atom): number {
     let number = (this.#buckets[this.#bucketOf(group, atom)] ?? 0) - 1;
     while (number >= 0) {

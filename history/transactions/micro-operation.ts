@@ -1,4 +1,5 @@
-// A transaction as clients send and record it.
+// A transaction as clients send and record it: a list of steps, which Jepsen calls micro-operations. For example,
+// `[["append", "x", 3], ["r", "y", null]]` appends 3 to the list x, and reads y.
 import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
@@ -18,8 +19,8 @@ export type MicroOperation =
   | readonly [action: "r" | "w", key: JsonValue, value: JsonValue, version: Version];
 
 /**
- * A number with more digits than a double holds is a string of them, or `{edn: digits}` as the readers
- * of files give it.
+ * The database's version number of a value. A number with more digits than a double holds is given as a string of its
+ * digits, or as `{edn: digits}`, which is what the readers of files make of it.
  */
 export type Version = number | string | { readonly edn: string };
 
@@ -33,20 +34,20 @@ export function isVersion(value: JsonValue | undefined): value is Version {
   return Number.isFinite(value) || digitsOf(value) !== null;
 }
 
-/** What the keys hold. The names are those of the workloads and of the models. */
+/** The two kinds of keys: lists that transactions append to, and registers that they overwrite. Workloads have the same names. */
 export const transactionModels = ["list-append", "rw-register"] as const;
 
-export const isTransactionModel = (model: string): boolean => transactionModels.some((one) => one === model);
+export const isTransactionModel = (model: string): boolean => transactionModels.some((known) => known === model);
 export type TransactionModel = (typeof transactionModels)[number];
 
 /** Checks that a value is a list of steps. Throws MalformedHistory, without a place. */
 export function microOperationsIn(value: JsonValue | undefined): readonly MicroOperation[] {
-  const bad = (found: JsonValue): MalformedHistory =>
+  const malformed = (found: JsonValue): MalformedHistory =>
     new MalformedHistory(
       `expected steps like [r key value], [w key value] or [append key element], found ${JSON.stringify(found).slice(0, 60)}`,
     );
-  if (!Array.isArray(value)) throw bad(value ?? null);
-  for (const step of value as readonly JsonValue[]) if (!isMicroOperation(step)) throw bad(step);
+  if (!Array.isArray(value)) throw malformed(value ?? null);
+  for (const step of value as readonly JsonValue[]) if (!isMicroOperation(step)) throw malformed(step);
   return value as readonly MicroOperation[];
 }
 
@@ -59,5 +60,6 @@ export function isMicroOperation(step: JsonValue): step is MicroOperation {
 /** The model of the first write. Null if all steps are reads. */
 export function modelOfSteps(steps: readonly MicroOperation[]): TransactionModel | null {
   const write = steps.find(([action]) => action !== "r");
-  return write === undefined ? null : write[0] === "w" ? "rw-register" : "list-append";
+  if (write === undefined) return null;
+  return write[0] === "w" ? "rw-register" : "list-append";
 }

@@ -1,4 +1,5 @@
-// Converts between operations and the columns of a TransactionHistory.
+// Converts between the two forms of a history of transactions: a list of `Operation` objects, as a run or a user of the
+// library has it, and the columns of a `TransactionHistory`, which the checker works on.
 import type { TextPlace } from "../document.js";
 import type { CompleteEvent, InvokeEvent } from "../event.js";
 import { MalformedHistory } from "../malformed.js";
@@ -17,7 +18,7 @@ import type { TransactionHistory } from "./transaction-history.js";
 
 interface OperationOptions extends BuildOptions {
   readonly time?: TransactionHistory["time"] | undefined;
-  /** The place of an event, if the operations come from a file. */
+  /** Gives the line of an event, if the operations come from a file. */
   readonly placeOf?: ((event: number) => TextPlace) | undefined;
 }
 
@@ -29,7 +30,8 @@ interface OperationOptions extends BuildOptions {
 export function transactionsOf(operations: readonly Operation[], options: OperationOptions = {}): TransactionHistory {
   const builder = new TransactionHistoryBuilder(options);
   const busyUntilNs = new Map<number, number>();
-  const located = <Result>({ index, callEvent }: Operation, work: () => Result): Result => {
+  /** Runs `work`, and makes its errors name the operation. */
+  const withLocation = <Result>({ index, callEvent }: Operation, work: () => Result): Result => {
     try {
       return work();
     } catch (error) {
@@ -37,13 +39,16 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
       throw new MalformedHistory(`operation ${index}: ${error.problem}`, { event: callEvent });
     }
   };
+
   const sorted = operations.toSorted((left, right) => left.callNs - right.callNs);
-  const steps = sorted.map((operation) => located(operation, () => recordedSteps(operation)));
+  const steps = sorted.map((operation) => withLocation(operation, () => recordedSteps(operation)));
   // A read of a list does not tell the model, because a register may hold a list.
-  const model = options.model ?? modelOfSteps(steps.find((some) => modelOfSteps(some) !== null) ?? []);
+  const model =
+    options.model ?? modelOfSteps(steps.find((ofTransaction) => modelOfSteps(ofTransaction) !== null) ?? []);
   if (model !== null) builder.expect(model);
+
   for (const [at, operation] of sorted.entries())
-    located(operation, () => {
+    withLocation(operation, () => {
       const { process, outcome, callNs } = operation;
       if (!Number.isSafeInteger(process)) throw new MalformedHistory("its process must be an integer");
       if (!outcomes.includes(outcome)) throw new MalformedHistory(`its outcome must be one of ${outcomes.join(", ")}`);
@@ -54,20 +59,24 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
       if (callNs < (busyUntilNs.get(process) ?? -Infinity))
         throw new MalformedHistory(`process ${process} calls before its previous transaction returns`);
       busyUntilNs.set(process, outcome === "info" ? callNs : returnNs);
+
       builder.complete(builder.call(process, callNs), outcome, returnNs);
       for (const step of steps[at] ?? []) builder.step(step);
     });
+
   const { time = "nanoseconds", placeOf } = options;
   const events = sorted.map(({ callEvent, returnEvent }) => returnEvent ?? callEvent);
   const history = builder.finish(time, placeOf && ((transaction) => `line ${placeOf(events[transaction] ?? 0).line}`));
+
   // A write of null may stand for a value that the client chose later.
-  const open = sorted.find(
+  const withOpenWrite = sorted.find(
     ({ outcome }, at) => outcome === "info" && steps[at]?.some(([action, , value]) => action !== "r" && value === null),
   );
-  if (open !== undefined) requireWriters(history, `operation ${open.index}`);
+  if (withOpenWrite !== undefined) requireWriters(history, `operation ${withOpenWrite.index}`);
   return history;
 }
 
+/** The steps of an operation: with the answers of its reads if it is ok, and else as they were called. */
 function recordedSteps({ function: name, input, output, outcome }: Operation): readonly MicroOperation[] {
   if (name !== transactionFunction) throw new MalformedHistory(`expected a ${transactionFunction}, found ${name}`);
   const called = microOperationsIn(input);
@@ -125,6 +134,7 @@ export function operationsOfTransactions(history: TransactionHistory): Operation
  */
 export function eventsOfTransactions(history: TransactionHistory): (InvokeEvent | CompleteEvent)[] {
   const nextCallNs = new Map<number, number>();
+  // The operations are visited backwards, so that each knows when its client calls next.
   return operationsOfTransactions(history)
     .reverse()
     .map(({ process, input, output, outcome, callNs, returnNs }): (InvokeEvent | CompleteEvent)[] => {

@@ -5,9 +5,9 @@ import type { MicroOperation } from "./micro-operation.js";
 /** A longer list shows only its end and the elements that matter. */
 const maxElements = 4;
 
-/** Returns functions that format steps. `valueText` writes one value, and shortens it to the caller's room. */
+/** Returns functions that format steps. `valueText` formats one value, and may shorten it. */
 export function stepFormatter(valueText: (value: JsonValue) => string) {
-  /** A key that could pass for a value or a word of the sentence gets the word "key". */
+  /** `x` or `key 7`. A key that could pass for a value, or for a word of the sentence such as "a", gets the word "key". */
   const keyText = (key: JsonValue): string => {
     if (typeof key === "string" && /^:?(?:[b-z]|[a-z]{1,12}\d{1,12})$/.test(key)) return key;
     const text = valueText(key);
@@ -18,12 +18,11 @@ export function stepFormatter(valueText: (value: JsonValue) => string) {
   const answerText = (value: JsonValue, kept: readonly JsonValue[]): string => {
     if (!Array.isArray(value)) return valueText(value);
     const wanted = new Set(kept.map(valueText));
-    const elements = value
-      .map(valueText)
-      .map((text, place) =>
-        value.length <= maxElements || place >= value.length - 2 || wanted.has(text) ? text : "…",
-      );
-    return `[${elements.filter((text, place) => text !== "…" || elements[place - 1] !== "…").join(", ")}]`;
+    const isShown = (text: string, index: number): boolean =>
+      value.length <= maxElements || index >= value.length - 2 || wanted.has(text);
+    const elements = value.map(valueText).map((text, index) => (isShown(text, index) ? text : "…"));
+    const withSingleGaps = elements.filter((text, index) => text !== "…" || elements[index - 1] !== "…");
+    return `[${withSingleGaps.join(", ")}]`;
   };
 
   /** `append 7 to x` or `read x = […, 6, 7]`. */

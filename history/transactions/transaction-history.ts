@@ -1,4 +1,5 @@
-// A history of transactions in typed columns. A million transactions as objects need gigabytes.
+// A history of transactions as the checker takes it: in columns, which are typed arrays with one number for each
+// transaction, step or value. As objects, a million transactions would need gigabytes.
 import type { JsonValue } from "../operation.js";
 import type { TransactionModel, Version } from "./micro-operation.js";
 
@@ -18,20 +19,25 @@ export const outcomeCodes = { ok: 0, fail: 1, info: 2 } as const;
  */
 export interface TransactionHistory {
   readonly model: TransactionModel;
+  /** The number of transactions. */
   readonly count: number;
-  /** The client. Its transactions are in session order, but an `info` may take effect after its later ones. */
+  /** By transaction: its client. A client's transactions are in order, but an `info` may take effect after its later ones. */
   readonly process: Float64Array;
-  /** One of `outcomeCodes`. */
+  /** By transaction: one of `outcomeCodes`. */
   readonly outcome: Uint8Array;
-  /** `order`: the times only order the events. `none`: they say nothing about different clients. */
+  /**
+   * What `callNs` and `returnNs` mean. With `order`, they only order the events. With `none`, they say nothing about the
+   * order of different clients' transactions.
+   */
   readonly time: "nanoseconds" | "order" | "none";
   readonly callNs: Float64Array;
   /** Infinity for `info`. */
   readonly returnNs: Float64Array;
   readonly firstStep: Int32Array;
 
-  /** 1 for a write or an append, 0 for a read. */
+  /** By step: 1 for a write or an append, 0 for a read. */
   readonly isWrite: Uint8Array;
+  /** By step: the number of its key. */
   readonly key: Int32Array;
   readonly firstValue: Int32Array;
   readonly values: Int32Array;
@@ -42,9 +48,11 @@ export interface TransactionHistory {
   readonly version: Float64Array | null;
   /** What a register holds before its first write. */
   readonly initial: JsonValue;
+  /** The key that has this number. */
   keyAt(key: number): JsonValue;
+  /** The value that has this number. */
   valueAt(value: number): JsonValue;
-  /** The version as the history has it. */
+  /** The version of a value as the history records it, or null if it has none. */
   versionAt(value: number): Version | null;
   /** Where a transaction stands in its file, such as "line 12" or ":index 7". Null without a file. */
   readonly placeOf: ((transaction: number) => string) | null;

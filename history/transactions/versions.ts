@@ -1,4 +1,7 @@
-// The database's version numbers of values. Those of hybrid clocks have more digits than a double.
+// Collects the database's version numbers of values, for the `TransactionHistoryBuilder`.
+//
+// The checker only needs to compare versions, and wants them as doubles. But the timestamps of hybrid logical clocks have
+// more digits than a double holds. If any version is that long, all versions are replaced by their ranks.
 import { exactNumber } from "../exact-number.js";
 import { MalformedHistory } from "../malformed.js";
 import { grown } from "./column.js";
@@ -11,15 +14,16 @@ export class Versions {
   /** By value: the digits of a version that is no double. */
   readonly #digits: (string | undefined)[] = [];
 
-  /** Throws MalformedHistory, without a place, if the value has another version. */
+  /** Gives a version to the value with this number. Throws MalformedHistory, without a place, if it has another one already. */
   set(value: number, version: Version): void {
     const digits = typeof version === "number" ? undefined : exactNumber(digitsOf(version) ?? "");
-    const rounded = this.#upTo(value);
+    const rounded = this.#roundedUpTo(value);
     const known = rounded[value] ?? NaN;
     if (!Number.isNaN(known) && (known !== version || this.#digits[value] !== undefined)) {
-      const one = this.#exactly(value);
-      const other = digits ?? exactNumber(JSON.stringify(version));
-      if (one !== other) throw new MalformedHistory(`one value of a key has two versions, ${one} and ${other}`);
+      const oldDigits = this.#exactDigitsOf(value);
+      const newDigits = digits ?? exactNumber(JSON.stringify(version));
+      if (oldDigits !== newDigits)
+        throw new MalformedHistory(`one value of a key has two versions, ${oldDigits} and ${newDigits}`);
       return;
     }
     rounded[value] = Number(digits ?? version);
@@ -28,20 +32,22 @@ export class Versions {
 
   finish(valueCount: number): Pick<TransactionHistory, "version" | "versionAt"> {
     if (this.#rounded === null) return { version: null, versionAt: () => null };
-    const rounded = this.#upTo(valueCount).subarray(0, valueCount);
+    const rounded = this.#roundedUpTo(valueCount).subarray(0, valueCount);
     return {
       version: this.#digits.length === 0 ? rounded : this.#ranks(rounded),
       versionAt: (value) => {
-        const [edn, number = NaN] = [this.#digits[value], rounded[value]];
-        return edn === undefined ? (Number.isNaN(number) ? null : number) : { edn };
+        const edn = this.#digits[value];
+        if (edn !== undefined) return { edn };
+        const number = rounded[value] ?? NaN;
+        return Number.isNaN(number) ? null : number;
       },
     };
   }
 
-  /** Rounding keeps the order, so only versions with the same double need their digits. */
+  /** By value: the rank of its version. Rounding keeps the order, so only versions with the same double need their digits. */
   #ranks(rounded: Float64Array): Float64Array {
     const compare = (one: number, other: number): number =>
-      (rounded[one] ?? 0) - (rounded[other] ?? 0) || compareNear(this.#exactly(one), this.#exactly(other));
+      (rounded[one] ?? 0) - (rounded[other] ?? 0) || compareNear(this.#exactDigitsOf(one), this.#exactDigitsOf(other));
     const numbered = [...rounded.keys()].filter((value) => !Number.isNaN(rounded[value])).sort(compare);
     const ranks = new Float64Array(rounded.length).fill(NaN);
     for (const [at, value] of numbered.entries()) {
@@ -51,14 +57,16 @@ export class Versions {
     return ranks;
   }
 
-  #exactly(value: number): string {
+  #exactDigitsOf(value: number): string {
     return this.#digits[value] ?? exactNumber(String(this.#rounded?.[value]));
   }
 
-  #upTo(value: number): Float64Array {
+  /** Returns `#rounded`, grown so that it has room for this value. */
+  #roundedUpTo(value: number): Float64Array {
     let rounded = this.#rounded ?? new Float64Array(8).fill(NaN);
     while (rounded.length <= value) rounded = grown(rounded).fill(NaN, rounded.length);
-    return (this.#rounded = rounded);
+    this.#rounded = rounded;
+    return rounded;
   }
 }
 
